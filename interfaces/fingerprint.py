@@ -22,8 +22,9 @@ KINDS = {
 }
 # Contracts of earlier releases, by the first that had them. Modules built for them can still be called: since then the
 # headers have only got capabilities, which an older module does not claim, ReadFile::read_now() at the end, methods at the
-# end of StorageEngine (kernel/host/plugins/earlier_engine.h), and Change::past at the end, which an older resolver does not
-# read. Remove them when anything else changes that a module and a server share.
+# end of StorageEngine (kernel/host/plugins/earlier_engine.h) and of Meter, new names for types and values, and
+# Change::past at the end, which an older resolver does not read. Remove them when anything else changes that a
+# module and a server share.
 EARLIER = {
     "0_2": {
         "partitioner": "99fe70eef503ebd1",
@@ -38,6 +39,13 @@ EARLIER = {
         "failure_detector": "cdfec23af612b535",
         "conflict_resolver": "203f646eda9e9692",
         "storage_engine": "bc12fdeca3f35eb3",
+    },
+    "0_6": {
+        "partitioner": "b29f92f45a4aa7a9",
+        "replicator": "170616fd8a9d06cb",
+        "failure_detector": "5ed3dd5067f1b977",
+        "conflict_resolver": "ff0f329b3ecd8208",
+        "storage_engine": "3377ecbeb0da6228",
     },
 }
 

@@ -1,4 +1,4 @@
-# Floor 0: what outsiders compile against. The fingerprint of each plugin kind is a hash of the headers its
+# What outsiders compile against. The fingerprint of each plugin kind is a hash of the headers its
 # contract consists of, without comments and spaces: a plugin built against others is refused.
 subdir('generated/ashlar')
 

@@ -1,10 +1,10 @@
-// The disk seam: every file call a node makes. The host implements it on a directory, the tests on memory
-// with crashes, torn writes, failing syncs and a full disk.
+// The file system as a node sees it: every file call it makes. The host implements it on a directory, the tests in
+// memory with crashes, torn writes, failing syncs and a full disk.
 //
 // Paths are relative to the directory the disk was opened on, with '/' between parts; ".." is refused.
-// Every call but ReadFile::read_now() may block, so only lanes (and the start, before the first socket) make it. One
-// AppendFile is used by one thread at a time; a ReadFile may be read by several. Failures are values: no_space, io,
-// not_found. What is durable: bytes after sync() of their file, names after sync_dir() of their directory.
+// Every call but ReadFile::read_now() may block, so only worker threads (and the start, before the first socket) make
+// it. One AppendFile is used by one thread at a time; a ReadFile may be read by several. Failures are values: no_space,
+// io, not_found. Bytes are durable after sync() of their file, names after sync_directory() of their directory.
 #pragma once
 
 #include <cstdint>
@@ -22,10 +22,11 @@ public:
     virtual ~AppendFile() = default;
     /// Adds all bytes at the end, or fails having added some prefix of them.
     virtual Result<void> append(View bytes) noexcept = 0;
-    /// Sets room aside ahead of the end and fills it with zeros, so that later appends and syncs do not
-    /// change the file's metadata. A reader sees zeros behind the last append. Failing is no harm.
+    /// Preallocates space behind the end and fills it with zeros, so that later appends and syncs do not
+    /// change the file's metadata. A reader sees zeros behind the last append. A failure is harmless.
     virtual Result<void> reserve(std::uint64_t bytes) noexcept = 0;
-    /// Makes all appended bytes durable. After a failure, but unavailable (its name was removed), never trust it again.
+    /// Makes all appended bytes durable. After any failure but unavailable (its name was removed), never trust the
+    /// file again.
     virtual Result<void> sync() noexcept = 0;
     /// Bytes appended so far.
     virtual std::uint64_t size() const noexcept = 0;
@@ -37,8 +38,8 @@ public:
     /// Reads up to length bytes from offset into out (replacing it); fewer only at the end of the file.
     virtual Result<void> read(std::uint64_t offset, std::size_t length, Bytes& out) const noexcept = 0;
     virtual std::uint64_t size() const noexcept = 0;
-    /// The same without ever waiting, for the loop. True: `out` has all `length` bytes. False: they are not in memory, or
-    /// cannot be read. Then read() on a lane gives them, or says why not.
+    /// The same without ever waiting, for the event loop. True: `out` has all `length` bytes. False: they are not in
+    /// memory, or cannot be read. Then read() on a worker thread gives them, or says why not.
     virtual bool read_now(std::uint64_t offset, std::size_t length, Bytes& out) const noexcept {
         (void)offset, (void)length, (void)out;
         return false;

@@ -1,6 +1,6 @@
 // Contract of a failure detector: evidence in, suspicion out.
 //
-// It owns no clock and sends nothing: the member room feeds it and asks it, on the loop. It judges one
+// It owns no clock and sends nothing: the node feeds it and asks it, on the event loop. It judges one
 // observer's view; that a node is down only when two independent sources agree is decided above it
 // (kernel/member), from the opinions and sources it reports.
 #pragma once
@@ -19,13 +19,14 @@ enum class Channel : std::uint8_t {
     probe,       ///< a direct probe we sent
     indirect,    ///< a probe another node sent for us
     data_path,   ///< a replica request
-    word,        ///< what another node says about the peer
+    report,      ///< what another node says about the peer
+    word = report,  ///< its name in earlier releases
 };
 
 struct Evidence {
     Channel channel = Channel::gossip;
-    bool alive = true;           ///< an answer or an advance; false: a time-out, a refusal, an accusation
-    NodeId witness;              ///< who saw it: this node, or the helper or accuser
+    bool alive = true;           ///< an answer or an advance; false: a time-out, a refusal, another node's suspicion
+    NodeId witness;              ///< who saw it: this node, the helper, or the node that reports
     std::uint64_t heartbeat = 0; ///< gossip: the counter seen
     Duration round_trip{0};      ///< probe and data_path: how long the answer took
 };
@@ -58,10 +59,10 @@ public:
     virtual Opinion suspicion(NodeId peer, Instant now) const noexcept = 0;
     /// Probes due now, at most one per call per peer; to be asked a few times in each second. How each ends is
     /// told with heard(): an answer, or a time-out or refusal with alive = false. An indirect probe has one such end
-    /// per helper, who is its witness: a helper that says "no answer" vouches for this node's own ears. A
+    /// per helper, who is its witness: a helper that says "no answer" proves that this node can receive. A
     /// detector waits by its own settings, so an end that never comes counts as a time-out.
     virtual std::vector<Probe> due(Instant now) noexcept = 0;
-    /// The loop was away for so long until now (pause, SIGSTOP): silence during it proves nothing. To be told
+    /// The event loop stood still for so long until now (pause, SIGSTOP): silence during it proves nothing. To be told
     /// on waking, before anything else is heard or asked.
     virtual void paused(Duration away, Instant now) noexcept = 0;
 };
@@ -70,11 +71,11 @@ public:
 
 // What the contract suite holds a detector to, beside the sentences above:
 //
-// Who lives is never down, whatever is lost or late on the way, and however often this node stands still. Who has
-// died is down within the time that the plugin promises, with two channels against it or more that this node has
+// A live node is never down, whatever is lost or late on the way, and however often this node stands still. A dead
+// one is down within the time that the plugin promises, with two channels against it or more that this node has
 // used itself, since the kernel believes no single one.
 //
 // A heartbeat that has advanced and an answer are signs of life. A heartbeat that was seen before is none, nor is
-// the word of another node. Who is heard again is taken back within a minute. A node that is not watched is alive.
+// the report of another node. A node that is heard again is up within a minute. One that is not watched is alive.
 //
 // It is open whether a detector tells who is slow or suspect, which failures it listens to, and whom it probes when.

@@ -1,7 +1,8 @@
-// The world as a plugin sees it. There is no other door: a plugin opens no file, reads no clock, starts no
-// thread and draws no chance of its own. The host outlives every plugin.
+// All that a plugin may use of the system. It opens no file, reads no clock, starts no thread and has no source of
+// random numbers of its own. The host outlives every plugin.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <initializer_list>
@@ -21,7 +22,7 @@ struct LogField {
     View value;
 };
 
-/// Where notes for the operator go. Any thread. One line, no secrets, no key or value bytes.
+/// The operator's log. Any thread. One line, no secrets, no key or value bytes.
 class Log {
 public:
     virtual ~Log() = default;
@@ -33,8 +34,8 @@ public:
     }
 };
 
-/// Numbers for the operator. counter() may allocate: ask once, at creation, and keep the reference, which
-/// lives as long as the host. Adding is safe on any thread.
+/// Counters and gauges for `ashlar status --counters` and /metrics. Getting one may allocate: ask once, at creation, and
+/// keep the reference, which lives as long as the host. Counting is safe on any thread.
 class Meter {
 public:
     struct Counter {
@@ -43,11 +44,36 @@ public:
         void set(std::int64_t n) { value.store(n, std::memory_order_relaxed); }
     };
     virtual ~Meter() = default;
-    /// Names are snake_case with the unit last: "lsm_flush_bytes". The same name gives the same counter.
+    /// By its name in status, which is snake_case with the unit last: "flushed_bytes". The same name gives the same
+    /// counter. Unless it is described, /metrics has it as ashlar_plugin_value{name="..."}.
     virtual Counter& counter(View name) noexcept = 0;
+
+    // Modules that were built for earlier contracts end above: add only at the end.
+
+    /// Gives a counter, or a figure in EngineStats::facts, a Prometheus metric of its own. The first description counts.
+    /// `metric` begins with "ashlar_", ends in "_total" if it only grows, and may have labels:
+    /// ashlar_lsm_tables{level="2"}. Empty: /metrics leaves it out. `formerly`: an earlier name, under which status
+    /// shows it too; or empty.
+    virtual void describe(View name, View metric, View help, View formerly) noexcept {
+        (void)name, (void)metric, (void)help, (void)formerly;
+    }
+
+    /// A counter with its description. Without `name`, status shows it as `metric` without "ashlar_" and "_total".
+    Counter& metric(View metric, View help, View name = {}, View formerly = {}) noexcept {
+        std::string in_status(name.empty() ? metric : name);
+        if (name.empty()) {
+            const std::size_t end = std::min(in_status.find('{'), in_status.size());
+            if (metric.substr(0, end).ends_with("_total")) in_status.erase(end - 6, 6);
+            if (in_status.starts_with("ashlar_")) in_status.erase(0, 7);
+        }
+        describe(in_status, metric, help, formerly);
+        return counter(in_status);
+    }
+    /// A counter that /metrics leaves out, since other metrics say the same.
+    Counter& status_only(View name) noexcept { return metric({}, {}, name); }
 };
 
-/// Chance with a seed. Loop only. Draw with next() and take remainders: the distributions of <random>
+/// Seeded random numbers. Event loop only. Draw with next() and take remainders: the distributions of <random>
 /// differ between compilers.
 class Random {
 public:
@@ -55,10 +81,10 @@ public:
     virtual std::uint64_t next() noexcept = 0;
 };
 
-/// What may leave an entry when an engine rewrites it.
+/// What may be purged from an entry when an engine rewrites it.
 struct Keep {
     WallTime now;               ///< versions that expired before this become tombstones
-    WallTime forget_before{0};  ///< tombstones written before this may leave (0: none may)
+    WallTime forget_before{0};  ///< tombstones written before this may be purged (0: none may)
 };
 
 /// Lets an engine merge entries without knowing a resolver: the host sends each table to its own. Pure and
@@ -69,7 +95,7 @@ public:
     /// The join of two entries of one table (ConflictResolver::join). Fails only on malformed entries.
     virtual Result<Bytes> join(TableId table, View a, View b) const noexcept = 0;
     /// The entry as it should be kept: expired versions turned to tombstones; an empty result means the
-    /// whole entry may be forgotten. Ask only where no older run, memtable or snapshot can hold the key
+    /// whole entry may be purged. Ask only where no older run, memtable or snapshot can hold the key
     /// if keep.forget_before is set.
     virtual Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept = 0;
 };

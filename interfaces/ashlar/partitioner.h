@@ -42,7 +42,7 @@ public:
     /// The next ring: epoch of current + 1 (1 if none), members as given, claims covering the circle.
     /// Moves as little as it can: a node that joins or leaves should move at most 1.1 x the least
     /// possible. Any `replicas` consecutive claims lie on distinct nodes, and on distinct racks and data
-    /// centres, where the members allow it. Loop or lane; may take milliseconds.
+    /// centres, where the members allow it. Any thread; may take milliseconds.
     /// Fails with invalid_request if no member has capacity.
     virtual Result<Ring> plan(const PlanRequest& request) const noexcept = 0;
 };

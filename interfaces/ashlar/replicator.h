@@ -17,12 +17,13 @@
 namespace ashlar {
 
 /// The preference list of a token: its owners in order, then the stand-ins that step in for them.
-struct Walk {
+struct PreferenceList {
     std::vector<NodeId> nodes;  ///< each node once
     std::uint32_t owners = 0;   ///< the first so many are owners
 };
+using Walk = PreferenceList;  ///< its name in earlier releases
 
-/// Acknowledgements one group of owners owes.
+/// The acknowledgements that a consistency level needs from one group of owners.
 struct Need {
     std::string datacentre;        ///< empty: owners anywhere
     std::uint32_t count = 0;       ///< so many must answer
@@ -34,8 +35,9 @@ class Replicator {
 public:
     virtual ~Replicator() = default;
 
-    /// Fills `walk` (whose memory is reused) for a token. Called once per partition and epoch, then cached.
-    virtual void walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept = 0;
+    /// Walks the ring from a token and fills `list`, whose memory is reused. Called once per partition and epoch.
+    virtual void walk(const Ring& ring, Token token, const Replication& replication,
+                      PreferenceList& list) const noexcept = 0;
 
     /// What a level asks, seen from a coordinator in `datacentre`: every group must be satisfied. Fails with
     /// invalid_request, in a sentence that says what is possible: more than the owners there are, an unknown

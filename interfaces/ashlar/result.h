@@ -1,5 +1,5 @@
 // Errors as values. Operating errors (a full disk, a bad request, damaged bytes) travel as Result;
-// broken truths of our own code are asserts. Names follow std::expected, which g++ 12 has only for C++23.
+// invariants of our own code are asserts. Names follow std::expected, which g++ 12 has only for C++23.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,12 @@
 
 namespace ashlar {
 
-/// Few, and each mapped in one place (kernel/host/front) to an error_code of the Thrift exception.
+/// Few, and each mapped in one place (kernel/host/thrift/error_code.h) to an error_code of the Thrift exception.
 enum class Code : std::uint8_t {
     invalid_request = 1,  ///< the caller must change the request; a retry cannot help
     unavailable,          ///< too few live replicas; nothing was written
     timed_out,            ///< the deadline passed; a write may still land
-    overloaded,           ///< a bound was met; retry after a pause
+    overloaded,           ///< a limit was reached; retry after a pause
     not_authorized,       ///< who you are does not allow this
     no_space,             ///< the disk reserve is reached; reads go on
     io,                   ///< the disk refused; after a failed sync writes stop for good
@@ -42,7 +42,7 @@ public:
 
     bool has_value() const { return held_.index() == 0; }
     explicit operator bool() const { return has_value(); }
-    /// Asking for the value of a failure is a broken truth: it stops the process in every build.
+    /// Asking for the value of a failure is a bug: it aborts the process in every build.
     T& value() { return has_value() ? std::get<0>(held_) : (std::abort(), std::get<0>(held_)); }
     const T& value() const { return has_value() ? std::get<0>(held_) : (std::abort(), std::get<0>(held_)); }
     T& operator*() { return value(); }

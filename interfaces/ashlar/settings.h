@@ -1,4 +1,4 @@
-// What may be set, and what was set. A plugin (and each room of the kernel) declares its settings as a table
+// What may be set, and what was set. A plugin, like the kernel, declares its settings as a table
 // of SettingSpec; the loader checks the operator's values against it, with file and line, before create().
 // The manual (ashlard --explain) is printed from the same tables.
 #pragma once
@@ -34,7 +34,7 @@ struct SettingSpec {
     const char* formerly = nullptr;  ///< its name in earlier versions, which still works with a warning; or nullptr
 };
 
-/// Checked values by name. Every name of the schema is present, so asking for another is a broken truth.
+/// Checked values by name. Every name of the schema is present, so asking for another aborts the process.
 class Settings {
 public:
     struct Value {

@@ -1,7 +1,7 @@
-// The words every contract shares: bytes, identities, time, tokens, keys.
+// The types that all contracts share: bytes, identities, time, tokens, keys.
 //
 // Everything here is a plain value without behaviour of its own, safe to copy and to read from any thread.
-// One word per thing: the glossary is section 1 of docs/architecture.md.
+// docs/architecture.md explains the terms.
 #pragma once
 
 #include <array>
@@ -38,7 +38,7 @@ struct Epoch {
     auto operator<=>(const Epoch&) const = default;
 };
 
-/// Who makes versions: one slice of one life of one node. A node that cannot prove that it remembers
+/// Who makes versions: one slice of one incarnation of one node. A node that cannot prove that it remembers
 /// every counter it used takes a new incarnation, so an actor never counts backwards. Slices are cut by the cluster: each
 /// is named after the epoch from which all nodes name versions with it; 0: the one before the first cut.
 struct Actor {
@@ -74,14 +74,14 @@ struct Instant {
 constexpr Instant operator+(Instant a, Duration d) { return Instant{a.us + d.us}; }
 constexpr Duration operator-(Instant a, Instant b) { return Duration{a.us - b.us}; }
 
-/// A moment of wall time, microseconds since 1970 UTC: for expiry and stamps people read. May jump.
+/// A moment of wall time, microseconds since 1970 UTC: for expiry and time stamps. May jump.
 struct WallTime {
     std::int64_t us = 0;
     auto operator<=>(const WallTime&) const = default;
 };
 constexpr WallTime operator+(WallTime a, Duration d) { return WallTime{a.us + d.us}; }
 
-/// Both clocks, read once per turn of the loop and handed down: nothing below kernel/host reads a clock.
+/// Both clocks, read once per turn of the event loop: nothing below kernel/host reads a clock.
 struct Now {
     Instant steady;
     WallTime wall;

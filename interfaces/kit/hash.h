@@ -1,5 +1,5 @@
-// The one hash of the house: XXH3, 64 bits for checksums, bloom filters and tokens, 128 for comparing sets of entries.
-// Not against malice.
+// The one hash function: XXH3, 64 bits for checksums, bloom filters and tokens, 128 for comparing sets of entries.
+// It is not cryptographic.
 // Source: Yann Collet, xxHash 0.8 (BSD-2), used header-only. Same value on every machine and compiler.
 #pragma once
 

@@ -1,12 +1,12 @@
-// What has been said for and against one peer, as it stands now: the bookkeeping every failure detector needs, so that
+// The evidence for and against one peer, as it stands now: the bookkeeping every failure detector needs, so that
 // plugins differ only in what they conclude from it.
 //
-// A sign of life is an answer, or a heartbeat counter that advanced, whichever way it came; an echo of an old counter
-// and hearsay are none. A failure speaks against the peer on its channel until an answer comes on the same channel; a
-// failure older than the latest sign of life is forgotten after a while, because a way nobody uses proves nothing.
-// An accusation stands until the peer is heard, the accuser takes it back, or it grows old.
+// A sign of life is an answer, or a heartbeat counter that advanced, on whichever channel; an old counter
+// and a report are none. A failure speaks against the peer on its channel until an answer comes on the same channel; a
+// failure older than the latest sign of life is forgotten after a while, because an unused channel proves nothing.
+// Another node's suspicion stands until the peer is heard, that node (the accuser) takes it back, or it grows old.
 //
-// Loop only, integers only. Memory is bounded: at most accusers_max accusers are kept, more would say nothing new.
+// Event loop only, integers only. At most accusers_max accusers are kept, since more would say nothing new.
 #pragma once
 
 #include <algorithm>
@@ -30,21 +30,21 @@ public:
     /// True if this is a sign of life.
     bool take(const Evidence& evidence, Instant now) {
         if (evidence.alive) return lives(evidence, now);
-        if (evidence.channel == Channel::word)
+        if (evidence.channel == Channel::report)
             accuse(evidence.witness, now);
         else if (evidence.channel != Channel::gossip)  // its silence is measured, not reported
-            way(evidence.channel).fail(now);
+            failures_on(evidence.channel).fail(now);
         return false;
     }
 
     Instant heard() const { return heard_; }        ///< the last sign of life on any channel
     Instant advanced() const { return advanced_; }  ///< the last heartbeat
 
-    /// Since when this node itself cannot use the peer though it lives: since a way of its own (probe, data path) had
-    /// failed for `patience` with no answer in between, while the peer was heard otherwise.
+    /// Since when this node itself cannot use the peer though it lives: since a channel of its own (probe, data path)
+    /// had failed for `patience` with no answer in between, while the peer was heard otherwise.
     std::optional<Instant> shut(Duration patience, Instant now) const {
         std::optional<Instant> since;
-        for (const Way& own : {probe_, data_path_}) {
+        for (const Failures& own : {probe_, data_path_}) {
             if (!speaks(own, patience + patience, now) || own.last - own.since < patience) continue;
             const Instant from = own.since + patience;
             if (!since || from < *since) since = from;
@@ -60,7 +60,7 @@ public:
         if (speaks(probe_, lasts, now)) out.push_back(Channel::probe);
         if (speaks(indirect_, lasts, now)) out.push_back(Channel::indirect);
         if (speaks(data_path_, lasts, now)) out.push_back(Channel::data_path);
-        if (accusers(lasts, now) > 0) out.push_back(Channel::word);
+        if (accusers(lasts, now) > 0) out.push_back(Channel::report);
         return out;
     }
     std::size_t accusers(Duration lasts, Instant now) const {
@@ -68,14 +68,14 @@ public:
             std::count_if(accusers_.begin(), accusers_.end(), [&](const auto& a) { return a.second + lasts > now; }));
     }
 
-    /// This node was away until now: the time does not count.
+    /// This node was paused until now: the time does not count.
     void slept(Duration away, Instant now) {
         for (Instant* moment : {&heard_, &advanced_, &probe_.since, &probe_.last, &indirect_.since, &indirect_.last,
                                 &data_path_.since, &data_path_.last})
             *moment = std::min(now, *moment + away);
         for (auto& [accuser, when] : accusers_) when = std::min(now, when + away);
     }
-    /// Nothing was said: the peer begins anew, but its old heartbeats stay old.
+    /// Forgets all evidence: the peer begins anew, but its old heartbeats stay old.
     void acquit(Instant now) {
         heard_ = advanced_ = now;
         probe_ = indirect_ = data_path_ = {};
@@ -84,10 +84,10 @@ public:
 
 private:
     /// Failures that follow each other on one channel.
-    struct Way {
+    struct Failures {
         bool failing = false;
         Instant since, last;
-        /// What failed while the peer was not heard at all was the peer's silence, not this way's fault.
+        /// What failed while the peer was not heard at all was the peer's silence, not this channel's fault.
         void heard_again(Instant heard_before, Instant now) {
             if (heard_before < since) since = now;
         }
@@ -97,14 +97,14 @@ private:
             last = now;
         }
     };
-    Way& way(Channel channel) {
+    Failures& failures_on(Channel channel) {
         return channel == Channel::probe ? probe_ : channel == Channel::indirect ? indirect_ : data_path_;
     }
-    bool speaks(const Way& way, Duration lasts, Instant now) const {
-        return way.failing && (way.last + lasts > now || heard_ <= way.last);
+    bool speaks(const Failures& failures, Duration lasts, Instant now) const {
+        return failures.failing && (failures.last + lasts > now || heard_ <= failures.last);
     }
     bool lives(const Evidence& evidence, Instant now) {
-        if (evidence.channel == Channel::word) {
+        if (evidence.channel == Channel::report) {
             accusers_.erase(evidence.witness);
             return false;
         }
@@ -113,9 +113,9 @@ private:
             heartbeat_ = evidence.heartbeat;
             advanced_ = now;
         } else {
-            way(evidence.channel) = {};
+            failures_on(evidence.channel) = {};
         }
-        for (Way* own : {&probe_, &data_path_}) own->heard_again(heard_, now);
+        for (Failures* own : {&probe_, &data_path_}) own->heard_again(heard_, now);
         heard_ = now;
         accusers_.clear();  // they spoke of a silence that has ended
         return true;
@@ -126,12 +126,12 @@ private:
 
     std::uint64_t heartbeat_ = 0;
     Instant heard_, advanced_;
-    Way probe_, indirect_, data_path_;
+    Failures probe_, indirect_, data_path_;
     std::map<NodeId, Instant> accusers_;
 };
 
 /// The usual time of answers: a moving mean in which the newest counts for a sixteenth. 0 before the first.
-class Usual {
+class MeanRoundTrip {
 public:
     void take(Duration round_trip) {
         const std::int64_t us = std::clamp<std::int64_t>(round_trip.us, 0, seconds(3600).us);
@@ -149,7 +149,7 @@ private:
 
 /// Whether a peer's answers have become slow: five slow ones more than quick ones make it so, and it stays so until
 /// the quick ones have made up for nearly all of that. One stray answer in five, as under loss, does not.
-class Pace {
+class Slowness {
 public:
     /// Answers that took `slow_from` or longer are slow; the others teach what is usual.
     void take(Duration round_trip, Duration slow_from, Instant now) {
@@ -167,17 +167,21 @@ public:
     bool slow() const { return slow_; }
     Instant since() const { return since_; }  ///< when it last became slow or quick
     /// How long an answer of this peer takes to be slow: `factor` times as long as usual, for itself or, while little
-    /// is known of it, for the fleet, and `floor` at least.
-    Duration slow_from(const Usual& fleet, std::int64_t factor, Duration floor) const {
-        const Usual& usual = usual_.known() ? usual_ : fleet;
+    /// is known of it, for all peers, and `floor` at least.
+    Duration slow_from(const MeanRoundTrip& fleet, std::int64_t factor, Duration floor) const {
+        const MeanRoundTrip& usual = usual_.known() ? usual_ : fleet;
         return usual.known() ? std::max(floor, Duration{usual.value().us * factor}) : seconds(3600);
     }
 
 private:
-    Usual usual_;
+    MeanRoundTrip usual_;
     int score_ = 0;
     bool slow_ = false;
     Instant since_;
 };
+
+// Their names in earlier releases.
+using Usual = MeanRoundTrip;
+using Pace = Slowness;
 
 }  // namespace ashlar::kit

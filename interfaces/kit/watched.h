@@ -1,10 +1,10 @@
 // One peer as a detector that goes by silence sees it, with the probes of those in doubt and this node's own pauses:
-// what such detectors share, so that they differ only in how long a silence they bear.
+// what such detectors share, so that they differ only in how long a silence they tolerate.
 //
 // Since when a peer is suspect is the detector's to say: the functions take it as `suspect_from(peer, now)`, later than
 // `now` for a peer that is not.
 //
-// Loop only, integers only.
+// Event loop only, integers only.
 #pragma once
 
 #include <algorithm>
@@ -54,7 +54,7 @@ struct Watched {
 
     std::uint32_t incarnation;
     Testimony said;
-    Pace pace;
+    Slowness pace;
     Instant alive;       ///< since when it is not suspect
     bool asked = false;  ///< a probe is out and nothing has come back
 };
@@ -73,8 +73,8 @@ std::vector<Probe> probe_unwell(std::map<NodeId, Peer>& peers, Duration timeout,
     return out;
 }
 
-/// This node was away until now: that is nobody's silence, and after a pause as long as `patience` every peer that was
-/// not suspect starts anew.
+/// This node was paused until now: that is nobody's silence, and after a pause as long as `patience` every peer that
+/// was not suspect starts anew.
 template <class Peer, class SuspectFrom>
 void wake(std::map<NodeId, Peer>& peers, Duration away, Duration patience, Instant now,
           const SuspectFrom& suspect_from) {

@@ -1,4 +1,5 @@
-// Bounds and habits of a node, from the config (kernel/host/config fills it; the names are its keys).
+// The limits of a node. Most are settings: host/config/config_schema.cc has a row for each, and takes its default from
+// here.
 #pragma once
 
 #include <cstdint>
@@ -17,22 +18,22 @@ struct Limits {
     std::uint32_t page_entries = 1000;           ///< scan: default and ceiling
     std::uint32_t page_bytes = 4 * 1024 * 1024;  ///< scan: a page ends when it is so large; multi_get: four of them
     std::uint64_t scan_bytes = 64ull << 20;      ///< memory for the scans of all clients; as much for other nodes'
-    std::uint32_t requests_in_flight = 10'000;   ///< orders that wait for disk or peers; more are refused
+    std::uint32_t requests_in_flight = 10'000;   ///< those that wait for disk or peers; more are refused
     /// With less free disk no backup begins, since its checkpoint keeps files that compaction replaces.
     std::uint64_t backup_room_bytes = 0;
     std::uint64_t hint_bytes = 1ull << 30;  ///< kept for absent owners
     std::uint32_t context_actors = 16;      ///< a key that names more of them loses those that are over
-    Duration clock_skew = seconds(60);      ///< how far the nodes' clocks may be apart where stamps decide
-    Duration speculative_read_after =
-        milliseconds(50);  ///< a replica silent for so long gets help from another, or sooner
+    Duration clock_skew = seconds(60);      ///< how far the nodes' clocks may be apart where time stamps decide
+    /// If a replica is silent for so long, another one is asked, too.
+    Duration speculative_read_after = milliseconds(50);
     Duration background_backoff_p99 = milliseconds(50);  ///< background work yields when clients wait longer than this
     std::uint64_t maintain_slice_bytes = 4 * 1024 * 1024;
     Sync sync = Sync::always;  ///< what Sync::table_default means
     Duration sync_interval = milliseconds(1000);
     Duration write_interval = milliseconds(10);  ///< how long interval and never may stay in process memory
-    Duration tombstone_grace = seconds(600);     ///< no tombstone is forgotten sooner; also the window of request ids
+    Duration tombstone_grace = seconds(600);     ///< no tombstone is purged sooner; also the window of request ids
     Duration convergence_target = seconds(60);   ///< how old the last proof that replicas are equal may become
-    DayWindow repair_window;                     ///< when rounds nobody hurries may begin
+    DayWindow repair_window;                     ///< when routine comparisons may begin
     std::uint32_t keys_per_bucket = 1000;        ///< of the hash trees, about
 };
 

@@ -365,6 +365,9 @@ class ReleasedWords(unittest.TestCase):
     def test_modules_that_were_built_for_0_4_0_are_loaded(self):
         self.serve_modules_built_for("f2ee9161", "0_4")
 
+    def test_modules_that_were_built_for_0_6_0_are_loaded(self):
+        self.serve_modules_built_for("6073c339", "0_6")
+
     def serve_modules_built_for(self, commit, release):
         history = subprocess.run(["git", "-C", ROOT, "archive", commit, "interfaces"], capture_output=True)
         if history.returncode != 0:

@@ -24,7 +24,8 @@ constexpr const char* name = "rack_aware";
 
 class RackAware final : public Replicator {
 public:
-    void walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept override {
+    void walk(const Ring& ring, Token token, const Replication& replication,
+              PreferenceList& walk) const noexcept override {
         walk.nodes.clear();
         std::vector<NodeId> others;
         std::set<std::pair<View, View>> racks;

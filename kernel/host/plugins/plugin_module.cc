@@ -27,20 +27,20 @@ constexpr std::uint32_t settings_max = 1000;
 
 /// What a module of this kind may have been built for: the present headers, then earlier ones
 /// (interfaces/fingerprint.py).
-std::array<std::string_view, 3> contracts_of(PluginKind kind) {
+std::array<std::string_view, 4> contracts_of(PluginKind kind) {
+    using namespace fingerprint;
     switch (kind) {
         case PluginKind::partitioner:
-            return {fingerprint::partitioner, fingerprint::partitioner_0_4, fingerprint::partitioner_0_2};
+            return {fingerprint::partitioner, partitioner_0_6, partitioner_0_4, partitioner_0_2};
         case PluginKind::replicator:
-            return {fingerprint::replicator, fingerprint::replicator_0_4, fingerprint::replicator_0_2};
+            return {fingerprint::replicator, replicator_0_6, replicator_0_4, replicator_0_2};
         case PluginKind::failure_detector:
-            return {fingerprint::failure_detector, fingerprint::failure_detector_0_4,
-                    fingerprint::failure_detector_0_2};
+            return {fingerprint::failure_detector, failure_detector_0_6, failure_detector_0_4, failure_detector_0_2};
         case PluginKind::conflict_resolver:
-            return {fingerprint::conflict_resolver, fingerprint::conflict_resolver_0_4,
-                    fingerprint::conflict_resolver_0_2};
+            return {fingerprint::conflict_resolver, conflict_resolver_0_6, conflict_resolver_0_4,
+                    conflict_resolver_0_2};
         case PluginKind::storage_engine:
-            return {fingerprint::storage_engine, fingerprint::storage_engine_0_4, fingerprint::storage_engine_0_2};
+            return {fingerprint::storage_engine, storage_engine_0_6, storage_engine_0_4, storage_engine_0_2};
     }
     return {};
 }

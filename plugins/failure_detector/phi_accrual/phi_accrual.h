@@ -70,7 +70,7 @@ private:
     Thresholds thresholds_;
     std::int64_t suspect_y_milli_, down_y_milli_;  ///< the deviations at which phi reaches the thresholds
     std::map<NodeId, Peer> peers_;
-    kit::Usual fleet_;
+    kit::MeanRoundTrip fleet_;
     Instant next_probes_;
     Instant teaches_from_;  ///< heartbeats that gathered while this node slept come in a burst and teach nothing
 };

@@ -48,7 +48,7 @@ void Swim::heard(NodeId id, const Evidence& evidence, Instant now) noexcept {
         case Channel::data_path:
             peer.look = true;
             break;
-        case Channel::word:
+        case Channel::report:
             peer.look = true;
             confirm(peer, now);
             break;

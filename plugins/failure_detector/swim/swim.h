@@ -55,7 +55,7 @@ private:
     struct Peer {
         std::uint32_t incarnation;
         kit::Testimony said;
-        kit::Pace pace;
+        kit::Slowness pace;
         Instant alive;   ///< since when it is not suspect
         Instant probed;  ///< when it was last probed
         std::optional<Suspicion> suspicion;
@@ -90,7 +90,7 @@ private:
     std::map<NodeId, Round> rounds_;
     Turns turns_;
     Doubt doubt_;
-    kit::Usual fleet_;
+    kit::MeanRoundTrip fleet_;
     Instant next_period_;
 };
 

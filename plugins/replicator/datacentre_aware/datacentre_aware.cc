@@ -88,7 +88,8 @@ Result<std::vector<Need>> each(std::vector<Need> groups) {
 
 }  // namespace
 
-void DatacentreAware::walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept {
+void DatacentreAware::walk(const Ring& ring, Token token, const Replication& replication,
+                           PreferenceList& walk) const noexcept {
     walk.nodes.clear();
     std::vector<Centre> centres = centres_from(ring, token);
     auto unwanted = std::stable_partition(centres.begin(), centres.end(),

@@ -26,7 +26,8 @@ inline constexpr std::size_t datacentres_max = 64;
 
 class DatacentreAware final : public Replicator {
 public:
-    void walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept override;
+    void walk(const Ring& ring, Token token, const Replication& replication,
+              PreferenceList& walk) const noexcept override;
     Result<std::vector<Need>> needs(const Consistency& consistency, const Ring& ring, const Replication& replication,
                                     View datacentre) const noexcept override;
     /// Counts from 1 to replicas_max, data centres named once each and in order.

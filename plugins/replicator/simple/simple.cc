@@ -27,7 +27,7 @@ std::uint32_t owners_of(const Ring& ring, const Replication& replication) {
 
 }  // namespace
 
-void Simple::walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept {
+void Simple::walk(const Ring& ring, Token token, const Replication& replication, PreferenceList& walk) const noexcept {
     walk.nodes.clear();
     for (const std::size_t at : kit::clockwise(ring, token)) walk.nodes.push_back(ring.members[at].node);
     walk.owners = std::min(replication.replicas, static_cast<std::uint32_t>(walk.nodes.size()));

@@ -18,7 +18,8 @@ inline constexpr std::uint32_t replicas_max = 64;
 
 class Simple final : public Replicator {
 public:
-    void walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept override;
+    void walk(const Ring& ring, Token token, const Replication& replication,
+              PreferenceList& walk) const noexcept override;
     Result<std::vector<Need>> needs(const Consistency& consistency, const Ring& ring, const Replication& replication,
                                     View datacentre) const noexcept override;
     Result<void> check(const Replication& replication) const noexcept override;
