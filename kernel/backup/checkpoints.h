@@ -33,7 +33,14 @@ public:
 
     /// `disk` is the engine's; nullptr: there are no checkpoints.
     Checkpoints(StorageEngine& engine, Disk* disk, port::Works& works, Log& log, Meter& meter)
-        : engine_(engine), disk_(disk), works_(works), log_(log), last_backup_(meter.counter("last_backup_s")) {}
+        : engine_(engine),
+          disk_(disk),
+          works_(works),
+          log_(log),
+          last_backup_(
+              meter.metric("ashlar_last_backup_timestamp_seconds",
+                           "When the last backup with every acknowledged write was completed, since 1970; 0: never.",
+                           "last_backup_s")) {}
 
     /// Makes one, tells of one, or removes it, as the request says.
     void handle(const port::Turn& turn, const port::AdminRequest& request);

@@ -36,7 +36,11 @@ Consensus::Consensus(Parts parts)
                  [this](const port::Turn& turn, const ledger::Agreed& decided, Then then) {
                      learn(turn, decided, true, std::move(then));
                  }}),
-      counters_{parts_.meter.counter("accord_refused"), parts_.meter.counter("consensus_invariant_violations")} {}
+      counters_{
+          parts_.meter.metric("ashlar_consensus_refusals_total", "Refused messages of consensus.", "accord_refused"),
+          parts_.meter.metric("ashlar_consensus_invariant_violations_total",
+                              "Two states under one epoch, which must not happen.", "consensus_invariant_violations",
+                              "accord_broken_truths")} {}
 
 void Consensus::propose(const port::Turn& turn, Edit edit, Instant deadline, Then then, std::vector<NodeId> dead) {
     if (deadline <= Instant{}) deadline = turn.now.steady + parts_.rules.usual_deadline;

@@ -47,10 +47,12 @@ Hints::Hints(StorageEngine& engine, port::Works& works, member::Members& members
       catalogue_(catalogue),
       limits_(limits),
       log_(log),
-      stored_(meter.counter("hints_stored")),
-      delivered_(meter.counter("hints_delivered")),
-      dropped_(meter.counter("hints_dropped")),
-      rerouted_(meter.counter("hints_rerouted")),
+      stored_(meter.metric("ashlar_hints_stored_total", "Hints stored for owners that missed a write.", "hints_stored",
+                           "hints_kept")),
+      delivered_(meter.metric("ashlar_hints_delivered_total", "Hints delivered to their owners.", "hints_delivered",
+                              "hints_paid")),
+      dropped_(meter.metric("ashlar_hints_dropped_total", "Hints without space; anti-entropy repairs these writes.")),
+      rerouted_(meter.metric("ashlar_hints_rerouted_total", "Hints that went to the owners of a later ring.")),
       refs_(first_ref) {}
 
 Result<void> Hints::admit(const tables::HintWrite& record) {

@@ -1,16 +1,29 @@
-// The counters of a node by name. counter() may lock and allocate; counting never does. Any thread. Counters live as
-// long as this object.
+// The counters of a node by name, with their descriptions. Getting one may lock and allocate; counting never does. Any
+// thread. Counters and descriptions live as long as this object.
 #pragma once
 
 #include <map>
 #include <mutex>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "ashlar/host.h"
 
 namespace ashlar::host {
+
+/// The metric of all figures that nobody has described.
+inline constexpr View plugin_value = "ashlar_plugin_value";
+
+/// A number for status and /metrics. Meter::describe() explains the texts.
+struct Figure {
+    std::string name;
+    std::int64_t value = 0;
+    View metric = plugin_value;
+    View help = {};
+    View formerly = {};
+
+    auto operator<=>(const Figure&) const = default;
+};
 
 class Metrics final : public Meter {
 public:
@@ -19,19 +32,38 @@ public:
         auto found = counters_.find(name);
         return found != counters_.end() ? found->second : counters_[std::string(name)];
     }
-    /// All counters, sorted by name.
-    std::vector<std::pair<std::string, std::int64_t>> figures() const {
+    void describe(View name, View metric, View help, View formerly) noexcept override {
         std::lock_guard lock(mutex_);
-        std::vector<std::pair<std::string, std::int64_t>> out;
+        descriptions_.emplace(name, Description{std::string(metric), std::string(help), std::string(formerly)});
+    }
+    /// All counters, sorted by name.
+    std::vector<Figure> figures() const {
+        std::lock_guard lock(mutex_);
+        std::vector<Figure> out;
         out.reserve(counters_.size());
         for (const auto& [name, counter] : counters_)
-            out.emplace_back(name, counter.value.load(std::memory_order_relaxed));
+            out.push_back(described(name, counter.value.load(std::memory_order_relaxed)));
         return out;
+    }
+    /// A number that is kept elsewhere, such as a fact of the storage engine, with the description of its name.
+    Figure figure(const std::string& name, std::int64_t value) const {
+        std::lock_guard lock(mutex_);
+        return described(name, value);
     }
 
 private:
+    struct Description {
+        std::string metric, help, formerly;
+    };
+    Figure described(const std::string& name, std::int64_t value) const {
+        const auto found = descriptions_.find(name);
+        if (found == descriptions_.end()) return {name, value};
+        return {name, value, found->second.metric, found->second.help, found->second.formerly};
+    }
+
     mutable std::mutex mutex_;
     std::map<std::string, Counter, std::less<>> counters_;
+    std::map<std::string, Description, std::less<>> descriptions_;
 };
 
 }  // namespace ashlar::host

@@ -180,8 +180,8 @@ void tell_convergence(const NodeInfo& at, const node::Facts& facts, StatusFacts&
 
 /// Adds the figures of repair, which are states rather than counts of events.
 void add_repair_figures(const repair::Convergence& from, StatusFacts& out) {
-    auto add = [&](std::string name, auto figure) {
-        out.counters.emplace_back(std::move(name), static_cast<std::int64_t>(figure));
+    auto add = [&](std::string name, auto figure, View metric = {}, View help = {}) {
+        out.counters.push_back({std::move(name), static_cast<std::int64_t>(figure), metric, help});
     };
     std::uint64_t partitions = 0;
     std::uint64_t never_proven = 0;
@@ -193,7 +193,8 @@ void add_repair_figures(const repair::Convergence& from, StatusFacts& out) {
     add("repair_convergence_target_ms", out.convergence_target.us / 1000);
     add("repair_partitions", partitions);
     add("repair_partitions_never_proven", never_proven);
-    add("repair_rounds_equal", from.rounds_equal);
+    add("repair_rounds_equal", from.rounds_equal, "ashlar_repair_rounds_equal_total",
+        "Comparisons without a difference.");
     add("repair_tombstones_waiting", from.waiting_tombstones);
     std::sort(out.counters.begin(), out.counters.end());
 }

@@ -66,7 +66,8 @@ Result<void> StartingNode::open() {
     if (!opened) return opened.error();
     if (!answers) return answers;
     DataDirectory& directory = process.directory.emplace(std::move(*opened));
-    directory.engine->tell_size(process.meter.counter("disk_size_bytes"));
+    directory.engine->tell_size(process.meter.metric("ashlar_disk_size_bytes",
+                                                     "Size of the disk of the data, without what only root may fill."));
     auto read = ledger::Ledger::open(*directory.own);
     if (!read) return read.error();
     ledger = std::move(*read);

@@ -109,8 +109,10 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
 
 CompatibilityCheck::CompatibilityCheck(Log& log, Meter& meter)
     : log_(log),
-      refusals_(meter.counter("member_entries_refused")),
-      malformed_(meter.counter("member_entries_malformed")) {}
+      refusals_(meter.metric(R"(ashlar_gossip_entries_refused_total{reason="rejected"})",
+                             "News about nodes that were refused.", "member_entries_refused")),
+      malformed_(meter.metric(R"(ashlar_gossip_entries_refused_total{reason="malformed"})",
+                              "News about nodes that were refused.", "member_entries_malformed")) {}
 
 CompatibilityCheck::Answer CompatibilityCheck::judge(const wire::RosterEntry& ours, const wire::RosterEntry& theirs,
                                                      bool by_itself, View cluster, Instant now) {

@@ -34,17 +34,24 @@ constexpr std::size_t looks_max = 16;
 }  // namespace
 
 Counters::Counters(Meter& meter)
-    : rounds(meter.counter("member_rounds")),
-      probes(meter.counter("member_probes")),
-      probes_failed(meter.counter("member_probes_failed")),
-      stalls(meter.counter("member_pauses")),
-      duplicates(meter.counter("member_duplicate_names")),
-      rejected(meter.counter("member_rejected")),
-      unconfirmed(meter.counter("member_claims_verified")),
-      marked_down(meter.counter("member_marked_down")),
-      known(meter.counter("member_known")),
-      suspect(meter.counter("member_suspect")),
-      down(meter.counter("member_down")) {}
+    : rounds(meter.metric("ashlar_gossip_rounds_total", "Rounds of gossip.", "member_rounds")),
+      probes(meter.metric("ashlar_probes_total", "Probes of silent nodes.", "member_probes")),
+      probes_failed(meter.metric("ashlar_probes_failed_total", "Probes without an answer.", "member_probes_failed")),
+      stalls(meter.metric("ashlar_pauses_total", "Times this node was paused for more than a second.", "member_pauses",
+                          "member_stalls")),
+      duplicates(meter.metric("ashlar_duplicate_names_total", "Nodes with the name of another one.",
+                              "member_duplicate_names", "member_namesakes")),
+      rejected(meter.metric("ashlar_nodes_rejected_total",
+                            "Nodes that were rejected, such as those with other plugins.", "member_rejected",
+                            "member_turned_away")),
+      unconfirmed(meter.metric("ashlar_down_reports_verified_total",
+                               "Reports of other nodes about a node that is down, which this node verified.",
+                               "member_claims_verified", "member_doubted")),
+      marked_down(meter.metric("ashlar_nodes_marked_down_total", "Nodes that this one found to be down.",
+                               "member_marked_down", "member_condemned")),
+      known(meter.status_only("member_known")),
+      suspect(meter.status_only("member_suspect")),
+      down(meter.status_only("member_down")) {}
 
 std::string called(const wire::RosterEntry& entry) {
     return kit::text(printable(entry.name), " (", kit::hex16(entry.node.value), ")");

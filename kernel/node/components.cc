@@ -66,7 +66,7 @@ Node::Components::Components(Parts given)
       checkpoints(engine, parts.engine_disk, works, *parts.log, *parts.meter),
       jobs(catalogue, engine, maintenance, anti_entropy, block_repair, missing, changes),
       saved_trees(parts, forest, works, changes),
-      scans(parts.meter->counter("repair_scans")) {
+      scans(parts.meter->metric("ashlar_repair_scans_total", "Buckets of the hash trees that were scanned.")) {
     fence.connect(consensus);
     catalogue.replace(changes.state().agreed);
     // Before there is a ring, its first table needs this one.

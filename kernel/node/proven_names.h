@@ -18,7 +18,12 @@ namespace ashlar::node {
 class ProvenNames {
 public:
     ProvenNames(const ledger::Changes& changes, const member::Members& members, Log& log, Meter& meter)
-        : changes_(changes), members_(members), log_(log), refused_(meter.counter("messages_refused_name")) {}
+        : changes_(changes),
+          members_(members),
+          log_(log),
+          refused_(meter.metric("ashlar_peer_messages_refused_total",
+                                "Messages of a node that spoke in the name of another one.", "messages_refused_name")) {
+    }
 
     /// False: the message is to be discarded.
     bool admits(const port::Heard& heard, const Ring& ring, Instant now);

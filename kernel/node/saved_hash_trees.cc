@@ -25,7 +25,10 @@ void SavedHashTrees::plant(const port::Turn& turn, const tables::Catalogue& cata
     std::size_t known = 0;
     for (const auto& [table, tree] : *trees) known += tree.known_buckets();
     forest_.plant(std::move(*trees));
-    parts_.meter->counter("hash_buckets_restored").set(static_cast<std::int64_t>(known));
+    parts_.meter
+        ->metric("ashlar_hash_buckets_restored", "Buckets of the hash trees known from the last clean stop.",
+                 "hash_buckets_restored", "repair_buckets_kept")
+        .set(static_cast<std::int64_t>(known));
     parts_.log->write(LogLevel::info,
                       kit::text("hash trees: ", known, " of ", forest_.buckets(), " buckets were restored"));
 }

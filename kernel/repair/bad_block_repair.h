@@ -30,7 +30,10 @@ public:
           catalogue_(catalogue),
           hints_(hints),
           log_(log),
-          discarded_count_(meter.counter("blocks_discarded")) {}
+          discarded_count_(
+              meter.metric("ashlar_blocks_discarded_total",
+                           "Blocks with a wrong checksum, discarded to fetch their data from other replicas.",
+                           "blocks_discarded", "blocks_given_up")) {}
 
     void pump(const port::Turn& turn);
     Instant due() const { return look_at_; }

@@ -78,7 +78,7 @@ class Metrics(unittest.TestCase):
 
     def test_every_counter_and_all_that_dashboard_and_rules_name_is_a_metric(self):
         names = {name for name, _ in metrics(self.cluster.daemons[2])}
-        self.assertNotIn("ashlar_plugin_value", names, "a counter is missing in kernel/host/http/counter_metrics.cc")
+        self.assertNotIn("ashlar_plugin_value", names, "a counter has no description, or a bad one: see Meter::metric")
         for path in (DASHBOARD, RULES):
             with open(path, encoding="utf-8") as text:
                 used = set(re.findall(r"\b(?:ashlar|process)_[a-z_]+(?=\{|\[)", text.read()))

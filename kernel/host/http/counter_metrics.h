@@ -1,18 +1,15 @@
 // The counters of `ashlar status --counters` and the figures of the storage engine as Prometheus metrics. Pure.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <utility>
-#include <vector>
+#include <span>
 
 #include "host/http/metric_text.h"
+#include "host/metrics.h"
 
 namespace ashlar::host {
 
-using Figures = std::vector<std::pair<std::string, std::int64_t>>;
-
-/// Figures that are not known here, such as those of other plugins, become ashlar_plugin_value{name="..."}.
-void write_counters(const Figures& figures, MetricText& out);
+/// Prometheus refuses a whole page for one bad line. So a figure becomes ashlar_plugin_value{name="..."} not only
+/// without a description, but also if its metric is malformed, or is that of another figure or of what `out` has.
+void write_counters(std::span<const Figure> figures, MetricText& out);
 
 }  // namespace ashlar::host

@@ -6,6 +6,7 @@
 
 #include "host/http/http_connection.h"
 #include "host/net/bound_port.h"
+#include "host/net/port_counters.h"
 
 namespace ashlar::host {
 namespace {
@@ -19,10 +20,10 @@ HttpServer::HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits l
       pages_(std::move(pages)),
       limits_(limits),
       security_(security),
-      accepted_(meter.counter("front_http_accepted")),
-      refused_(meter.counter("front_http_refused_connections")),
-      failed_(meter.counter("front_http_accept_failed")),
-      open_(meter.counter("front_http_open")),
+      accepted_(PortCounters(meter, "http").accepted()),
+      refused_(PortCounters(meter, "http").refused("connections")),
+      failed_(PortCounters(meter, "http").accept_failed()),
+      open_(PortCounters(meter, "http").open()),
       acceptor_(reactor.io()),
       ticker_(reactor.io()) {}
 

@@ -46,6 +46,7 @@ MetricText& MetricText::value(Duration time, View labels, View suffix) {
 
 void MetricText::begin(View name, View type, View help) {
     name_ = name;
+    names_.insert(name_);
     text_ += kit::text("# HELP ", name, " ", help, "\n# TYPE ", name, " ", type, "\n");
 }
 

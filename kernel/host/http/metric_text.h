@@ -8,6 +8,7 @@
 #include <concepts>
 #include <cstdint>
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -37,6 +38,7 @@ public:
     /// A share: `milli` thousandths.
     MetricText& ratio(std::uint32_t milli) { return value(Duration{std::int64_t{milli} * 1000}); }
 
+    bool has(View metric) const { return names_.contains(metric); }
     const std::string& text() const { return text_; }
 
 private:
@@ -45,6 +47,7 @@ private:
 
     std::string text_;
     std::string name_;
+    std::set<std::string, std::less<>> names_;
 };
 
 /// Such as "0.0025".

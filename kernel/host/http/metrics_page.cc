@@ -189,9 +189,7 @@ std::string metrics_page(const MetricsFacts& facts) {
     write_tables(facts, out);
     write_replication(facts, out);
     write_security(status.security, out);
-    Figures figures = status.counters;
-    figures.insert(figures.end(), status.engine.facts.begin(), status.engine.facts.end());
-    write_counters(figures, out);
+    write_counters(status.counters, out);
     out.metric("process_start_time_seconds", "When the node started, since 1970.").value(Duration{facts.started.us});
     out.metric("process_cpu_seconds_total", "CPU time of all threads.").value(facts.process.cpu);
     out.metric("process_open_fds", "Open files and connections.").value(facts.process.open_descriptors);

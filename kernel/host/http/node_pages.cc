@@ -55,7 +55,8 @@ HttpResponse NodePages::page(View path) {
 }
 
 HttpResponse NodePages::metrics() {
-    const StatusFacts status = info_.status(true);
+    StatusFacts status = info_.status(true);
+    for (const auto& [name, value] : status.engine.facts) status.counters.push_back(node_.meter.figure(name, value));
     const std::optional<TableSizes> sizes = info_.table_sizes();
     const MetricsFacts facts{status,
                              requests_,

@@ -139,6 +139,7 @@ void BackgroundGateway::accept() {
         if (!acceptor_.is_open()) return;
         if (!error) welcome(std::move(socket));
         if (!error || error == boost::asio::error::connection_aborted) return accept();
+        notes_.counters().accept_failed.add();
         pause_.expires_after(no_room_rest);
         pause_.async_wait([this](const error_code& stopped) {
             if (!stopped) accept();
@@ -302,6 +303,7 @@ void BackgroundGateway::dial(const Shared& opening) {
     error_code bad;
     const tcp::endpoint to(boost::asio::ip::make_address(there ? there->host : "", bad), there ? there->port : 0);
     if (bad) return refuse(opening, PeerProblem::dial_failed, "cannot be reached: not an IP address with a port");
+    notes_.counters().dialled.add();
     opening->node.async_connect(to, [this, opening](const error_code& refused) {
         if (opening->is_closed) return;
         if (refused)

@@ -24,8 +24,8 @@ BackgroundInbound::BackgroundInbound(PeerContext shared, const PeerLimits& limit
     : shared_(shared),
       limits_(limits),
       notes_(notes),
-      open_(shared.meter.counter("background_open")),
-      unread_(shared.meter.counter("background_unread_bytes")),
+      open_(notes.counters().open),
+      unread_(notes.counters().unread_bytes),
       timer_(shared.reactor.io()) {}
 
 Result<void> BackgroundInbound::watch(zmq::context_t& context, ZmqSocket& ear) {
@@ -70,7 +70,7 @@ void BackgroundInbound::came(int descriptor) {
                           0,
                           0,
                           true};
-    notes_.count("accepted");
+    notes_.counters().accepted.add();
     Share& share = shares_[connection.from.address];
     const PeerProblem why = welcome_ >= limits_.connections ? PeerProblem::refused_connections
                             : share.visitors >= limits_.connections_per_address

@@ -49,7 +49,7 @@ Result<ParsedAddress> parse(View address) {
 BackgroundSenders::BackgroundSenders(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes,
                                      zmq::context_t& context, DnsResolver::LookUp look_up)
     : shared_(shared),
-      bytes_out_(shared.meter.counter("background_bytes_out")),
+      unexpected_(notes.counters().port.refused("unexpected_direction", "background_refused_backwards")),
       notes_(notes),
       context_(context),
       stale_(limits.stale),
@@ -78,10 +78,10 @@ bool BackgroundSenders::add(Sender& sender, const port::Peer& to, const wire::Me
 bool BackgroundSenders::send(const port::Peer& to, const wire::Message& message) {
     Sender* sender = sender_to(to.address);
     if (sender == nullptr || !add(*sender, to, message)) {
-        notes_.count("not_taken");
+        notes_.counters().not_taken.add();
         return false;
     }
-    notes_.count("messages_out");
+    notes_.counters().messages_out.add();
     sender->used = now();
     if (!sender->dirty) {
         sender->dirty = true;
@@ -169,7 +169,7 @@ void BackgroundSenders::speak(Sender& sender) {
         for (int n = 0; n < said_at_once && sender.socket->readable(); ++n) {
             zmq::message_t unexpected;
             if (!sender.socket->receive(unexpected)) break;
-            notes_.count("refused_unexpected_direction");
+            unexpected_.add();
         }
         if (sender.frame.empty()) {
             sender.frame.swap(sender.next);
@@ -178,8 +178,8 @@ void BackgroundSenders::speak(Sender& sender) {
             sender.waiting_since = now();
         }
         if (sender.socket->send(sender.frame)) {
-            bytes_out_.add(static_cast<std::int64_t>(sender.frame.size()));
-            notes_.count("frames_out");
+            notes_.counters().bytes_out.add(static_cast<std::int64_t>(sender.frame.size()));
+            notes_.counters().frames_out.add();
             sender.frame.clear();
             sender.greets = false;
             sender.is_doubted = false;

@@ -78,7 +78,7 @@ private:
     Instant now() { return shared_.reactor.now().steady; }
 
     PeerContext shared_;
-    Meter::Counter& bytes_out_;
+    Meter::Counter& unexpected_;
     PeerErrorLog& notes_;
     PeerSelf self_;
     BackgroundGateway* gateway_ = nullptr;

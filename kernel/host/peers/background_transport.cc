@@ -28,7 +28,8 @@ int descriptor_of(zmq::message_t& part) {
 BackgroundTransport::BackgroundTransport(PeerContext shared, const PeerLimits& limits, DnsResolver::LookUp look_up)
     : shared_(shared),
       limits_(limits),
-      notes_(shared.meter, shared.log, "background", {"accepted", "not_taken", "frames_of_this_node"}),
+      notes_({shared.meter, "background", "background"}, shared.log),
+      own_frames_(shared.meter.status_only("background_frames_of_this_node")),
       retry_(shared.reactor.io()),
       connections_(shared, limits, notes_),
       senders_(shared, limits, notes_, context_, std::move(look_up)) {}
@@ -153,11 +154,12 @@ void BackgroundTransport::take_frame(View frame, const std::string& from, View p
     // the latter from its gossip.
     const bool is_own = reader->sender().node == self_.sender.node;
     reaches_itself_ = reaches_itself_ || reader->sender() == self_.sender;
-    notes_.count(is_own ? "frames_of_this_node" : "frames_in");
+    (is_own ? own_frames_ : notes_.counters().frames_in).add();
+    notes_.counters().bytes_in.add(static_cast<std::int64_t>(frame.size()));
     while (reader->next(message_)) {
         if (std::holds_alternative<wire::Greeting>(message_)) continue;
         if (is_own && !std::holds_alternative<wire::GossipDelta>(message_)) continue;
-        notes_.count("messages_in");
+        notes_.counters().messages_in.add();
         shared_.handler.heard(reader->sender(), proven_name, port::Channel::background, message_);
     }
     if (reader->bad()) refuse(PeerProblem::refused_malformed, "malformed messages in a frame with a valid checksum");

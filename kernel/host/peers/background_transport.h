@@ -64,6 +64,7 @@ private:
     PeerContext shared_;
     PeerLimits limits_;
     PeerErrorLog notes_;
+    Meter::Counter& own_frames_;
     PeerSelf self_;
     std::uint64_t cluster_ = 0;
     zmq::context_t context_;

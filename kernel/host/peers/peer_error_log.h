@@ -3,22 +3,19 @@
 // Loop only.
 #pragma once
 
-#include <initializer_list>
 #include <string>
 
 #include "ashlar/host.h"
 #include "base/repeats.h"
-#include "host/peers/peer_problem.h"
+#include "host/peers/peer_counters.h"
 
 namespace ashlar::host {
 
 class PeerErrorLog {
 public:
-    /// Counters are named CHANNEL_REASON. `events`: what the transport counts beside the problems.
-    PeerErrorLog(Meter& meter, Log& log, std::string channel, std::initializer_list<View> events);
+    PeerErrorLog(PortCounters port, Log& log) : counters_(std::move(port)), log_(log) {}
 
-    /// `what` becomes the name of a counter: pass a constant, never text from a peer.
-    void count(View what);
+    PeerCounters& counters() { return counters_; }
     void tell(LogLevel level, const std::string& address, PeerProblem problem, View sentence, Instant now);
     /// Logs an event that is no problem, with the same limit on repeated lines per `about`.
     void mention(LogLevel level, const std::string& about, View sentence, Instant now);
@@ -26,9 +23,8 @@ public:
     const std::string& newest_refusal() const { return newest_refusal_; }
 
 private:
-    Meter& meter_;
+    PeerCounters counters_;
     Log& log_;
-    std::string road_;
     base::Repeats said_;
     std::string newest_refusal_;
 };

@@ -28,8 +28,8 @@ constexpr Duration accept_rest = milliseconds(500);
 RequestTransport::RequestTransport(PeerContext shared, PeerLimits limits)
     : shared_(shared),
       limits_(limits),
-      notes_(shared.meter, shared.log, "peer_link", {"accepted", "accept_failed", "dialled"}),
-      counters_(shared.meter),
+      notes_({shared.meter, "peers", "peer_link"}, shared.log),
+      counters_(notes_.counters()),
       acceptor_(shared.reactor.io()),
       timer_(shared.reactor.io()),
       scratch_(scratch_bytes, '\0') {
@@ -97,7 +97,7 @@ bool RequestTransport::dial(NodeId node, PeerEntry& way) {
     }
     way.connection = std::make_shared<PeerConnection>(*this, node, way.address);
     enlist(way.connection);
-    notes_.count("dialled");
+    counters_.dialled.add();
     way.connection->dial(*there);
     wake_by(now() + limits_.handshake);
     return true;
@@ -109,7 +109,7 @@ void RequestTransport::accept() {
         accepting_ = false;
         if (!acceptor_.is_open()) return;
         if (error && error != boost::asio::error::connection_aborted) {
-            notes_.count("accept_failed");
+            counters_.accept_failed.add();
             return wake_by(now() + accept_rest);
         }
         if (!error) admit(std::move(socket));
@@ -132,7 +132,7 @@ void RequestTransport::admit(tcp::socket socket) {
     ++per_address_[address];
     auto connection = std::make_shared<PeerConnection>(*this, std::move(socket), address);
     enlist(connection);
-    notes_.count("accepted");
+    counters_.accepted.add();
     connection->start();
     wake_by(now() + limits_.handshake);
 }

@@ -5,7 +5,9 @@
 namespace ashlar::host {
 
 StartProgress::StartProgress(Metrics& meter, ServiceManager& service)
-    : log_bytes_(meter.counter("replay_bytes")), read_bytes_(meter.counter("replayed_bytes")), service_(service) {}
+    : log_bytes_(meter.metric("ashlar_replay_bytes", "Size of the log that the last start had to read.")),
+      read_bytes_(meter.status_only("replayed_bytes")),
+      service_(service) {}
 
 void StartProgress::enter(std::string stage) {
     {

@@ -11,6 +11,7 @@
 #include "ashlar/failure_detector.h"
 #include "ashlar/storage_engine.h"
 #include "host/config/config.h"
+#include "host/metrics.h"
 #include "host/plugins/plugin_registry.h"
 #include "host/thrift/read_outcome.h"
 #include "host/thrift/reply_to.h"
@@ -124,7 +125,7 @@ struct StatusFacts {
     const Ring* ring = nullptr;
     std::vector<std::string> addresses;
     EngineStats engine;
-    std::vector<std::pair<std::string, std::int64_t>> counters;
+    std::vector<Figure> counters;
     std::vector<NodeStatus> nodes;
     std::string problem;
     Duration convergence_target{0};

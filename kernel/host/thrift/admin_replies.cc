@@ -6,7 +6,6 @@
 #include "host/names.h"
 #include "host/plugins/plugin_module.h"
 #include "host/thrift/admin_codec.h"
-#include "host/thrift/former_counters.h"
 #include "host/thrift/struct_codec.h"
 #include "kit/text.h"
 #include "ledger/ledger.h"
@@ -46,12 +45,11 @@ const char* name_of(wire::DiskRoom room) {
     return "";
 }
 
-void write_counter(const std::string& name, std::int64_t number, std::vector<thrift::Fact>& out) {
-    out.push_back(fact(name, kit::text(number)));
-    const View before = former_name(name);
-    if (before.empty()) return;
-    out.push_back(fact(std::string(before), kit::text(number)));
-    out.back().__set_renamed_to(name);
+void write_counter(const Figure& counter, std::vector<thrift::Fact>& out) {
+    out.push_back(fact(counter.name, kit::text(counter.value)));
+    if (counter.formerly.empty()) return;
+    out.push_back(fact(std::string(counter.formerly), kit::text(counter.value)));
+    out.back().__set_renamed_to(counter.name);
 }
 
 thrift::NodeStanding described(const NodeStatus& from) {
@@ -176,7 +174,7 @@ void encode_status(const ReplyTo& to, const StatusFacts& facts, Bytes& out) {
             client.seen_s_ago = one.seen_ago.us / 1'000'000;
         }
         write_engine(facts.engine, status.engine);
-        for (const auto& [name, number] : facts.counters) write_counter(name, number, status.counters);
+        for (const Figure& counter : facts.counters) write_counter(counter, status.counters);
     });
 }
 

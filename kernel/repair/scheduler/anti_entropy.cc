@@ -55,10 +55,17 @@ AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
              parts.catalogue, parts.fence, parts.entries, parts.commits, parts.missed, requests_},
       permits_(parts.engine, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
-      counters_{parts.meter.counter("repair_rounds"),         parts.meter.counter("repair_rounds_failed"),
-                parts.meter.counter("repair_keys_differing"), parts.meter.counter("repair_entries_given"),
-                parts.meter.counter("repair_bytes_given"),    parts.meter.counter("repair_entries_fetched"),
-                parts.meter.counter("repair_bytes_fetched")} {}
+      counters_{parts.meter.metric("ashlar_repair_rounds_total", "Comparisons of a partition between its owners."),
+                parts.meter.metric("ashlar_repair_rounds_failed_total", "Comparisons that were not completed."),
+                parts.meter.metric("ashlar_repair_keys_differing_total", "Keys that differed, at least."),
+                parts.meter.metric("ashlar_repair_sent_entries_total", "Entries sent to other replicas.",
+                                   "repair_entries_given"),
+                parts.meter.metric("ashlar_repair_sent_bytes_total", "Bytes of entries sent to other replicas.",
+                                   "repair_bytes_given"),
+                parts.meter.metric("ashlar_repair_received_entries_total", "Entries fetched from other replicas.",
+                                   "repair_entries_fetched"),
+                parts.meter.metric("ashlar_repair_received_bytes_total",
+                                   "Bytes of entries fetched from other replicas.", "repair_bytes_fetched")} {}
 
 Duration AntiEntropy::interval() const {
     return Duration{std::max<std::int64_t>(limits_.convergence_target.us / 3, 1)};

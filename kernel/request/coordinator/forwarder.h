@@ -24,7 +24,8 @@ public:
           members_(members),
           ops_(ops),
           lifecycle_(lifecycle),
-          forwards_(meter.counter("request_forwards")),
+          forwards_(meter.metric("ashlar_forwarded_writes_total",
+                                 "Writes that this node passed on to an owner of their key.", "request_forwards")),
           life_(life) {}
 
     /// Whether another node passed this write on to this one, and gets the answer.

@@ -17,7 +17,7 @@ namespace ashlar::request {
 class LatencyTracker {
 public:
     LatencyTracker(const port::Limits& limits, Meter& meter)
-        : limits_(limits), p99_us_(meter.counter("request_client_p99_us")) {}
+        : limits_(limits), p99_us_(meter.status_only("request_client_p99_us")) {}
 
     /// What replicas are asked to read: a page takes longer than a key, and is compared with pages.
     enum class Read : std::uint8_t { key, page };

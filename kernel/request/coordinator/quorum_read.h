@@ -14,7 +14,11 @@ namespace ashlar::request {
 class QuorumRead {
 public:
     QuorumRead(const AdmissionContext& context, Operations& ops, LocalReplica& replica, Meter& meter)
-        : context_(context), ops_(ops), replica_(replica), repairs_(meter.counter("request_read_repairs")) {}
+        : context_(context),
+          ops_(ops),
+          replica_(replica),
+          repairs_(meter.metric("ashlar_read_repairs_total", "Entries sent to replicas that answered a read with less.",
+                                "request_read_repairs")) {}
 
     /// The entry that this node holds in memory, if that is all there is to read: one answer is enough, and its own
     /// counts. Valid until the next call.

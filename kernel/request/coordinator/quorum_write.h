@@ -28,7 +28,9 @@ public:
           syncs_(syncs),
           hints_(hints),
           recent_(recent),
-          far_copies_(meter.counter("cross_datacentre_writes")) {}
+          far_copies_(meter.metric("ashlar_cross_datacentre_writes_total",
+                                   "Copies of writes sent to other data centres.", "cross_datacentre_writes",
+                                   "request_far_copies")) {}
 
     /// Chooses the replicas and keeps the entry for them. Fails if they cannot be enough: then none is asked. The table
     /// must exist.

@@ -22,7 +22,7 @@ public:
           writes_(writes),
           contexts_(contexts),
           forwarder_(forwarder),
-          refusals_(meter.counter("request_refusals")) {}
+          refusals_(meter.status_only("request_refusals")) {}
 
     /// `reading`: what is stored; nullptr: nothing.
     void send_found(const port::Turn& turn, const Operation& op, const Reading* reading);

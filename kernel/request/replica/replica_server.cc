@@ -44,9 +44,13 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       entries_(catalogue, stamps),
       taken_(taken),
       limits_(limits),
-      served_(meter.counter("replica_asks_served")),
-      refused_(meter.counter("replica_asks_refused")),
-      relayed_(meter.counter("replica_writes_relayed")),
+      served_(meter.metric(R"(ashlar_replica_requests_total{result="ok"})", "Requests of other nodes to this replica.",
+                           "replica_asks_served")),
+      refused_(meter.metric(R"(ashlar_replica_requests_total{result="refused"})",
+                            "Requests of other nodes to this replica.", "replica_asks_refused")),
+      relayed_(meter.metric("ashlar_relayed_writes_total",
+                            "Writes of other data centres that this node passed on in its own.",
+                            "replica_writes_relayed")),
       replica_(engine, works, syncs, hints, *this),
       scan_room_(limits.scan_bytes) {}
 

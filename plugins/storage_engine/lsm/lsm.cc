@@ -26,8 +26,9 @@ Lsm::Lsm(Host& host, const Tuning& tuning)
     : random_(host.random()),
       context_(host, tuning),
       inserter_(host.joiner()),
-      applied_count_(host.meter().counter("lsm_applied_writes")),
-      refused_count_(host.meter().counter("lsm_refused_batches")) {}
+      applied_count_(
+          host.meter().metric("ashlar_lsm_writes_total", "Entries written by the engine.", "lsm_applied_writes")),
+      refused_count_(host.meter().metric("ashlar_lsm_refused_batches_total", "Batches of writes that were refused.")) {}
 
 Lsm::~Lsm() = default;
 
@@ -37,6 +38,8 @@ Result<std::unique_ptr<Lsm>> Lsm::open(Host& host, const Tuning& tuning) {
     if (!recovered) return recovered.error();
     made->state_ = std::move(recovered->state);
     made->maintenance_ = std::make_unique<Maintenance>(*made->state_, std::move(recovered->manifest));
+    made->each_fact(
+        true, [&](View name, std::uint64_t, View metric, View help) { host.meter().describe(name, metric, help, {}); });
     return made;
 }
 
@@ -207,6 +210,40 @@ EngineFigures Lsm::figures() const noexcept {
     return {looked ? s.space.left() : 0, s.fullness() == Fullness::near, s.replayed.records, s.replayed.bytes};
 }
 
+void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
+    const State& s = *state_;
+    std::uint64_t damaged = 0;
+    for (std::size_t level = 0; level < level_count; ++level) {
+        std::uint64_t bytes = 0;
+        for (const TablePtr& table : s.version->levels[level]) {
+            bytes += table->facts().file_bytes;
+            damaged += table->damaged() ? 1 : 0;
+        }
+        if (s.version->levels[level].empty() && !of_empty_levels) continue;
+        const std::string label = kit::text("{level=\"", level, "\"}");
+        take(kit::text("level_", level, "_tables"), s.version->levels[level].size(), "ashlar_lsm_tables" + label,
+             "Table files.");
+        take(kit::text("level_", level, "_bytes"), bytes, "ashlar_lsm_table_bytes" + label, "Size of the table files.");
+    }
+    const MaintenanceFigures& u = maintenance_->figures();
+    take("frozen_memtables", s.version->frozen.size(), "ashlar_lsm_frozen_memtables",
+         "Memtables that wait to be flushed.");
+    take("flushes", u.flushes, "ashlar_lsm_flushes_total", "Flushes of a memtable.");
+    take("flushed_bytes", u.flushed_bytes, "ashlar_lsm_flushed_bytes_total", "Bytes written by flushes.");
+    take("compactions", u.compactions, "ashlar_lsm_compactions_total", "Compactions.");
+    take("compaction_read_bytes", u.read_bytes, "ashlar_lsm_compaction_read_bytes_total", "Bytes read by compactions.");
+    take("compacted_bytes", u.compacted_bytes, "ashlar_lsm_compaction_written_bytes_total",
+         "Bytes written by compactions.");
+    take("forgotten_entries", u.forgotten, "ashlar_lsm_purged_entries_total", "Tombstones purged by compactions.");
+    take("damaged_tables", damaged, "ashlar_lsm_damaged_tables", "Table files with a corrupt block.");
+    take("log_syncs", s.syncs, "ashlar_lsm_log_syncs_total", "Syncs of the commit log.");
+    take("cache_hits", context_.cache.hits(), "ashlar_lsm_cache_hits_total", "Blocks found in the cache.");
+    take("cache_misses", context_.cache.misses(), "ashlar_lsm_cache_misses_total", "Blocks read from the disk.");
+    take("snapshots", s.snapshots.size(), "ashlar_lsm_snapshots", "Snapshots in use.");
+    take("hidden_ranges", s.retired.range_tombstones.size(), "ashlar_lsm_hidden_ranges",
+         "Dropped ranges whose data is still on the disk.");
+}
+
 EngineStats Lsm::stats() const noexcept {
     const State& s = *state_;
     EngineStats out;
@@ -221,36 +258,15 @@ EngineStats Lsm::stats() const noexcept {
     auto fact = [&](std::string name, std::uint64_t value) {
         out.facts.emplace_back(std::move(name), static_cast<std::int64_t>(value));
     };
-    std::uint64_t damaged = 0;
-    for (std::size_t level = 0; level < level_count; ++level) {
-        std::uint64_t bytes = 0;
-        for (const TablePtr& table : s.version->levels[level]) {
-            bytes += table->facts().file_bytes;
+    for (const auto& level : s.version->levels)
+        for (const TablePtr& table : level) {
+            out.disk_bytes += table->facts().file_bytes;
             out.entries_estimate += table->facts().entries;
             out.memory_bytes += table->memory_bytes();
-            damaged += table->damaged() ? 1 : 0;
         }
-        out.disk_bytes += bytes;
-        if (s.version->levels[level].empty()) continue;
-        fact(kit::text("level_", level, "_tables"), s.version->levels[level].size());
-        fact(kit::text("level_", level, "_bytes"), bytes);
-    }
     for (const auto& [number, bytes] : s.segments) out.log_bytes += bytes;
     out.disk_bytes += maintenance_->manifest_bytes();
-    const MaintenanceFigures& u = maintenance_->figures();
-    fact("frozen_memtables", s.version->frozen.size());
-    fact("flushes", u.flushes);
-    fact("flushed_bytes", u.flushed_bytes);
-    fact("compactions", u.compactions);
-    fact("compaction_read_bytes", u.read_bytes);
-    fact("compacted_bytes", u.compacted_bytes);
-    fact("forgotten_entries", u.forgotten);
-    fact("damaged_tables", damaged);
-    fact("log_syncs", s.syncs);
-    fact("cache_hits", context_.cache.hits());
-    fact("cache_misses", context_.cache.misses());
-    fact("snapshots", s.snapshots.size());
-    fact("hidden_ranges", s.retired.range_tombstones.size());
+    each_fact(false, [&](View name, std::uint64_t value, View, View) { fact(std::string(name), value); });
     fact("disk_free_bytes", s.space.left());
     fact("disk_reserve_bytes", context_.tuning.disk_reserve_bytes);
     fact("disk_fullness", static_cast<std::uint64_t>(s.fullness()));

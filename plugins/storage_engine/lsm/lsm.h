@@ -4,6 +4,7 @@
 // docs/decisions/ for the choices). Loop only, as the contract says: what may block leaves as Work.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "ashlar/storage_engine.h"
@@ -47,6 +48,9 @@ private:
     Result<Sequence> apply(std::span<const Write> batch, Sequence seen) noexcept;
     Result<void> admit(std::uint64_t bytes);
     std::size_t flushed_tables() const;
+    /// The facts of stats() that only this engine has, each with its description for /metrics.
+    using TakeFact = std::function<void(View name, std::uint64_t value, View metric, View help)>;
+    void each_fact(bool of_empty_levels, const TakeFact& take) const;
 
     Random& random_;
     EngineContext context_;

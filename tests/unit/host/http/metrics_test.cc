@@ -15,6 +15,7 @@
 #include "host/http/metric_text.h"
 #include "host/http/metrics_page.h"
 #include "host/http/node_pages.h"
+#include "host/net/port_counters.h"
 
 namespace ashlar::host {
 namespace {
@@ -86,23 +87,54 @@ TEST(MetricText, WritesSecondsAndEscapesLabels) {
 }
 
 TEST(CounterMetrics, ValuesOfOneMetricStandTogetherAndOthersKeepTheirNames) {
+    Metrics meter;
+    PortCounters(meter, "clients").closed("idle").add(2);
+    meter.metric("ashlar_connections_closed_total_later", "Sorts between the two, if labels count.", "front_b");
+    PortCounters(meter, "admin").closed("by_peer").add(1);
+    meter.status_only("request_orders").add(9);
+    meter.counter("somebody_elses").add(4);
     MetricText out;
-    write_counters({{"front_clients_closed_idle", 2},
-                    {"hints_stored", 5},
-                    {"front_admin_closed_by_peer", 1},
-                    {"level_3_bytes", 7},
-                    {"request_orders", 9},
-                    {"somebody_elses", 4}},
-                   out);
-    EXPECT_NE(out.text().find("# TYPE ashlar_connections_closed_total counter\n"
-                              "ashlar_connections_closed_total{port=\"clients\",reason=\"idle\"} 2\n"
-                              "ashlar_connections_closed_total{port=\"admin\",reason=\"by_peer\"} 1\n"),
+    write_counters(meter.figures(), out);
+    EXPECT_NE(out.text().find("# HELP ashlar_connections_closed_total Closed connections.\n"
+                              "# TYPE ashlar_connections_closed_total counter\n"
+                              "ashlar_connections_closed_total{port=\"admin\",reason=\"by_peer\"} 1\n"
+                              "ashlar_connections_closed_total{port=\"clients\",reason=\"idle\"} 2\n"),
               std::string::npos)
         << out.text();
-    EXPECT_TRUE(has(out.text(), "ashlar_hints_stored_total 5"));
-    EXPECT_TRUE(has(out.text(), "ashlar_lsm_table_bytes{level=\"3\"} 7"));
     EXPECT_TRUE(has(out.text(), "ashlar_plugin_value{name=\"somebody_elses\"} 4"));
-    EXPECT_EQ(out.text().find(" 9\n"), std::string::npos) << "counted by call already";
+    EXPECT_EQ(out.text().find(" 9\n"), std::string::npos);
+}
+
+TEST(CounterMetrics, TheNameInStatusFollowsFromTheMetricUnlessItIsGiven) {
+    Metrics meter;
+    meter.metric("ashlar_cups_total", "Cups.").add(1);
+    meter.metric(R"(ashlar_pots_total{of="tea_total"})", "Pots.").add(2);
+    meter.metric("ashlar_spoons", "Spoons.", "cutlery", "silver").add(3);
+    meter.metric("ashlar_forks", "Comes too late.", "cutlery").add(1);
+    EXPECT_EQ(meter.figures(),
+              (std::vector<Figure>{{"cups", 1, "ashlar_cups_total", "Cups."},
+                                   {"cutlery", 4, "ashlar_spoons", "Spoons.", "silver"},
+                                   {R"(pots{of="tea_total"})", 2, R"(ashlar_pots_total{of="tea_total"})", "Pots."}}));
+    meter.describe("fact", "ashlar_fact", "Kept elsewhere.", {});
+    EXPECT_EQ(meter.figures().size(), 3u);
+    EXPECT_EQ(meter.figure("fact", 7), (Figure{"fact", 7, "ashlar_fact", "Kept elsewhere."}));
+}
+
+TEST(CounterMetrics, ABadDescriptionDoesNotSpoilThePage) {
+    const auto page_with = [](View metric, View help) {
+        MetricText out;
+        out.metric("ashlar_ready", "Of the node.").value(1);
+        write_counters(std::vector<Figure>{{"first", 2, R"(ashlar_a{b="c"})", "Good."}, {"odd", 3, metric, help}}, out);
+        return out.text();
+    };
+    const std::string undescribed = page_with(plugin_value, "");
+    EXPECT_TRUE(has(undescribed, "ashlar_plugin_value{name=\"odd\"} 3"));
+    for (const View metric :
+         {"process_open_fds", "ashlar_two words", "ashlar_a{", "ashlar_a{}", "ashlar_a{b=c}", R"(ashlar_a{b="})",
+          R"(ashlar_a{b="d")", R"(ashlar_a{b="d"e="f"})", R"(ashlar_a{b="\"})", R"(ashlar_a{b="c"})", "ashlar_ready"})
+        EXPECT_EQ(page_with(metric, "Help."), undescribed) << metric;
+    EXPECT_EQ(page_with("ashlar_b", "Two\nlines."), undescribed);
+    EXPECT_TRUE(has(page_with(R"(ashlar_a{b="d",e="f"})", "Help."), R"(ashlar_a{b="d",e="f"} 3)"));
 }
 
 TEST(MetricsPage, ReportsABoundedNumberOfTables) {

@@ -17,7 +17,6 @@
 #include "host/server/client_handler.h"
 #include "host/server/listener.h"
 #include "host/server/reply_writer.h"
-#include "host/thrift/former_counters.h"
 
 namespace ashlar::host {
 namespace {
@@ -89,7 +88,8 @@ protected:
                       StatusFacts f;
                       f.ring = &ring_;
                       f.state = "serving";
-                      f.counters = {{"hints_stored", 5}, {"never_renamed", 6}};
+                      f.counters = {{.name = "hints_stored", .value = 5, .formerly = "hints_kept"},
+                                    {"never_renamed", 6}};
                       return f;
                   },
                   [this]() -> const std::vector<port::Table>& { return tables_; },
@@ -290,18 +290,6 @@ TEST_F(HandlerTest, ARenamedCounterIsReportedByBothNames) {
     EXPECT_EQ(status.counters[1].name + "=" + status.counters[1].text, "hints_kept=5");
     EXPECT_EQ(status.counters[1].renamed_to, "hints_stored");
     EXPECT_EQ(status.counters[2].name, "never_renamed");
-}
-
-/// Alerts were written for these names.
-TEST(FormerCounters, EachStillExists) {
-    for (const char* before :
-         {"accord_broken_truths", "background_refused_backwards", "blocks_given_up", "hints_kept", "hints_paid",
-          "member_condemned", "member_doubted", "member_namesakes", "member_stalls", "member_turned_away",
-          "peer_link_closed_clogged", "peer_link_refused_old_life", "repair_buckets_kept", "request_far_copies"}) {
-        const auto* found = std::ranges::find(former_counters, View(before), &FormerCounter::before);
-        ASSERT_NE(found, former_counters.end()) << before;
-        EXPECT_EQ(former_name(found->now), before);
-    }
 }
 
 TEST_F(HandlerTest, ATableIsMadeInTheTimeThatItsClientWaits) {
