@@ -1,6 +1,12 @@
 #include "host/config/config_schema.h"
 
 #include <array>
+#include <bit>
+#include <deque>
+#include <functional>
+
+#include "host/config/setting_value.h"
+#include "host/startup/setup.h"
 
 namespace ashlar::host {
 namespace {
@@ -12,6 +18,29 @@ constexpr std::int64_t ms = 1000;
 constexpr std::int64_t second = 1000 * ms;
 constexpr std::int64_t hour = 3600 * second;
 using enum SettingType;
+using port::Limits;
+
+/// What a SettingSpec has no place for. The rows below add to it when the program starts.
+struct BoundMember {
+    std::string default_text;
+    std::function<void(const Config&, ConfiguredLimits&)> fill;
+};
+std::deque<BoundMember> bound_members;
+
+/// The row of a setting that fills a member of ConfiguredLimits. The member's initialiser is the default.
+template <class T, class Owner>
+SettingSpec member(View name, T Owner::*at, std::int64_t min, std::int64_t max, const char* sentence,
+                   const char* formerly = nullptr) {
+    const View section = name.substr(0, name.find('.'));
+    const char* key = name.data() + section.size() + 1;
+    const SettingType type = std::is_same_v<T, Duration> ? duration : name.ends_with("_bytes") ? bytes : integer;
+    using Number = std::conditional_t<std::is_same_v<T, Duration>, std::int64_t, T>;
+    const auto fill = [=](const Config& from, Owner& out) {
+        out.*at = T{static_cast<Number>(from.section(section).integer(key))};
+    };
+    bound_members.push_back({default_text(type, static_cast<std::int64_t>(std::bit_cast<Number>(Owner{}.*at))), fill});
+    return {key, type, bound_members.back().default_text.c_str(), min, max, nullptr, sentence, formerly};
+}
 
 constexpr std::array cluster{
     SettingSpec{"name", text, "ashlar", 0, 0, nullptr,
@@ -93,84 +122,82 @@ constexpr std::array security{
         "is required."},
 };
 
-constexpr std::array limits{
-    SettingSpec{"entry_bytes", bytes, "10 KiB", 64, 4 * mib, nullptr, "Largest entry: key and value together."},
-    SettingSpec{"context_bytes", bytes, "16 KiB", 256, mib, nullptr, "Largest context that a client may send."},
-    SettingSpec{"siblings_warn", integer, "25", 1, 10'000, nullptr,
-                "Number of siblings of a key that counts as a warning."},
-    SettingSpec{"siblings_refuse", integer, "100", 2, 10'000, nullptr,
-                "Number of siblings from which a key refuses writes without a context."},
-    SettingSpec{"batch_items", integer, "1024", 1, 1024, nullptr,
-                "Largest number of items in a multi_get or multi_put."},
-    SettingSpec{"page_entries", integer, "1000", 1, 100'000, nullptr, "Entries in a scan page: default and maximum."},
-    SettingSpec{"page_bytes", bytes, "4 MiB", 64 * kib, 64 * mib, nullptr,
-                "Size at which a scan page ends. Values above 12 MiB count as 12 MiB."},
-    SettingSpec{"scan_bytes", bytes, "64 MiB", mib, 64 * gib, nullptr,
-                "Memory for scans of clients, and as much again for scans of other nodes. More scans wait or are "
-                "refused as overloaded."},
-    SettingSpec{"requests_in_flight", integer, "10000", 16, 1'000'000, nullptr,
-                "Requests that may wait for the disk or other nodes; more are refused as overloaded.",
-                "waiting_orders"},
-    SettingSpec{"tombstone_grace", duration, "10 min", second, 400 * 24 * hour, nullptr,
-                "Minimum age at which tombstones and request ids are purged. At least limits.request_timeout_max + 1 "
-                "min, so that no write in flight brings deleted data back."},
-    SettingSpec{"request_timeout", duration, "5 s", ms, hour, nullptr, "Default timeout of a request."},
-    SettingSpec{"request_timeout_max", duration, "60 s", ms, hour, nullptr,
-                "Longest timeout that a request may ask for."},
-    SettingSpec{"frame_bytes", bytes, "16 MiB", 64 * kib, 256 * mib, nullptr,
-                "Largest request; a larger one is refused, and `hello` tells clients this limit."},
-    SettingSpec{"connections", integer, "10000", 1, 1'000'000, nullptr, "Maximum number of client connections."},
-    SettingSpec{"connections_per_address", integer, "4000", 1, 1'000'000, nullptr,
-                "Maximum number of client connections from one address."},
+const std::array limits{
+    member("limits.entry_bytes", &Limits::entry_bytes, 64, 4 * mib, "Largest entry: key and value together."),
+    member("limits.context_bytes", &Limits::context_bytes, 256, mib, "Largest context that a client may send."),
+    member("limits.siblings_warn", &Limits::siblings_warn, 1, 10'000,
+           "Number of siblings of a key that counts as a warning."),
+    member("limits.siblings_refuse", &Limits::siblings_refuse, 2, 10'000,
+           "Number of siblings from which a key refuses writes without a context."),
+    member("limits.batch_items", &Limits::batch_items, 1, 1024, "Largest number of items in a multi_get or multi_put."),
+    member("limits.page_entries", &Limits::page_entries, 1, 100'000, "Entries in a scan page: default and maximum."),
+    member("limits.page_bytes", &Limits::page_bytes, 64 * kib, 64 * mib,
+           "Size at which a scan page ends. Values above 12 MiB count as 12 MiB."),
+    member("limits.scan_bytes", &Limits::scan_bytes, mib, 64 * gib,
+           "Memory for scans of clients, and as much again for scans of other nodes. More scans wait or are "
+           "refused as overloaded."),
+    member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
+           "Requests that may wait for the disk or other nodes; more are refused as overloaded.", "waiting_orders"),
+    member("limits.tombstone_grace", &Limits::tombstone_grace, second, 400 * 24 * hour,
+           "Minimum age at which tombstones and request ids are purged. At least limits.request_timeout_max + 1 "
+           "min, so that no write in flight brings deleted data back."),
+    member("limits.request_timeout", &DeadlineRules::usual, ms, hour, "Default timeout of a request."),
+    member("limits.request_timeout_max", &DeadlineRules::longest, ms, hour,
+           "Longest timeout that a request may ask for."),
+    member("limits.frame_bytes", &ListenerLimits::frame_bytes, 64 * kib, 256 * mib,
+           "Largest request; a larger one is refused, and `hello` tells clients this limit."),
+    member("limits.connections", &ListenerLimits::connections, 1, 1'000'000, "Maximum number of client connections."),
+    member("limits.connections_per_address", &ListenerLimits::connections_per_address, 1, 1'000'000,
+           "Maximum number of client connections from one address."),
     SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr, "Maximum number of operator connections."},
-    SettingSpec{"peer_connections", integer, "1024", 8, 65'536, nullptr,
-                "Maximum number of connections from other nodes to each port; a quarter of it from one address."},
-    SettingSpec{"hint_bytes", bytes, "1 GiB", mib, 1024 * gib, nullptr,
-                "Disk space for hints. When it is used up, writes go to the next stand-in or fail."},
-    SettingSpec{"clock_skew", duration, "60 s", second, 24 * hour, nullptr,
-                "Clock difference between nodes above which status and log warn. With last_write_wins, contexts "
-                "further in the future are refused."},
-    SettingSpec{"speculative_read_after", duration, "50 ms", ms, hour, nullptr,
-                "If a replica has not answered a read after this time, another one is asked, too. Sooner if the "
-                "table's p99 is lower.",
-                "speculate_after"},
-    SettingSpec{"background_backoff_p99", duration, "50 ms", ms, hour, nullptr,
-                "Hints and repair slow down while the p99 latency of clients is above this.", "foreground_p99"},
-    SettingSpec{"peer_queue_bytes", bytes, "16 MiB", mib, gib, nullptr,
-                "Send queue for each node. When it is full, requests to that node fail."},
-    SettingSpec{"pipeline_depth", integer, "128", 1, 10'000, nullptr,
-                "Requests of one connection processed at once; more wait in the socket."},
+    member("limits.peer_connections", &PeerLimits::connections, 8, 65'536,
+           "Maximum number of connections from other nodes to each port; a quarter of it from one address."),
+    member("limits.hint_bytes", &Limits::hint_bytes, mib, 1024 * gib,
+           "Disk space for hints. When it is used up, writes go to the next stand-in or fail."),
+    member("limits.clock_skew", &Limits::clock_skew, second, 24 * hour,
+           "Clock difference between nodes above which status and log warn. With last_write_wins, contexts "
+           "further in the future are refused."),
+    member("limits.speculative_read_after", &Limits::speculative_read_after, ms, hour,
+           "If a replica has not answered a read after this time, another one is asked, too. Sooner if the "
+           "table's p99 is lower.",
+           "speculate_after"),
+    member("limits.background_backoff_p99", &Limits::background_backoff_p99, ms, hour,
+           "Hints and repair slow down while the p99 latency of clients is above this.", "foreground_p99"),
+    member("limits.peer_queue_bytes", &PeerLimits::queue_bytes, mib, gib,
+           "Send queue for each node. When it is full, requests to that node fail."),
+    member("limits.pipeline_depth", &ListenerLimits::pipeline_depth, 1, 10'000,
+           "Requests of one connection processed at once; more wait in the socket."),
     SettingSpec{"buffer_bytes", bytes, "256 MiB", mib, 64 * gib, nullptr,
                 "Memory for all connection buffers. Above it the node stops reading, then closes connections."},
-    SettingSpec{"idle_timeout", duration, "10 min", 100 * ms, 24 * hour, nullptr,
-                "Idle connections are closed after this time."},
-    SettingSpec{"handshake_timeout", duration, "5 s", 10 * ms, hour, nullptr,
-                "Time for the first complete request of a connection. At the connection limit, a new connection "
-                "replaces the one idle longest, if it has been idle for this time."},
-    SettingSpec{"frame_timeout", duration, "10 s", 10 * ms, hour, nullptr,
-                "Time for receiving a complete request, and for sending a reply."},
+    member("limits.idle_timeout", &ListenerLimits::idle, 100 * ms, 24 * hour,
+           "Idle connections are closed after this time."),
+    member("limits.handshake_timeout", &ListenerLimits::handshake, 10 * ms, hour,
+           "Time for the first complete request of a connection. At the connection limit, a new connection "
+           "replaces the one idle longest, if it has been idle for this time."),
+    member("limits.frame_timeout", &ListenerLimits::frame, 10 * ms, hour,
+           "Time for receiving a complete request, and for sending a reply."),
 };
 
-constexpr std::array sync{
+const std::array sync{
     SettingSpec{
         "mode", text, "always", 0, 0, "always|interval|never",
         "When a write is acknowledged. always: after it is synced to the disk. interval: in memory, synced every "
         "sync.interval. never: in memory, synced when the operating system does. Requests can override it."},
-    SettingSpec{"interval", duration, "1 s", ms, hour, nullptr,
-                "With mode interval: the most that a power failure can lose."},
-    SettingSpec{"write_interval", duration, "10 ms", ms, hour, nullptr,
-                "With modes interval and never: the most that a crash of the process can lose."},
+    member("sync.interval", &Limits::sync_interval, ms, hour,
+           "With mode interval: the most that a power failure can lose."),
+    member("sync.write_interval", &Limits::write_interval, ms, hour,
+           "With modes interval and never: the most that a crash of the process can lose."),
 };
 
-constexpr std::array repair{
-    SettingSpec{"convergence_target", duration, "60 s", second, 400 * 24 * hour, nullptr,
-                "Replicas are compared three times in this period. Status reports partitions not verified for longer."},
+const std::array repair{
+    member("repair.convergence_target", &Limits::convergence_target, second, 400 * 24 * hour,
+           "Replicas are compared three times in this period. Status reports partitions not verified for longer."),
     SettingSpec{"window", text, "", 0, 0, nullptr,
                 "Daily period (UTC) for comparing replicas, such as 22:00-06:00. Empty: always. Known gaps and "
                 "operator requests are repaired at any time."},
-    SettingSpec{"keys_per_bucket", integer, "1000", 16, 1'000'000, nullptr,
-                "Keys per leaf of the hash trees. Fewer use more memory (64 bytes per leaf), more cause more reads "
-                "after each write."},
+    member("repair.keys_per_bucket", &Limits::keys_per_bucket, 16, 1'000'000,
+           "Keys per leaf of the hash trees. Fewer use more memory (64 bytes per leaf), more cause more reads "
+           "after each write."),
 };
 
 constexpr std::array threads{
@@ -178,9 +205,9 @@ constexpr std::array threads{
                 "read_threads"},
 };
 
-constexpr std::array storage{
-    SettingSpec{"maintenance_slice_bytes", bytes, "4 MiB", 64 * kib, gib, nullptr,
-                "Input of one step of a flush or compaction.", "maintain_slice_bytes"},
+const std::array storage{
+    member("storage.maintenance_slice_bytes", &Limits::maintain_slice_bytes, 64 * kib, gib,
+           "Input of one step of a flush or compaction.", "maintain_slice_bytes"),
 };
 
 constexpr std::array log_{
@@ -235,6 +262,12 @@ ConfigSchema kernel_schema() {
         {"conflict_resolver", "The conflict resolvers.", conflict_resolver},
         {"storage_engine", "The storage engine.", storage_engine},
     };
+}
+
+ConfiguredLimits configured_limits(const Config& config) {
+    ConfiguredLimits out;
+    for (const BoundMember& one : bound_members) one.fill(config, out);
+    return out;
 }
 
 std::map<std::string, std::string, std::less<>> former_names(const ConfigSchema& schema) {

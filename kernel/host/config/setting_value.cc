@@ -62,9 +62,9 @@ std::string written(std::int64_t number, std::span<const Unit> units) {
     return kit::text(number, " us");
 }
 
-std::string limit(const SettingSpec& spec, std::int64_t number) {
-    if (spec.type == SettingType::bytes) return written(number, byte_units);
-    if (spec.type == SettingType::duration) return written(number, time_units);
+std::string limit(SettingType type, std::int64_t number) {
+    if (type == SettingType::bytes) return written(number, byte_units);
+    if (type == SettingType::duration) return written(number, time_units);
     return kit::text(number);
 }
 
@@ -177,8 +177,12 @@ std::string allowed_values(const SettingSpec& spec) {
         for (std::size_t at = out.find('|'); at != std::string::npos; at = out.find('|', at)) out.replace(at, 1, ", ");
         return out;
     }
-    if (spec.max == std::numeric_limits<std::int64_t>::max()) return kit::text("at least ", limit(spec, spec.min));
-    return kit::text(limit(spec, spec.min), " to ", limit(spec, spec.max));
+    if (spec.max == std::numeric_limits<std::int64_t>::max()) return kit::text("at least ", limit(spec.type, spec.min));
+    return kit::text(limit(spec.type, spec.min), " to ", limit(spec.type, spec.max));
+}
+
+std::string default_text(SettingType type, std::int64_t number) {
+    return type == SettingType::duration && number == seconds(60).us ? "60 s" : limit(type, number);
 }
 
 std::string_view type_name(SettingType type) {

@@ -21,6 +21,9 @@ Result<port::DayWindow> parse_window(std::string_view text);
 /// The allowed values for the manual, such as "1 KiB to 64 GiB" or "always, interval, never".
 std::string allowed_values(const SettingSpec& spec);
 
+/// A number, bytes or microseconds as the manual writes a default, such as "64 MiB" or "60 s".
+std::string default_text(SettingType type, std::int64_t number);
+
 /// "integer", "bytes", "duration", "text", "boolean"
 std::string_view type_name(SettingType type);
 

@@ -57,7 +57,10 @@ std::string cluster_settings(const Setup& setup, PluginKind kind, const std::str
 /// The same of the partitioner and the replicator.
 std::string cluster_settings(const Setup& setup, const std::string& replicator);
 
-// The configuration as limits for each component.
+/// The structs whose members are settings, as the operator wrote them. Rows in config_schema.cc name the members.
+struct ConfiguredLimits : port::Limits, ListenerLimits, PeerLimits, DeadlineRules {};
+ConfiguredLimits configured_limits(const Config& config);
+// The same for each component, where one limit bounds another.
 port::Limits node_limits(const Config& config);
 ListenerLimits client_limits(const Config& config);
 ListenerLimits admin_limits(const Config& config);

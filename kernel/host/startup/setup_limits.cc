@@ -16,12 +16,6 @@ constexpr Duration under_way_most = seconds(60);
 /// (host/server/reply_writer.cc).
 constexpr std::uint32_t page_bytes_most = 12 << 20;
 
-/// A coordinator sends a write to owners until the deadline of the request. A write that arrives after the tombstone of
-/// its key was purged would bring deleted data back. So tombstones are kept at least this long, whatever the setting.
-Duration tombstone_grace(const Settings& limits) {
-    return std::max(limits.duration("tombstone_grace"), limits.duration("request_timeout_max") + under_way_most);
-}
-
 /// Twice what the engine keeps in reserve, and some more for what is being written. An engine of another maker counts
 /// if it uses the same name.
 std::uint64_t backup_room(const Config& config) {
@@ -35,51 +29,22 @@ std::uint64_t backup_room(const Config& config) {
 }  // namespace
 
 port::Limits node_limits(const Config& config) {
-    const Settings& from = config.section("limits");
-    const Settings& sync = config.section("sync");
-    auto number = [&](std::string_view name) { return static_cast<std::uint32_t>(from.integer(name)); };
-    port::Limits out;
-    out.entry_bytes = number("entry_bytes");
-    out.context_bytes = number("context_bytes");
-    out.siblings_warn = number("siblings_warn");
-    out.siblings_refuse = number("siblings_refuse");
-    out.requests_in_flight = number("requests_in_flight");
-    // Each item takes one place of waiting_orders, so a larger batch could never be accepted.
-    out.batch_items = std::min(number("batch_items"), out.requests_in_flight);
-    out.page_entries = number("page_entries");
-    out.page_bytes = std::min(number("page_bytes"), page_bytes_most);
-    out.scan_bytes = static_cast<std::uint64_t>(from.integer("scan_bytes"));
-    out.hint_bytes = static_cast<std::uint64_t>(from.integer("hint_bytes"));
+    port::Limits out = configured_limits(config);
+    // Each item counts as a request in flight, so a larger batch could never be accepted.
+    out.batch_items = std::min(out.batch_items, out.requests_in_flight);
+    out.page_bytes = std::min(out.page_bytes, page_bytes_most);
     out.backup_room_bytes = backup_room(config);
-    out.clock_skew = from.duration("clock_skew");
-    out.speculative_read_after = from.duration("speculative_read_after");
-    out.background_backoff_p99 = from.duration("background_backoff_p99");
-    out.tombstone_grace = tombstone_grace(from);
-    const Settings& repair = config.section("repair");
-    out.convergence_target = repair.duration("convergence_target");
-    if (auto window = parse_window(repair.text("window"))) out.repair_window = *window;
-    out.keys_per_bucket = static_cast<std::uint32_t>(repair.integer("keys_per_bucket"));
-    out.maintain_slice_bytes = static_cast<std::uint64_t>(config.section("storage").integer("maintenance_slice_bytes"));
-    out.sync = sync.text("mode") == "always"     ? Sync::always
-               : sync.text("mode") == "interval" ? Sync::interval
-                                                 : Sync::never;
-    out.sync_interval = sync.duration("interval");
-    out.write_interval = sync.duration("write_interval");
+    // A coordinator sends a write to owners until the deadline of the request. A write that arrives after the tombstone
+    // of its key was purged would bring deleted data back. So tombstones are kept this long, whatever the setting.
+    out.tombstone_grace = std::max(out.tombstone_grace, deadline_rules(config).longest + under_way_most);
+    if (auto window = parse_window(config.section("repair").text("window"))) out.repair_window = *window;
+    const std::string& mode = config.section("sync").text("mode");
+    out.sync = mode == "always" ? Sync::always : mode == "interval" ? Sync::interval : Sync::never;
     return out;
 }
 
 ListenerLimits client_limits(const Config& config) {
-    const Settings& from = config.section("limits");
-    auto number = [&](std::string_view name) { return static_cast<std::size_t>(from.integer(name)); };
-    ListenerLimits out;
-    out.connections = number("connections");
-    out.connections_per_address = number("connections_per_address");
-    out.pipeline_depth = number("pipeline_depth");
-    out.frame_bytes = number("frame_bytes");
-    out.idle = from.duration("idle_timeout");
-    out.handshake = from.duration("handshake_timeout");
-    out.frame = from.duration("frame_timeout");
-    return out;
+    return configured_limits(config);
 }
 
 ListenerLimits admin_limits(const Config& config) {
@@ -91,17 +56,13 @@ ListenerLimits admin_limits(const Config& config) {
 }
 
 PeerLimits peer_limits(const Config& config) {
-    const Settings& from = config.section("limits");
-    PeerLimits out;
-    out.queue_bytes = static_cast<std::size_t>(from.integer("peer_queue_bytes"));
-    out.connections = static_cast<std::size_t>(from.integer("peer_connections"));
+    PeerLimits out = configured_limits(config);
     out.connections_per_address = out.connections / 4;
     return out;
 }
 
 DeadlineRules deadline_rules(const Config& config) {
-    const Settings& limits = config.section("limits");
-    return DeadlineRules{limits.duration("request_timeout"), limits.duration("request_timeout_max")};
+    return configured_limits(config);
 }
 
 }  // namespace ashlar::host

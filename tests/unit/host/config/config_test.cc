@@ -312,6 +312,40 @@ TEST(Config, TextsAreUtf8) {
     }
 }
 
+TEST(Config, EachLimitReachesItsMember) {
+    const auto config = configured(
+        "limits: {entry_bytes: 101, context_bytes: 302, siblings_warn: 3, siblings_refuse: 4, batch_items: 5, "
+        "page_entries: 6,\n"
+        "  page_bytes: 70 KiB, scan_bytes: 8 GiB, requests_in_flight: 99, tombstone_grace: 10 h, request_timeout: 11 "
+        "s,\n"
+        "  request_timeout_max: 12 s, frame_bytes: 13 MiB, connections: 14, connections_per_address: 15,\n"
+        "  peer_connections: 16, hint_bytes: 17 GiB, clock_skew: 18 s, speculative_read_after: 19 s,\n"
+        "  background_backoff_p99: 20 s, peer_queue_bytes: 21 MiB, pipeline_depth: 22, idle_timeout: 23 s,\n"
+        "  handshake_timeout: 24 s, frame_timeout: 25 s}\n"
+        "sync: {interval: 26 s, write_interval: 27 s}\n"
+        "repair: {convergence_target: 28 s, keys_per_bucket: 29}\n"
+        "storage: {maintenance_slice_bytes: 30 MiB}\n");
+    ASSERT_TRUE(config.has_value()) << config.error().detail;
+    const port::Limits node = node_limits(*config);
+    const ListenerLimits clients = client_limits(*config);
+    const PeerLimits peers = peer_limits(*config);
+    const DeadlineRules deadlines = deadline_rules(*config);
+    EXPECT_EQ((std::vector<std::uint64_t>{
+                  node.entry_bytes, node.context_bytes, node.siblings_warn, node.siblings_refuse, node.batch_items,
+                  node.page_entries, node.page_bytes >> 10, node.scan_bytes >> 30, node.requests_in_flight,
+                  clients.frame_bytes >> 20, clients.connections, clients.connections_per_address, peers.connections,
+                  node.hint_bytes >> 30, peers.queue_bytes >> 20, clients.pipeline_depth, node.keys_per_bucket,
+                  node.maintain_slice_bytes >> 20}),
+              (std::vector<std::uint64_t>{101, 302, 3, 4, 5, 6, 70, 8, 99, 13, 14, 15, 16, 17, 21, 22, 29, 30}));
+    std::vector<std::int64_t> times;
+    for (const Duration time :
+         {node.tombstone_grace, deadlines.usual, deadlines.longest, node.clock_skew, node.speculative_read_after,
+          node.background_backoff_p99, clients.idle, clients.handshake, clients.frame, node.sync_interval,
+          node.write_interval, node.convergence_target})
+        times.push_back(time.us / 1'000'000);
+    EXPECT_EQ(times, (std::vector<std::int64_t>{36'000, 11, 12, 18, 19, 20, 23, 24, 25, 26, 27, 28}));
+}
+
 TEST(DescriptorShares, ClientsLeaveWhatOthersNeed) {
     auto config = configured("");
     const DescriptorShares ample = share_descriptors(*config, 1 << 20, true);
