@@ -11,7 +11,7 @@ PeerTransports::PeerTransports(PeerContext shared, const Setup& setup, PortSecur
     if (!setup.clustered) return;
     const PeerContext ours{shared.reactor, questions_, shared.random, shared.meter, shared.log};
     link_ = std::make_unique<RequestTransport>(ours, peer_limits(setup.config));
-    background_ = std::make_unique<BackgroundTransport>(ours, peer_limits(setup.config));
+    background_ = std::make_unique<BackgroundTransport>(ours, peer_limits(setup.config), security);
 }
 
 Result<void> PeerTransports::bind() {
@@ -19,7 +19,6 @@ Result<void> PeerTransports::bind() {
     auto link_at = link_->bind(setup_.peers);
     if (!link_at) return link_at.error();
     link_->secure(security_);
-    background_->secure(security_, setup_.config.section("node").text("data_directory"));
     auto background_at = background_->bind(setup_.background);
     if (!background_at) return background_at.error();
     link_at_ = std::move(*link_at);

@@ -3,6 +3,8 @@
 import contextlib
 import os
 import random
+import resource
+import socket
 import struct
 import time
 import unittest
@@ -104,6 +106,24 @@ class Expecting(unittest.TestCase):
             self.assertEqual(second.terminate(), 0)
             second.settings["node.name"] = "node3"
             self.assertIn("created with node.name 'node2'", second.refuses()[1])
+
+
+class FewDescriptors(unittest.TestCase):
+    def test_a_connection_to_the_background_port_does_not_end_a_node_whatever_it_has_left(self):
+        with Workspace() as workspace:
+            node = Cluster(workspace, 2).start().daemons[0]
+            most = resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE)
+            for left in range(1, 6):
+                taken = {int(name) for name in os.listdir("/proc/%d/fd" % node.process.pid)}
+                free = [number for number in range(max(taken) + 10) if number not in taken]
+                resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, (free[left], most[1]))
+                with raw_connection(node.background_port) as connection:
+                    connection.sendall(zmtp.GREETING)
+                    read_all(connection, 1)
+                resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, most)
+            zmtp.dealer(node.background_port).close()
+            node.wait_told("hardly any file descriptors left")
+            self.assertEqual(node.terminate(), 0)
 
 
 class Strangers(WholeCluster):
@@ -256,6 +276,22 @@ class Strangers(WholeCluster):
             # ZeroMQ ends a handshake that does not come about, at its own time.
             self.assertLess(len(read_all(connection)), 1000)
             connection.close()
+
+    def test_another_process_does_not_get_behind_the_gateway(self):
+        """ZeroMQ would greet it at its own socket, and the gateway would lead it to another node."""
+        own = set()
+        for number in os.listdir("/proc/%d/fd" % self.node.process.pid):
+            with contextlib.suppress(FileNotFoundError):
+                own.add(os.readlink("/proc/%d/fd/%s" % (self.node.process.pid, number)))
+        with open("/proc/net/unix", encoding="utf-8", errors="replace") as table:
+            names = {row[7] for row in map(str.split, table)
+                     if len(row) > 7 and "socket:[%s]" % row[6] in own and row[7].startswith("@ashlar-")}
+        self.assertGreaterEqual(len(names), 3, "ZeroMQ's, and one for each other node")
+        for name in names:
+            with socket.socket(socket.AF_UNIX) as connection:
+                connection.settimeout(PATIENCE_S)
+                connection.connect("\0" + name[1:])
+                self.assertEqual(read_all(connection, 1), b"")
 
     def test_messages_of_nobody_on_the_background_port(self):
         before = self.counted_once_quiet("background_refused_malformed")

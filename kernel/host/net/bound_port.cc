@@ -11,6 +11,9 @@ namespace ashlar::host {
 
 using boost::asio::ip::tcp;
 
+namespace {
+
+/// Why a port could not be bound, and what to do; `error` is an errno.
 Error port_refused(const ListenAddress& address, View whom, int error) {
     const char* advice = "";
     // A machine that has just started may get its address later.
@@ -26,6 +29,8 @@ Error port_refused(const ListenAddress& address, View whom, int error) {
     return fail(code, kit::text("cannot listen for ", whom, " on ", address_text(address.host, address.port), ": ",
                                 std::generic_category().message(error), advice));
 }
+
+}  // namespace
 
 Result<std::string> bind_port(tcp::acceptor& acceptor, const ListenAddress& address, View whom) {
     boost::system::error_code error;

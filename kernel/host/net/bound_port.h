@@ -13,8 +13,6 @@ namespace ashlar::host {
 /// Binds the port without accepting connections yet. Returns the real address, which matters for port 0. Fails with io,
 /// or with unavailable if the machine does not have the address now; the message names `whom` the port is for.
 Result<std::string> bind_port(boost::asio::ip::tcp::acceptor& acceptor, const ListenAddress& address, View whom);
-/// Why a port could not be bound, and what to do; `error` is an errno.
-Error port_refused(const ListenAddress& address, View whom, int error);
 /// Who is at the other end. An IPv4 address is given as such, also on a port that serves both kinds.
 boost::asio::ip::address remote_address(const boost::asio::ip::tcp::socket& socket, boost::system::error_code& gone);
 /// Starts to accept connections. Fails with io.

@@ -1,20 +1,20 @@
 #include "host/peers/background_gateway.h"
 
-#include <fcntl.h>
 #include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/random.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
+#include <array>
 #include <chrono>
+#include <climits>
 #include <cstddef>
-#include <cstring>
-#include <optional>
 
 #include "host/net/bound_port.h"
-#include "host/peers/zmq_socket.h"
 #include "host/security/node_proof.h"
 #include "kit/text.h"
 
@@ -25,11 +25,17 @@ using boost::asio::ip::tcp;
 using boost::asio::local::stream_protocol;
 using boost::system::error_code;
 
-constexpr const char* listener_name = "in";
+/// Of connections to and from other nodes: seconds of silence, then the other system is probed ...
+constexpr int keepalive_s = 3;
+/// ... so often, one second apart, all unanswered.
+constexpr int keepalive_probes = 3;
+/// The longest time without acknowledgement of sent data. If it is set, the system uses only this limit to end a
+/// connection, so it leaves time for all probes.
+constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 /// No descriptor was left, say.
 constexpr std::chrono::seconds no_room_rest{1};
 /// ZeroMQ connects again as soon as its connection ends.
-constexpr std::chrono::seconds failed_rest{1};
+constexpr Duration failed_rest = seconds(1);
 /// Until ZeroMQ's thread has read what was sent to it.
 constexpr Duration linger = seconds(1);
 
@@ -53,6 +59,38 @@ std::string name_of_socket(int descriptor, decltype(&::getpeername) ask) {
     return {at.sun_path, size - offsetof(sockaddr_un, sun_path)};
 }
 
+/// For a Unix socket that listens. It is in the abstract namespace, so the node needs no disk for it. Nobody can guess
+/// it and take it first.
+std::string unguessable_name() {
+    std::uint64_t number = 0;
+    if (::getrandom(&number, sizeof number, 0) != sizeof number) std::abort();
+    return "ashlar-" + kit::hex16(number);
+}
+
+stream_protocol::endpoint abstract_endpoint(const std::string& name) {
+    return {'\0' + name};
+}
+
+/// A socket in the abstract namespace has no owner and no permissions: any process on the machine can connect.
+bool is_this_process(int descriptor) {
+    ucred other{};
+    socklen_t size = sizeof other;
+    return ::getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &other, &size) == 0 && other.pid == ::getpid();
+}
+
+/// libzmq 4.3 aborts the process if it has no descriptor to accept a connection on a Unix socket. The system gives out
+/// the lowest number that is free, so the highest ones show how near the limit is; poll() tells without taking any.
+bool has_spare_descriptors() {
+    constexpr int spare = 16;
+    rlimit limit{};
+    ::getrlimit(RLIMIT_NOFILE, &limit);
+    int number = static_cast<int>(std::min<rlim_t>(limit.rlim_cur, INT_MAX));
+    std::array<pollfd, 2 * spare> highest{};
+    for (pollfd& one : highest) one.fd = --number;
+    (void)::poll(highest.data(), highest.size(), 0);
+    return std::ranges::count(highest, POLLNVAL, &pollfd::revents) >= spare;
+}
+
 /// Gives a Unix socket a name that no other has.
 bool take_name(int descriptor) {
     sockaddr_un any{};
@@ -62,7 +100,7 @@ bool take_name(int descriptor) {
 
 }  // namespace
 
-/// A connection to or from another node until it has proven who it is.
+/// A connection to or from another node until it is passed on.
 struct BackgroundGateway::Opening {
     Opening(Reactor& reactor, tcp::socket with, std::string there)
         : node(std::move(with)), address(std::move(there)), deadline(reactor.io()) {}
@@ -75,22 +113,16 @@ struct BackgroundGateway::Opening {
     bool is_closed = false;
 };
 
-BackgroundGateway::Way::Way(Reactor& reactor, std::string to, std::string at)
-    : address_(std::move(to)), path_(std::move(at)), acceptor_(reactor.io()) {
-    ::unlink(path_.c_str());
-}
-
-BackgroundGateway::Way::~Way() {
-    ::unlink(path_.c_str());
-}
+BackgroundGateway::Way::Way(Reactor& reactor, std::string to)
+    : address_(std::move(to)), name_(unguessable_name()), acceptor_(reactor.io()), pause_(reactor.io()) {}
 
 BackgroundGateway::BackgroundGateway(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes,
-                                     PortSecurity& security, std::string directory)
+                                     PortSecurity& security)
     : shared_(shared),
       limits_(limits),
       notes_(notes),
       security_(security),
-      directory_(std::move(directory)),
+      inner_name_(unguessable_name()),
       acceptor_(shared.reactor.io()),
       pause_(shared.reactor.io()) {}
 
@@ -99,39 +131,14 @@ BackgroundGateway::~BackgroundGateway() {
     for (auto& [name, guest] : guests_) guest.relay->close();
     for (const auto& one : dialled_)
         if (const auto relay = one.lock()) relay->close();
-    if (folder_.is_open()) ::unlink(path_of(listener_name).c_str());
 }
 
-Result<std::string> BackgroundGateway::bind(const ListenAddress& address) {
+Result<std::string> BackgroundGateway::listen(const ListenAddress& address) {
     auto bound = bind_port(acceptor_, address, "background");
-    error_code ignored;
-    if (!bound) acceptor_.close(ignored);
-    return bound;
-}
-
-/// Through the open folder, since the path of a Unix socket has at most 107 bytes.
-std::string BackgroundGateway::path_of(const std::string& name) const {
-    return kit::text("/proc/self/fd/", folder_.get(), "/", name);
-}
-
-Result<void> BackgroundGateway::open_folder() {
-    if (folder_.is_open()) return {};
-    const std::string path = directory_ + "/sockets";
-    const bool is_there = ::mkdir(path.c_str(), 0700) == 0 || errno == EEXIST;
-    folder_ = FileDescriptor(is_there ? ::open(path.c_str(), O_DIRECTORY | O_RDONLY | O_CLOEXEC) : -1);
-    if (folder_.is_open() && ::fchmod(folder_.get(), 0700) == 0) return {};
-    return fail(Code::io, kit::text("cannot make ", path, ", which TLS between nodes needs: ", std::strerror(errno)));
-}
-
-Result<std::string> BackgroundGateway::inner_endpoint() {
-    if (auto opened = open_folder(); !opened) return opened.error();
-    return kit::text("ipc://", path_of(listener_name));
-}
-
-Result<void> BackgroundGateway::serve() {
-    if (auto listening = listen_port(acceptor_, "background"); !listening) return listening;
+    if (!bound) return bound;
+    if (auto listening = listen_port(acceptor_, "background"); !listening) return listening.error();
     accept();
-    return {};
+    return bound;
 }
 
 void BackgroundGateway::accept() {
@@ -148,17 +155,23 @@ void BackgroundGateway::accept() {
 }
 
 void BackgroundGateway::welcome(tcp::socket socket) {
-    const std::string address = peer_address(socket.native_handle());
-    const auto from_there =
-        std::ranges::count_if(openings_, [&](const Shared& one) { return one->address == address; });
-    if (openings_.size() >= limits_.connections ||
-        static_cast<std::size_t>(from_there) >= limits_.connections_per_address) {
-        return notes_.tell(LogLevel::warn, address, PeerProblem::refused_connections,
-                           "too many connections that have not proven yet who they are (limits.peer_connections)",
-                           now());
+    error_code gone;
+    const std::string address = remote_address(socket, gone).to_string();
+    if (gone) return;
+    std::size_t all = 0;
+    std::size_t from_there = 0;
+    for (const Shared& one : openings_) {
+        all += one->zeromq ? 0 : 1;
+        from_there += one->address == address ? 1 : 0;
     }
+    if (all >= limits_.connections || from_there >= limits_.connections_per_address)
+        return notes_.tell(LogLevel::warn, address,
+                           all >= limits_.connections ? PeerProblem::refused_connections
+                                                      : PeerProblem::refused_connections_per_address,
+                           "too many connections (limits.peer_connections) that have not said yet who they are", now());
     set_up(socket);
     const Shared opening = open(std::move(socket), address);
+    await_handshake(opening);
     opening->node.async_wait(tcp::socket::wait_read, [this, opening](const error_code& error) {
         if (opening->is_closed) return;
         if (error) return close(opening);
@@ -185,12 +198,18 @@ void BackgroundGateway::take_first_byte(const Shared& opening) {
 BackgroundGateway::Shared BackgroundGateway::open(tcp::socket socket, const std::string& address) {
     const auto out = std::make_shared<Opening>(shared_.reactor, std::move(socket), address);
     openings_.push_back(out);
-    out->deadline.expires_after(std::chrono::microseconds(limits_.handshake_with_tls().us));
-    out->deadline.async_wait([this, out](const error_code& stopped) {
-        if (stopped || out->is_closed) return;
-        refuse(out, PeerProblem::closed_no_greeting, "did not finish its TLS handshake in time");
-    });
     return out;
+}
+
+void BackgroundGateway::await_handshake(const Shared& opening) {
+    const bool is_plain = security_.mode() == SecurityMode::off;
+    opening->deadline.expires_after(
+        std::chrono::microseconds((is_plain ? limits_.handshake : limits_.handshake_with_tls()).us));
+    opening->deadline.async_wait([this, opening](const error_code& stopped) {
+        if (stopped || opening->is_closed) return;
+        refuse(opening, PeerProblem::closed_no_greeting,
+               opening->handshake ? "did not finish its TLS handshake in time" : "connected and sent nothing");
+    });
 }
 
 void BackgroundGateway::close(const Shared& opening) {
@@ -205,14 +224,15 @@ void BackgroundGateway::close(const Shared& opening) {
 }
 
 void BackgroundGateway::refuse(const Shared& opening, PeerProblem problem, const std::string& sentence) {
-    // A node that is down is told of by gossip.
-    const LogLevel level = problem == PeerProblem::dial_failed ? LogLevel::debug : LogLevel::warn;
-    notes_.tell(level, opening->address, problem, sentence, now());
-    if (!opening->zeromq) return close(opening);
-    // ZeroMQ may dial again when its connection ends.
+    notes_.tell(LogLevel::warn, opening->address, problem, sentence, now());
+    opening->zeromq ? close_after(failed_rest, opening) : close(opening);
+}
+
+/// ZeroMQ dials again when its connection ends.
+void BackgroundGateway::close_after(Duration rest, const Shared& opening) {
     error_code ignored;
     opening->node.close(ignored);
-    opening->deadline.expires_after(failed_rest);
+    opening->deadline.expires_after(std::chrono::microseconds(rest.us));
     opening->deadline.async_wait([this, opening](const error_code& stopped) {
         if (!stopped) close(opening);
     });
@@ -250,10 +270,14 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
         dialled_.push_back(relay);
         return relay->start();
     }
+    if (!has_spare_descriptors())
+        return notes_.tell(
+            LogLevel::warn, address, PeerProblem::closed_error,
+            "closed, since this process has hardly any file descriptors left: raise LimitNOFILE (ulimit -n)", now());
     zeromq.emplace(shared_.reactor.io());
     error_code error;
     zeromq->open(stream_protocol(), error);
-    if (!error && take_name(zeromq->native_handle())) zeromq->connect(path_of(listener_name), error);
+    if (!error && take_name(zeromq->native_handle())) zeromq->connect(abstract_endpoint(inner_name_), error);
     const std::string name = name_of_socket(zeromq->native_handle(), ::getsockname);
     if (error || name.empty()) {
         return notes_.tell(LogLevel::warn, address, PeerProblem::closed_error,
@@ -269,16 +293,15 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
 }
 
 Result<std::shared_ptr<const BackgroundGateway::Way>> BackgroundGateway::way_to(const std::string& address) {
-    if (auto opened = open_folder(); !opened) return opened.error();
     std::erase_if(ways_, [](const auto& one) { return one.second.expired(); });
     if (const auto known = ways_.find(address); known != ways_.end())
         return std::shared_ptr<const Way>(known->second.lock());
-    const auto way = std::make_shared<Way>(shared_.reactor, address, path_of(kit::text("out-", ++ways_made_)));
+    const auto way = std::make_shared<Way>(shared_.reactor, address);
     error_code error;
     way->acceptor_.open(stream_protocol(), error);
-    if (!error) way->acceptor_.bind(way->path_, error);
+    if (!error) way->acceptor_.bind(abstract_endpoint(way->name_), error);
     if (!error) way->acceptor_.listen(boost::asio::socket_base::max_listen_connections, error);
-    if (error) return fail(Code::io, kit::text("no way through TLS: ", error.message()));
+    if (error) return fail(Code::io, kit::text("cannot open a Unix socket for ZeroMQ: ", error.message()));
     ways_[address] = way;
     take_request(way);
     return std::shared_ptr<const Way>(way);
@@ -289,12 +312,16 @@ void BackgroundGateway::take_request(const std::shared_ptr<Way>& way) {
         [this, weak = std::weak_ptr(way)](const error_code& error, stream_protocol::socket zeromq) {
             const auto still = weak.lock();
             if (!still) return;
-            if (!error) {
+            if (!error && is_this_process(zeromq.native_handle())) {
                 const Shared opening = open(tcp::socket(shared_.reactor.io()), still->address_);
                 opening->zeromq = std::move(zeromq);
                 dial(opening);
             }
-            take_request(still);
+            if (!error) return take_request(still);
+            still->pause_.expires_after(no_room_rest);
+            still->pause_.async_wait([this, weak](const error_code&) {
+                if (const auto again = weak.lock()) take_request(again);
+            });
         });
 }
 
@@ -302,18 +329,37 @@ void BackgroundGateway::dial(const Shared& opening) {
     const auto there = parse_address(opening->address);
     error_code bad;
     const tcp::endpoint to(boost::asio::ip::make_address(there ? there->host : "", bad), there ? there->port : 0);
-    if (bad) return refuse(opening, PeerProblem::dial_failed, "cannot be reached: not an IP address with a port");
+    if (bad) return dial_failed(opening, "not an IP address with a port");
     notes_.counters().dialled.add();
+    // Left to itself, the system would try ever more rarely, and be late to find that a network is back.
+    opening->deadline.expires_after(std::chrono::microseconds(limits_.handshake.us));
+    opening->deadline.async_wait([this, opening](const error_code& stopped) {
+        if (stopped || opening->is_closed || opening->handshake) return;
+        notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: no answer", now());
+        close(opening);
+    });
     opening->node.async_connect(to, [this, opening](const error_code& refused) {
         if (opening->is_closed) return;
-        if (refused)
-            return refuse(opening, PeerProblem::dial_failed, kit::text("cannot be reached: ", refused.message()));
+        if (refused) return dial_failed(opening, refused.message());
         set_up(opening->node);
         const auto way = ways_[opening->address].lock();
+        if (way) way->rest_ = {};
         const bool is_plain = security_.mode() == SecurityMode::off ||
                               (security_.mode() == SecurityMode::both && way && now() < way->plain_until_);
-        is_plain ? admit(opening, nullptr) : shake(opening);
+        if (is_plain) return admit(opening, nullptr);
+        await_handshake(opening);
+        shake(opening);
     });
+}
+
+/// The first pauses are short, since the nodes of a cluster often start within the same second.
+void BackgroundGateway::dial_failed(const Shared& opening, const std::string& why) {
+    // A node that is down is told of by gossip.
+    notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: " + why, now());
+    const auto way = ways_[opening->address].lock();
+    close_after(way ? way->rest_ : Duration{}, opening);
+    if (way)
+        way->rest_ = std::clamp(way->rest_ + way->rest_, limits_.redial_min, std::max(limits_.redial_min, failed_rest));
 }
 
 void BackgroundGateway::tell_encrypted(std::set<std::string>& names) const {
@@ -330,33 +376,11 @@ const BackgroundGateway::Guest* BackgroundGateway::guest_of(int descriptor) cons
     return found == guests_.end() ? nullptr : &found->second;
 }
 
-std::string BackgroundGateway::address_of(int descriptor) const {
-    const Guest* guest = guest_of(descriptor);
-    return guest != nullptr ? guest->address : InboundSockets::address_of(descriptor);
-}
-
-std::string BackgroundGateway::proven_name_of(int descriptor) const {
-    const Guest* guest = guest_of(descriptor);
-    return guest != nullptr ? guest->relay->proven_name() : std::string();
-}
-
-std::uint64_t BackgroundGateway::bytes_read_from(int descriptor) const {
-    const Guest* guest = guest_of(descriptor);
-    return guest != nullptr ? guest->relay->handed_over() : 0;
-}
-
-void BackgroundGateway::abort(int descriptor) {
-    const auto found = guests_.find(name_of_socket(descriptor, ::getpeername));
-    if (found == guests_.end()) return;
-    found->second.relay->close();
-    guests_.erase(found);
-}
-
-/// All messages of those that ended a while ago have been handled: ZeroMQ may close their descriptors, and reuse them.
 void BackgroundGateway::all_heard() {
     std::erase_if(guests_, [&](auto& one) {
-        const bool is_over = one.second.ended != still_open && now() - one.second.ended > linger;
-        if (is_over) one.second.relay->close();
+        const Guest& guest = one.second;
+        const bool is_over = guest.ended ? now() - *guest.ended > linger : !guest.relay->is_open();
+        if (is_over) guest.relay->close();
         return is_over;
     });
 }

@@ -1,8 +1,8 @@
-// TLS in front of ZeroMQ: gossip and hints stay on its sockets, and strangers reach none of them.
+// All connections between ZeroMQ and other nodes pass this gateway, with TLS or without.
 //
-// ZeroMQ listens and connects on Unix sockets in a folder that only this user can enter. The gateway accepts the
-// connections of other nodes on the background port, and dials them; each must prove by its certificate that it is a
-// node of this cluster. What it has proven is known for every message by the descriptor that it came on. In mode `both`
+// ZeroMQ listens and connects only on Unix sockets that no other process can use. The gateway accepts the connections
+// of other nodes on the background port, and dials them. With TLS each must prove by its certificate that it is a node
+// of this cluster, and what it has proven is known for every message by the descriptor that it came on. In mode `both`
 // plain connections pass, too, and a node that does not speak TLS is dialled without it for a while. Loop only; lives
 // as long as the loop runs.
 #pragma once
@@ -12,14 +12,13 @@
 #include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "host/files/descriptor.h"
 #include "host/net/listen_address.h"
 #include "host/peers/background_relay.h"
-#include "host/peers/inbound_sockets.h"
 #include "host/peers/peer_context.h"
 #include "host/peers/peer_error_log.h"
 #include "host/peers/peer_limits.h"
@@ -27,19 +26,17 @@
 
 namespace ashlar::host {
 
-class BackgroundGateway final : public InboundSockets {
+class BackgroundGateway {
 public:
-    /// `directory`: of the node's data.
-    BackgroundGateway(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes, PortSecurity& security,
-                      std::string directory);
-    ~BackgroundGateway() override;
+    BackgroundGateway(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes, PortSecurity& security);
+    ~BackgroundGateway();
+    BackgroundGateway(const BackgroundGateway&) = delete;
+    BackgroundGateway& operator=(const BackgroundGateway&) = delete;
 
-    /// Binds the background port without accepting yet. Returns the real address. Fails with io.
-    Result<std::string> bind(const ListenAddress& address);
-    /// Where ZeroMQ is to listen. Fails with io.
-    Result<std::string> inner_endpoint();
-    /// ZeroMQ listens there: accepts connections. Fails with io.
-    Result<void> serve();
+    /// Where ZeroMQ is to listen.
+    std::string inner_endpoint() const { return "ipc://@" + inner_name_; }
+    /// Accepts connections on the background port, once ZeroMQ listens. Returns the real address. Fails with io.
+    Result<std::string> listen(const ListenAddress& address);
     /// Where ZeroMQ is to connect to reach the node at this IP address and port, as long as the result is kept. Fails
     /// with io.
     class Way;
@@ -48,46 +45,43 @@ public:
     /// Adds the names of the nodes that are connected with TLS.
     void tell_encrypted(std::set<std::string>& names) const;
 
-    std::string address_of(int descriptor) const override;
-    std::string proven_name_of(int descriptor) const override;
-    std::uint64_t bytes_read_from(int descriptor) const override;
-    void abort(int descriptor) override;
-    void all_heard() override;
-
-private:
-    struct Opening;
+    /// A connection of another node that was passed on to ZeroMQ.
     struct Guest {
         std::shared_ptr<BackgroundRelay> relay;
         std::string address;
-        Instant ended = still_open;
+        std::optional<Instant> ended = std::nullopt;  ///< on the other node's side
     };
-    using Shared = std::shared_ptr<Opening>;
-    static constexpr Instant still_open{INT64_MAX};
+    /// By the descriptor that ZeroMQ has for it now; nullptr: it is closed.
+    const Guest* guest_of(int descriptor) const;
+    /// No message waits to be handled: ZeroMQ may close and reuse the descriptors of guests that ended a while ago.
+    void all_heard();
 
-    Result<void> open_folder();
-    std::string path_of(const std::string& name) const;
+private:
+    struct Opening;
+    using Shared = std::shared_ptr<Opening>;
+
     void accept();
     void welcome(boost::asio::ip::tcp::socket socket);
     void take_first_byte(const Shared& opening);
     void take_request(const std::shared_ptr<Way>& way);
     void dial(const Shared& opening);
+    void dial_failed(const Shared& opening, const std::string& why);
+    void await_handshake(const Shared& opening);
     void shake(const Shared& opening);
     void admit(const Shared& opening, std::unique_ptr<TlsSession> session);
     void refuse(const Shared& opening, PeerProblem problem, const std::string& sentence);
     Shared open(boost::asio::ip::tcp::socket socket, const std::string& address);
     void close(const Shared& opening);
-    const Guest* guest_of(int descriptor) const;
+    void close_after(Duration rest, const Shared& opening);
     Instant now() const { return shared_.reactor.now().steady; }
 
     PeerContext shared_;
     PeerLimits limits_;
     PeerErrorLog& notes_;
     PortSecurity& security_;
-    std::string directory_;
-    FileDescriptor folder_;
+    std::string inner_name_;
     boost::asio::ip::tcp::acceptor acceptor_;
     boost::asio::steady_timer pause_;
-    std::uint64_t ways_made_ = 0;
     std::vector<Shared> openings_;
     std::map<std::string, Guest, std::less<>> guests_;  ///< who has connected to ZeroMQ, by the name of the Unix socket
     std::map<std::string, std::weak_ptr<Way>, std::less<>> ways_;  ///< by address
@@ -97,18 +91,17 @@ private:
 /// Where ZeroMQ asks for connections to one address.
 class BackgroundGateway::Way {
 public:
-    Way(Reactor& reactor, std::string to, std::string at);
-    ~Way();
-    Way(const Way&) = delete;
-    Way& operator=(const Way&) = delete;
-    std::string endpoint() const { return "ipc://" + path_; }
+    Way(Reactor& reactor, std::string to);
+    std::string endpoint() const { return "ipc://@" + name_; }
 
 private:
     friend class BackgroundGateway;
     std::string address_;
-    std::string path_;
+    std::string name_;
     boost::asio::local::stream_protocol::acceptor acceptor_;
+    boost::asio::steady_timer pause_;
     Instant plain_until_{0};
+    Duration rest_{0};  ///< before the next dial, if this one fails
 };
 
 }  // namespace ashlar::host

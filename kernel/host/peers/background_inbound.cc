@@ -20,10 +20,12 @@ constexpr int unjudged_max = 4;
 
 }  // namespace
 
-BackgroundInbound::BackgroundInbound(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes)
+BackgroundInbound::BackgroundInbound(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes,
+                                     BackgroundGateway& gateway)
     : shared_(shared),
       limits_(limits),
       notes_(notes),
+      gateway_(gateway),
       open_(notes.counters().open),
       unread_(notes.counters().unread_bytes),
       timer_(shared.reactor.io()) {}
@@ -65,11 +67,11 @@ bool BackgroundInbound::read_report() {
 
 void BackgroundInbound::came(int descriptor) {
     gone(descriptor);
-    Connection connection{socket_identity(descriptor),
-                          {sockets_->address_of(descriptor), sockets_->proven_name_of(descriptor)},
-                          0,
-                          0,
-                          true};
+    Connection connection{nullptr, {}, 0, 0, true};
+    if (const BackgroundGateway::Guest* guest = gateway_.guest_of(descriptor)) {
+        connection.relay = guest->relay;
+        connection.from = {guest->address, guest->relay->proven_name()};
+    }
     notes_.counters().accepted.add();
     Share& share = shares_[connection.from.address];
     const PeerProblem why = welcome_ >= limits_.connections ? PeerProblem::refused_connections
@@ -102,10 +104,7 @@ void BackgroundInbound::disconnect(int descriptor) {
     auto found = connections_.find(descriptor);
     if (found == connections_.end() || !found->second.is_counted) return;
     discount(found->second);
-    // ZeroMQ's thread might reuse the descriptor right before the hang-up. It then closes another connection of this
-    // transport, which is opened anew.
-    const std::uint64_t identity = found->second.identity;
-    if (identity != 0 && socket_identity(descriptor) == identity) sockets_->abort(descriptor);
+    if (found->second.relay) found->second.relay->close();
 }
 
 void BackgroundInbound::disconnect_unproven() {
@@ -138,12 +137,12 @@ BackgroundInbound::Origin BackgroundInbound::heard(int descriptor, std::size_t b
 void BackgroundInbound::look() {
     ++looks_;
     for (auto& [descriptor, connection] : connections_) {
-        connection.received = std::max(connection.received, sockets_->bytes_read_from(descriptor));
+        if (connection.relay) connection.received = connection.relay->handed_over();
         // ZeroMQ may have reused the descriptor: do not credit it with messages of the earlier connection.
         connection.handled = std::min(connection.handled, connection.received);
     }
     drain_();
-    if (heard_all_since_ == looks_) sockets_->all_heard();
+    if (heard_all_since_ == looks_) gateway_.all_heard();
     // While complete messages wait for this loop, unread bytes prove nothing against a peer. But a flood of messages
     // must not put the check off for long.
     if (heard_all_since_ != looks_ && ++unjudged_ < unjudged_max) return;

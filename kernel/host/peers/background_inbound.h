@@ -4,9 +4,7 @@
 // they are. It reports here each connection that opens or closes. One above the limit, in all or from one address, is
 // closed at once. Twenty times a second each connection is checked for received bytes that belong to no complete
 // message yet. If one address or all together exceed their limit, the connection with the most such bytes is closed.
-// ZeroMQ waits once a thousand reports are unread, so the bound holds even while this loop is blocked. ZeroMQ may close
-// and reuse a descriptor at any time: a connection is closed only while its descriptor is still the socket that was
-// reported. Loop only.
+// ZeroMQ waits once a thousand reports are unread, so the bound holds even while this loop is blocked. Loop only.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +15,7 @@
 #include <memory>
 #include <string>
 
-#include "host/peers/inbound_sockets.h"
+#include "host/peers/background_gateway.h"
 #include "host/peers/peer_context.h"
 #include "host/peers/peer_error_log.h"
 #include "host/peers/peer_limits.h"
@@ -27,9 +25,7 @@ namespace ashlar::host {
 
 class BackgroundInbound {
 public:
-    BackgroundInbound(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes);
-    /// Who knows the connections; before any are watched.
-    void ask(InboundSockets& sockets) { sockets_ = &sockets; }
+    BackgroundInbound(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes, BackgroundGateway& gateway);
 
     /// Watches the connections of a listening socket. Call it before the socket listens. Fails with io.
     Result<void> watch(zmq::context_t& context, ZmqSocket& ear);
@@ -50,7 +46,7 @@ public:
 
 private:
     struct Connection {
-        std::uint64_t identity = 0;
+        std::shared_ptr<BackgroundRelay> relay;  ///< nullptr: it was closed before its report was read
         Origin from;
         std::uint64_t received = 0;  ///< received on it by the last check
         std::uint64_t handled = 0;   ///< bytes of complete messages handled until now
@@ -78,8 +74,7 @@ private:
     PeerContext shared_;
     PeerLimits limits_;
     PeerErrorLog& notes_;
-    InboundSockets tcp_;
-    InboundSockets* sockets_ = &tcp_;
+    BackgroundGateway& gateway_;
     Meter::Counter& open_;
     Meter::Counter& unread_;
     std::shared_ptr<ZmqSocket> reports_;

@@ -1,4 +1,4 @@
-// Carries the bytes of one connection between another node and ZeroMQ's socket of this one, with TLS towards the node.
+// Carries the bytes of one connection between another node and ZeroMQ's socket of this one, with or without TLS.
 //
 // Each direction reads on only once what it read before has left, so a relay keeps at most `relay_bytes` for each. Loop
 // only.

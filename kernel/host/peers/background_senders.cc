@@ -47,11 +47,12 @@ Result<ParsedAddress> parse(View address) {
 }  // namespace
 
 BackgroundSenders::BackgroundSenders(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes,
-                                     zmq::context_t& context, DnsResolver::LookUp look_up)
+                                     zmq::context_t& context, BackgroundGateway& gateway, DnsResolver::LookUp look_up)
     : shared_(shared),
       unexpected_(notes.counters().port.refused("unexpected_direction", "background_refused_backwards")),
       notes_(notes),
       context_(context),
+      gateway_(gateway),
       stale_(limits.stale),
       names_(shared.reactor, limits.name_rest, std::move(look_up)),
       ticker_(shared.reactor.io()) {
@@ -123,11 +124,10 @@ bool BackgroundSenders::reach(Sender& sender) {
 }
 
 bool BackgroundSenders::open(Sender& sender, const std::string& at) {
-    Result<std::shared_ptr<const BackgroundGateway::Way>> way = std::shared_ptr<const BackgroundGateway::Way>();
-    if (gateway_ != nullptr) way = gateway_->way_to(at);
+    auto way = gateway_.way_to(at);
     auto socket = ZmqSocket::make(shared_.reactor, context_, zmq::socket_type::dealer);
     Result<void> connected;
-    if (socket && way) connected = (*socket)->connect(*way ? (*way)->endpoint() : kit::text("tcp://", at));
+    if (socket && way) connected = (*socket)->connect((*way)->endpoint());
     if (!socket || !way || !connected) {
         sender.why = !socket ? socket.error().detail : !way ? way.error().detail : connected.error().detail;
         return false;

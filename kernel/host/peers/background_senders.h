@@ -1,9 +1,9 @@
 // The sending half of the background transport: one ZeroMQ DEALER socket for each address.
 //
 // Messages to one address within a turn leave as one frame. What cannot be sent within PeerLimits::stale, for lack of a
-// connection or of an address for the host name, is dropped. ZeroMQ only gets IP addresses: host/net/dns_resolver.h
-// resolves host names, and does so again if their address does not respond. The number of addresses is bounded, and
-// each has at most two frames waiting. Loop only.
+// connection or of an address for the host name, is dropped. The gateway only gets IP addresses:
+// host/net/dns_resolver.h resolves host names, and does so again if their address does not respond. The number of
+// addresses is bounded, and each has at most two frames waiting. Loop only.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -26,10 +26,8 @@ namespace ashlar::host {
 class BackgroundSenders {
 public:
     BackgroundSenders(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes, zmq::context_t& context,
-                      DnsResolver::LookUp look_up);
+                      BackgroundGateway& gateway, DnsResolver::LookUp look_up);
 
-    /// Connects through it from now on.
-    void go_through(BackgroundGateway* gateway) { gateway_ = gateway; }
     /// Starts to send, with this identity.
     void serve(const PeerSelf& self);
     /// False: not accepted, because the message is too large, too much waits, or the address is invalid. Uses only the
@@ -49,7 +47,7 @@ private:
     struct Sender {
         std::string name;  ///< host name to resolve; empty: the address is an IP address
         std::string port;
-        std::string at;                     ///< IP address and port the socket connects to
+        std::string at;                     ///< IP address and port that the gateway dials
         std::shared_ptr<ZmqSocket> socket;  ///< nullptr while the host name has no address
         wire::FrameWriter writer;
         Bytes frame;  ///< complete, but not accepted by ZeroMQ yet
@@ -60,7 +58,7 @@ private:
         bool dirty = false;                                           ///< in the list for the end of this turn
         bool greets = false;                                          ///< `frame` is the greeting
         bool is_doubted = false;                                      ///< nothing could be sent to where it connects to
-        std::shared_ptr<const BackgroundGateway::Way> way = nullptr;  ///< the socket's, if there is a gateway
+        std::shared_ptr<const BackgroundGateway::Way> way = nullptr;  ///< where the socket connects to
         std::optional<Instant> lost_since = std::nullopt;             ///< nothing could be sent since then
     };
 
@@ -81,8 +79,8 @@ private:
     Meter::Counter& unexpected_;
     PeerErrorLog& notes_;
     PeerSelf self_;
-    BackgroundGateway* gateway_ = nullptr;
     zmq::context_t& context_;
+    BackgroundGateway& gateway_;
     Duration stale_;
     DnsResolver names_;
     std::map<std::string, std::unique_ptr<Sender>, std::less<>> senders_;  ///< by address, as given

@@ -1,18 +1,14 @@
 #include "host/peers/background_transport.h"
 
-#include <chrono>
 #include <utility>
 
 #include "host/peers/handshake.h"
-#include "kit/text.h"
 
 namespace ashlar::host {
 namespace {
 
 /// Messages handled in one go; clients wait meanwhile.
 constexpr int heard_at_once = 64;
-constexpr std::chrono::milliseconds port_rest{50};
-constexpr int quiet_tries = 40;
 
 View bytes_of(const zmq::message_t& part) {
     return {part.data<char>(), part.size()};
@@ -25,77 +21,33 @@ int descriptor_of(zmq::message_t& part) {
 
 }  // namespace
 
-BackgroundTransport::BackgroundTransport(PeerContext shared, const PeerLimits& limits, DnsResolver::LookUp look_up)
+BackgroundTransport::BackgroundTransport(PeerContext shared, const PeerLimits& limits, PortSecurity& security,
+                                         DnsResolver::LookUp look_up)
     : shared_(shared),
-      limits_(limits),
       notes_({shared.meter, "background", "background"}, shared.log),
       own_frames_(shared.meter.status_only("background_frames_of_this_node")),
-      retry_(shared.reactor.io()),
-      connections_(shared, limits, notes_),
-      senders_(shared, limits, notes_, context_, std::move(look_up)) {}
+      security_(security),
+      mode_(security.mode()),
+      gateway_(shared, limits, notes_, security),
+      connections_(shared, limits, notes_, gateway_),
+      senders_(shared, limits, notes_, context_, gateway_, std::move(look_up)) {}
 
 BackgroundTransport::~BackgroundTransport() = default;
-
-void BackgroundTransport::secure(PortSecurity& security, std::string directory) {
-    security_ = &security;
-    directory_ = std::move(directory);
-    mode_ = security.mode();
-    if (mode_ != SecurityMode::off) make_gateway();
-}
-
-void BackgroundTransport::make_gateway() {
-    gateway_ = std::make_unique<BackgroundGateway>(shared_, limits_, notes_, *security_, directory_);
-    connections_.ask(*gateway_);
-    senders_.go_through(gateway_.get());
-}
 
 Result<std::string> BackgroundTransport::bind(const ListenAddress& address) {
     auto ear = ZmqSocket::make(shared_.reactor, context_, zmq::socket_type::router);
     if (!ear) return ear.error();
     if (auto attended = connections_.watch(context_, **ear); !attended) return attended.error();
     listener_ = std::move(*ear);
-    address_ = address;
-    auto bound = gateway_ ? bind_gateway() : listener_->bind(address, "background");
-    if (!bound) return bound;
-    auto real = parse_address(*bound);
-    if (!real) return real.error();
-    address_.port = real->port;
-    return address_text(address.host, real->port);
-}
-
-Result<std::string> BackgroundTransport::bind_gateway() {
-    auto bound = gateway_->bind(address_);
-    if (!bound) return bound;
-    auto inner = gateway_->inner_endpoint();
-    if (!inner) return inner.error();
-    if (auto listening = listener_->bind_here(*inner); !listening) return listening.error();
-    if (auto serving = gateway_->serve(); !serving) return serving.error();
-    return bound;
+    if (auto listening = listener_->bind(gateway_.inner_endpoint()); !listening) return listening.error();
+    return gateway_.listen(address);
 }
 
 void BackgroundTransport::security_changed() {
-    if (security_ == nullptr || std::exchange(mode_, security_->mode()) == security_->mode()) return;
-    if (!gateway_) {
-        make_gateway();
-        listener_->unbind();
-        take_over_port(0);
-    }
+    if (std::exchange(mode_, security_.mode()) == security_.mode()) return;
     // What others send again goes the new way.
     senders_.serve(self_);
     if (mode_ == SecurityMode::required) connections_.disconnect_unproven();
-}
-
-/// ZeroMQ gives up the port in a thread of its own.
-void BackgroundTransport::take_over_port(int tries) {
-    const auto bound = bind_gateway();
-    if (bound) return;
-    if (tries == quiet_tries)
-        notes_.tell(LogLevel::warn, address_text(address_.host, address_.port), PeerProblem::closed_error,
-                    kit::text("cannot take TLS connections yet: ", bound.error().detail), now());
-    retry_.expires_after(port_rest);
-    retry_.async_wait([this, tries](const boost::system::error_code& stopped) {
-        if (!stopped) take_over_port(tries + 1);
-    });
 }
 
 void BackgroundTransport::serve(PeerSelf self) {

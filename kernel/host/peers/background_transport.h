@@ -7,6 +7,8 @@
 // the log can name the other cluster. Sockets, connections, message size, incomplete messages (background_inbound.h)
 // and queues are bounded.
 //
+// The connections to other nodes are those of the gateway (background_gateway.h).
+//
 // Loop only: ZeroMQ's I/O thread never runs this code. Lives as long as the loop runs.
 #pragma once
 
@@ -27,13 +29,12 @@ namespace ashlar::host {
 
 class BackgroundTransport {
 public:
-    BackgroundTransport(PeerContext shared, const PeerLimits& limits, DnsResolver::LookUp look_up = host::look_up);
+    BackgroundTransport(PeerContext shared, const PeerLimits& limits, PortSecurity& security,
+                        DnsResolver::LookUp look_up = host::look_up);
     ~BackgroundTransport();
     BackgroundTransport(const BackgroundTransport&) = delete;
     BackgroundTransport& operator=(const BackgroundTransport&) = delete;
 
-    /// Speaks through TLS from bind() on, unless the mode of `security` is `off`. `directory`: of the node's data.
-    void secure(PortSecurity& security, std::string directory);
     /// Goes over to the mode that `security` has now.
     void security_changed();
     /// Binds the port without receiving yet. Returns the real address, which matters for port 0. Fails with io.
@@ -46,34 +47,25 @@ public:
     std::optional<BackgroundSenders::Lost> lost(View address) const { return senders_.lost(address); }
     const std::string& newest_refusal() const { return notes_.newest_refusal(); }
     /// Adds the names of the nodes that are connected with TLS.
-    void tell_encrypted(std::set<std::string>& names) const {
-        if (gateway_) gateway_->tell_encrypted(names);
-    }
+    void tell_encrypted(std::set<std::string>& names) const { gateway_.tell_encrypted(names); }
     /// A message of this node came back to it: it knows an address of its own.
     bool reaches_itself() const { return reaches_itself_; }
 
 private:
-    void make_gateway();
-    Result<std::string> bind_gateway();
-    void take_over_port(int tries);
     void drain();
     void take_one();
     void take_frame(View frame, const std::string& from, View proven_name);
     Instant now() { return shared_.reactor.now().steady; }
 
     PeerContext shared_;
-    PeerLimits limits_;
     PeerErrorLog notes_;
     Meter::Counter& own_frames_;
     PeerSelf self_;
     std::uint64_t cluster_ = 0;
     zmq::context_t context_;
-    PortSecurity* security_ = nullptr;
-    SecurityMode mode_ = SecurityMode::off;  ///< in which it works now
-    std::string directory_;
-    ListenAddress address_;                       ///< as bound
-    std::unique_ptr<BackgroundGateway> gateway_;  ///< empty if TLS was never asked for
-    boost::asio::steady_timer retry_;
+    PortSecurity& security_;
+    SecurityMode mode_;  ///< in which it works now
+    BackgroundGateway gateway_;
     std::shared_ptr<ZmqSocket> listener_;
     BackgroundInbound connections_;
     BackgroundSenders senders_;

@@ -1,8 +1,9 @@
 #include "host/peers/zmq_socket.h"
 
+#include <unistd.h>
+
 #include <utility>
 
-#include "host/net/bound_port.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -14,13 +15,11 @@ constexpr int queue_messages = 8;
 /// connection breaks while a heartbeat or its reply is due. So this node sends no heartbeats either, and received data
 /// is limited by bytes (background_inbound.h). Decision 014.
 constexpr int arrived_messages = 0;
-constexpr int handshake_ms = 2000;
-/// Behind the gateway, where ZeroMQ is connected at once and then waits for the way to the other node, for TLS and for
-/// its own greetings: eight round trips. The gateway has limits of its own for those who have not proven who they are.
-constexpr int gateway_handshake_ms = 20'000;
+/// ZeroMQ is connected to the gateway at once, and then waits for the way to the other node, for TLS and for its own
+/// greetings: eight round trips. The gateway has shorter limits for those who say nothing.
+constexpr int handshake_ms = 20'000;
 constexpr int reconnect_ms = 50;  // plus up to as much at random
 constexpr int reconnect_max_ms = 1000;
-constexpr int connect_ms = 2000;
 
 }  // namespace
 
@@ -50,45 +49,18 @@ void ZmqSocket::set_bounds() {
     socket_.set(zmq::sockopt::sndhwm, queue_messages);
     socket_.set(zmq::sockopt::rcvhwm, arrived_messages);
     socket_.set(zmq::sockopt::handshake_ivl, handshake_ms);
-    socket_.set(zmq::sockopt::tcp_maxrt, silence_ms);
-    socket_.set(zmq::sockopt::tcp_keepalive, 1);
-    socket_.set(zmq::sockopt::tcp_keepalive_idle, keepalive_s);
-    socket_.set(zmq::sockopt::tcp_keepalive_intvl, 1);
-    socket_.set(zmq::sockopt::tcp_keepalive_cnt, keepalive_probes);
     socket_.set(zmq::sockopt::reconnect_ivl, reconnect_ms);
     socket_.set(zmq::sockopt::reconnect_ivl_max, reconnect_max_ms);
-    socket_.set(zmq::sockopt::connect_timeout, connect_ms);
     socket_.set(zmq::sockopt::immediate, true);
 }
 
-/// An IPv4 address gets an IPv4 socket, so that peers are reported by their IPv4 address. Anything else may mean both.
-void ZmqSocket::choose_family(const std::string& endpoint) {
-    const bool is_four = endpoint.find_first_not_of("0123456789.:", View("tcp://").size()) == std::string::npos;
-    socket_.set(zmq::sockopt::ipv6, !is_four);
-}
-
-Result<std::string> ZmqSocket::bind(const ListenAddress& address, View whom) {
+Result<void> ZmqSocket::bind(const std::string& endpoint) {
+    const pid_t own = ::getpid();
+    if (::zmq_setsockopt(socket_.handle(), ZMQ_IPC_FILTER_PID, &own, sizeof own) != 0)
+        return fail(Code::io,
+                    kit::text("this libzmq cannot keep other processes off its sockets (ZMQ_IPC_FILTER_PID): ",
+                              zmq::error_t().what(), ". Use that of your distribution"));
     try {
-        const std::string endpoint = "tcp://" + address_text(address.host, address.port);
-        choose_family(endpoint);
-        socket_.bind(endpoint);
-        return socket_.get(zmq::sockopt::last_endpoint).substr(View("tcp://").size());
-    } catch (const zmq::error_t& error) {
-        return port_refused(address, whom, error.num());
-    }
-}
-
-void ZmqSocket::unbind() {
-    try {
-        socket_.unbind(socket_.get(zmq::sockopt::last_endpoint));
-    } catch (const zmq::error_t&) {
-        // Whoever wants the port hears that it is taken.
-    }
-}
-
-Result<void> ZmqSocket::bind_here(const std::string& endpoint) {
-    try {
-        socket_.set(zmq::sockopt::handshake_ivl, gateway_handshake_ms);
         socket_.bind(endpoint);
         return {};
     } catch (const zmq::error_t& error) {
@@ -98,8 +70,6 @@ Result<void> ZmqSocket::bind_here(const std::string& endpoint) {
 
 Result<void> ZmqSocket::connect(const std::string& endpoint) {
     try {
-        choose_family(endpoint);
-        if (endpoint.starts_with("ipc://")) socket_.set(zmq::sockopt::handshake_ivl, gateway_handshake_ms);
         socket_.connect(endpoint);
         return {};
     } catch (const zmq::error_t& error) {

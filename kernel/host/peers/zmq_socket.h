@@ -14,21 +14,12 @@
 #include "ashlar/result.h"
 #include "ashlar/types.h"
 #include "host/event_loop/reactor.h"
-#include "host/net/listen_address.h"
 
 namespace ashlar::host {
 
 /// The largest message, which is one frame. A hint carries an entry with all its siblings: about 1 MiB at the default
 /// limits.
 inline constexpr std::size_t background_bytes_max = 2 << 20;
-
-/// Of connections to and from other nodes: seconds of silence, then the other system is probed ...
-inline constexpr int keepalive_s = 3;
-/// ... so often, one second apart, all unanswered.
-inline constexpr int keepalive_probes = 3;
-/// The longest time without acknowledgement of sent data. If it is set, the system uses only this limit to end a
-/// connection, so it leaves time for all probes.
-inline constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 
 class ZmqSocket : public std::enable_shared_from_this<ZmqSocket> {
 public:
@@ -38,12 +29,8 @@ public:
     ZmqSocket(const ZmqSocket&) = delete;
     ZmqSocket& operator=(const ZmqSocket&) = delete;
 
-    /// Returns the real address, as "host:port". Fails as bind_port does.
-    Result<std::string> bind(const ListenAddress& address, View whom);
-    /// Gives up the port; its connections stay.
-    void unbind();
-    /// On a Unix socket. Fails with io.
-    Result<void> bind_here(const std::string& endpoint);
+    /// On a Unix socket, where only this process gets in. Fails with io.
+    Result<void> bind(const std::string& endpoint);
     Result<void> connect(const std::string& endpoint);
     /// `changed` is called on the loop whenever readable() or writable() may have changed.
     void watch(std::function<void()> changed);
@@ -60,7 +47,6 @@ private:
     ZmqSocket(Reactor& reactor, zmq::socket_t socket);
     int events();
     void set_bounds();
-    void choose_family(const std::string& endpoint);
     void await();
 
     zmq::socket_t socket_;

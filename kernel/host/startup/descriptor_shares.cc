@@ -11,8 +11,11 @@ namespace {
 /// files that worker threads open briefly.
 constexpr std::size_t own = 80;
 constexpr std::size_t files_wanted = 4096;
-/// Outgoing background connections to other nodes, with the descriptors that ZeroMQ needs for them.
-constexpr std::size_t background_speaking = 512;
+/// For each of limits.peer_connections: one on the peer link. On the background port one that has not said yet who it
+/// is, and one that has, with both ends of its Unix socket to ZeroMQ.
+constexpr std::size_t for_accepted = 5;
+/// Outgoing background connections to 256 nodes, with the descriptors that the gateway and ZeroMQ need for them.
+constexpr std::size_t background_speaking = 256 * 5;
 
 std::size_t number(const Config& config, const char* setting) {
     return static_cast<std::size_t>(config.section("limits").integer(setting));
@@ -22,7 +25,7 @@ std::size_t number(const Config& config, const char* setting) {
 
 std::size_t descriptors_needed(const Config& config, bool clustered) {
     // Other nodes connect to two ports, and this node opens connections to them.
-    const std::size_t peers = clustered ? 2 * number(config, "peer_connections") + background_speaking : 0;
+    const std::size_t peers = clustered ? for_accepted * number(config, "peer_connections") + background_speaking : 0;
     return own + number(config, "connections") + number(config, "admin_connections") + peers + files_wanted;
 }
 
@@ -31,7 +34,7 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
     if (needed <= limit) return {limit - needed + files_wanted, {}};
     const std::size_t left = limit > own ? limit - own : 0;
 
-    // Half for clients, an eighth for other nodes on each port, and the rest for files.
+    // Half for clients, three eighths for other nodes, and the rest for files.
     auto lower = [&](const char* setting, std::size_t most) {
         const std::size_t least = std::max<std::size_t>(most, 2);
         if (number(config, setting) > least)
@@ -40,8 +43,8 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
         return number(config, setting);
     };
     std::size_t taken = lower("connections", left / 2) + lower("admin_connections", left / 16);
-    // Connections on two ports, and as many again that this node opens.
-    if (clustered) taken += 3 * lower("peer_connections", left / 8);
+    // Accepted connections, and as many as one port has that this node opens.
+    if (clustered) taken += (for_accepted + 1) * lower("peer_connections", left / 16);
     const std::size_t files = std::max<std::size_t>(left > taken ? left - taken : 0, 8);
     return {files, kit::text("this process may open ", limit, " files, and ", needed,
                              " are needed: ", number(config, "connections"), " client connections, and ", files,

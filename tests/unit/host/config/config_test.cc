@@ -359,7 +359,7 @@ TEST(DescriptorShares, ClientsLeaveWhatOthersNeed) {
             const DescriptorShares few = share_descriptors(*config, limit, clustered);
             const Settings& limits = config->section("limits");
             const auto number = [&](const char* name) { return static_cast<std::size_t>(limits.integer(name)); };
-            const std::size_t others = clustered ? 3 * number("peer_connections") : 0;
+            const std::size_t others = clustered ? 6 * number("peer_connections") : 0;
             EXPECT_LE(number("connections") + number("admin_connections") + others + few.files, limit - 40);
             EXPECT_GE(few.files, 8u);
             EXPECT_GE(number("connections"), 2u);

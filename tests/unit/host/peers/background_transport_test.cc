@@ -188,6 +188,20 @@ TEST(Background, StrangersAreCountedAndNodesServed) {
     heard_once(a, b, 1);
 }
 
+TEST(Background, ADialThatHangsIsGivenUpAndTriedAgain) {
+    PeerNode a({.node = 1, .limits = {.handshake = milliseconds(50)}});
+    const BlackHole hole;
+    ASSERT_TRUE(a.whisper(hole.address(), 1));
+    EXPECT_TRUE(wait_for([&] { return a.figure("background_dial_failed") >= 2; }));
+    EXPECT_TRUE(a.log().says("cannot be reached: no answer"));
+}
+
+TEST(Background, WhoSendsNothingIsClosed) {
+    PeerNode a({.node = 1, .limits = {.handshake = milliseconds(50)}});
+    EXPECT_TRUE(Stranger(a.background_at()).is_closed());
+    EXPECT_EQ(a.figure("background_closed_no_greeting"), 1);
+}
+
 TEST(Background, AMessageOverTheBoundClosesItsConnectionOnly) {
     PeerNode a({.node = 1});
     PeerNode b({.node = 2});

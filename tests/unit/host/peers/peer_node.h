@@ -73,7 +73,6 @@ struct StationWish {
     DnsResolver::LookUp look_up = host::look_up;
     SecurityMode security = SecurityMode::off;
     std::shared_ptr<const TlsKeys> keys = {};
-    std::string directory = {};  ///< for the sockets of ZeroMQ behind TLS
 };
 
 class PeerNode final : public MessageHandler {
@@ -90,10 +89,9 @@ public:
     explicit PeerNode(StationWish wish)
         : wish_(std::move(wish)),
           link_({reactor_, *this, random_, meter_, log_}, wish_.limits),
-          background_({reactor_, *this, random_, meter_, log_}, wish_.limits, wish_.look_up) {
+          background_({reactor_, *this, random_, meter_, log_}, wish_.limits, security_, wish_.look_up) {
         security_.use(wish_.security, wish_.keys);
         link_.secure(security_);
-        background_.secure(security_, wish_.directory);
         link_at_ = must(link_.bind(*parse_address(wish_.link)));
         background_at_ = must(background_.bind(*parse_address(wish_.background)));
         PeerSelf self{

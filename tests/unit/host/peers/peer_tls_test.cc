@@ -1,8 +1,6 @@
 // Both transports with TLS, between real sockets: who is heard under which name, and who is not.
 #include <gtest/gtest.h>
 
-#include <filesystem>
-
 #include "peer_node.h"
 #include "slow_line.h"
 #include "tls_client.h"
@@ -15,21 +13,10 @@ constexpr auto background = port::Channel::background;
 
 class PeerTls : public ::testing::Test {
 protected:
-    PeerTls() {
-        std::string name = (std::filesystem::temp_directory_path() / "ashlar-peer-tls.XXXXXX").string();
-        folder_ = ::mkdtemp(name.data());
-    }
-    ~PeerTls() override { std::filesystem::remove_all(folder_); }
-
     /// Node `number` with the certificate of `name`.
     StationWish wish(std::uint64_t number, const std::string& name, SecurityMode mode, const Identity& authority) {
-        const std::string directory = folder_ + "/" + std::to_string(number);
-        std::filesystem::create_directory(directory);
         const Identity own = make_identity(Role::node, name, &authority);
-        return {.node = number,
-                .security = mode,
-                .keys = *TlsKeys::from_bundle(bundle_of(own, authority)),
-                .directory = directory};
+        return {.node = number, .security = mode, .keys = *TlsKeys::from_bundle(bundle_of(own, authority))};
     }
     static bool arrives(PeerNode& from, PeerNode& to, port::Channel channel) {
         return wait_for([&] {
@@ -39,7 +26,6 @@ protected:
     }
 
     Identity authority_ = make_identity(Role::authority, "authority", nullptr);
-    std::string folder_;
 };
 
 TEST_F(PeerTls, WhatIsSaidArrivesInOrderUnderTheNameOfTheCertificate) {
