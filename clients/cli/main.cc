@@ -2,7 +2,6 @@
 #include <csignal>
 #include <exception>
 #include <string_view>
-#include <variant>
 
 #include "arguments/arguments.h"
 #include "arguments/completion.h"
@@ -24,7 +23,7 @@ int main(int count, char** arguments) {
         if (!reading.order) return static_cast<int>(reading.exit);
         find_local_node(reading.order->common);
         Session session(reading.order->common, out);
-        Exit exit = std::visit([&](const auto& command) { return run(command, session); }, reading.order->command);
+        const Exit exit = reading.order->run(session);
         out.flush();
         if (out.trouble().empty()) return end_interrupted(static_cast<int>(exit));
         out.complain(out.trouble());

@@ -155,6 +155,48 @@ class Numbers(Manners):
             self.assertEqual((code, report["refused"]["count"]), (refused, refused), report)
 
 
+class Contradictions(Manners):
+    def test_a_put_takes_one_value_and_one_condition(self):
+        for words in ([], ["v", "--file", "name"], ["v", "-x"], ["v", "--value", "-"]):
+            self.misread("put", "k", *words, saying=["one value"])
+        for words in (["--blind", "--if-absent"], ["--context", "AAAA", "--if-context="]):
+            self.misread("put", "k", "v", *words, saying=["exclude each other"])
+
+    def test_a_range_is_two_tokens_of_which_either_may_be_left_out(self):
+        token = "00000000000000ff"
+        for good in (token + "..0FFFFFFFFFFFFFFF", token + "..", ".." + token):
+            self.ok("verify", "--range", good)
+        for bad in ("ff..", "..ff", token, token + "-" + token, "x..y", "00000000000000fg..", token + "..." + token):
+            self.misread("verify", "--range", bad, saying=["16 hex digits"])
+
+    def test_options_that_exclude_each_other_or_have_few_values(self):
+        self.misread("cluster", "simulate", "--today", "--nodes", "3", saying=["--today", "--nodes"])
+        self.misread("cluster", "simulate", "--today", saying=["--join 3"])
+        self.misread("cluster", "simulate", "--lose", "all", saying=["rack"])
+        self.misread("backup", "restore", "--from", "here", "--overwrite", "--keep-existing", saying=["--overwrite"])
+        self.misread("cluster", "autoscale", "--most", "3", "--least", "4", saying=["--least"])
+        self.misread("cluster", "advice", "--short-for", "25h", saying=["at most 24 hours"])
+
+
+class ManualPage(unittest.TestCase):
+    def below(self, *verb):
+        """The verb and all below it, each with its options."""
+        shown = subprocess.run([ASHLAR, *verb, "--help"], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
+        yield verb, re.findall(r"^  (?:-\w,)?(--[a-z-]+)", shown, re.M)
+        for word in re.findall(r"^  ([a-z]+) ", shown.partition("Subcommands:\n")[2].split("\n\n")[0], re.M):
+            yield from self.below(*verb, word)
+
+    def test_names_every_verb_and_every_option(self):
+        with open(os.path.join(ROOT, "packaging", "man", "ashlar.1"), encoding="utf-8") as page:
+            text = re.sub(r"\\f.", "", page.read()).replace("\\-", "-")
+        verbs = dict(self.below())
+        self.assertIn("--keep-daily", verbs["backup", "prune"])
+        named = set(re.findall(r"--[a-z-]+", text))
+        missing = [" ".join(verb) for verb in verbs if " ".join(verb) not in text]
+        missing += [" ".join((*verb, option)) for verb, options in verbs.items() for option in options if option not in named]
+        self.assertEqual(missing, [])
+
+
 class Verbs(Manners):
     def test_a_word_that_is_no_verb_is_named_with_what_was_meant(self):
         for typed, meant in (("gte", "ashlar get"), ("stats", "ashlar status"), ("tabel", "ashlar table")):

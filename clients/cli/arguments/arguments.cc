@@ -14,8 +14,30 @@ namespace {
 constexpr const char* exit_codes =
     "Exit codes: 0 done, 1 failed, 2 usage, 3 not reachable, 4 not enough replicas, 5 not found,\n"
     "6 siblings with --strict or a condition that did not hold, 130 Ctrl-C. See ashlar(1).";
-/// As much as the field of a request holds; the node says what it has.
-constexpr std::int64_t replicas_max = std::numeric_limits<std::int32_t>::max();
+
+template <class Text>
+CLI::Option* bound(CLI::App& app, const Option& option, Text* target) {
+    return app.add_option(option.names, *target, option.about);
+}
+
+CLI::Option* bound(CLI::App& app, const Option& option, bool* target) {
+    return app.add_flag(option.names, *target, option.about);
+}
+
+/// With neither --NAME nor --no-NAME the target stays empty. (CLI11's own flag would make it false.)
+CLI::Option* bound(CLI::App& app, const Option& option, std::optional<bool>* target) {
+    return app.add_flag_function(
+        option.names + ",!--no-" + option.names.substr(2), [target](std::int64_t count) { *target = count > 0; },
+        option.about);
+}
+
+CLI::Option* bound(CLI::App& app, const Option& option, const Option::Take& take) {
+    const std::string name = option.names.substr(option.names.rfind(',') + 1);  // npos + 1 is 0
+    const auto taken = [name, &take](const std::string& typed) {
+        if (const std::string wrong = take(typed); !wrong.empty()) throw CLI::ValidationError(name, wrong);
+    };
+    return app.add_option_function<std::string>(option.names, taken, option.about);
+}
 
 }  // namespace
 
@@ -42,28 +64,34 @@ Grammar::Grammar() : app_("Client of the key-value store Ashlar.", "ashlar") {
         ->envname("ASHLAR_KEYS");
     app_.add_flag("--json", common_.json, "Answer in JSON (no byte is lost: base64 beside UTF-8)");
     app_.add_flag("--hex", common_.hex, "Keys are given, keys and values are shown, in hex");
-    add_get();
-    add_put();
-    add_update();
-    add_remove();
-    add_exists();
-    add_scan();
-    add_import();
-    add_export();
-    add_key();
-    add_status();
+    add_verbs(verbs_);
+    for (const Verb& one : verbs_.verbs) add(app_, one);
     add_ring();
-    add_errands();
-    add_cluster();
-    add_plugin();
     add_table();
-    add_config();
-    add_doctor();
-    add_playground();
-    add_backup();
     add_keys();
-    add_bench();
-    add_console();
+}
+
+void Grammar::add(CLI::App& parent, const Verb& verb) {
+    CLI::App* app = parent.add_subcommand(verb.name, verb.about);
+    if (!verb.footer.empty()) app->footer(verb.footer);
+    if (verb.run)
+        app->callback([this, &verb] { chosen_ = &verb; });
+    else
+        app->require_subcommand(1);
+    for (const Option& option : verb.options) add(*app, option);
+    for (const Verb& below : verb.verbs) add(*app, below);
+}
+
+void Grammar::add(CLI::App& app, const Option& option) {
+    CLI::Option* added = std::visit([&](const auto& target) { return bound(app, option, target); }, option.target);
+    added->required(option.is_required);
+    if (option.is_in_order) added->trigger_on_parse()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+    if (option.is_default_shown) added->default_str(option.usual);
+    if (!option.variable.empty()) added->envname(option.variable);
+    if (!option.excluded.empty()) added->excludes(app.get_option(option.excluded));
+    if (!option.value_name.empty()) added->type_name(option.value_name);
+    if (!option.words.empty()) added->check(CLI::IsMember(option.words));
+    offers_[added] = option.offered;
 }
 
 Reading Grammar::read(int count, char** arguments) {
@@ -86,9 +114,19 @@ Reading Grammar::read(int count, char** arguments) {
     if (auto bad = finish_common(common_, order_.common)) return misread(*bad);
     order_.common.clients.is_usual = app_.count("--endpoints") == 0;
     order_.common.admin.is_usual = app_.count("--admin") == 0;
-    auto command = finish_();
-    if (!command) return misread(command.failure());
-    order_.command = std::move(*command);
+    if (chosen_ == nullptr) {
+        auto command = finish_();
+        if (!command) return misread(command.failure());
+        order_.run = [asked = *command](Session& session) {
+            return std::visit([&](const auto& one) { return run(one, session); }, asked);
+        };
+        return {std::move(order_), Exit::ok, std::nullopt, json};
+    }
+    if (common_.timeout.empty())
+        order_.common.clients.timeout_ms = order_.common.admin.timeout_ms = chosen_->timeout_ms;
+    for (const Verb::Check& check : chosen_->checks)
+        if (auto bad = check(order_.common)) return misread(*bad);
+    order_.run = chosen_->run;
     return {std::move(order_), Exit::ok, std::nullopt, json};
 }
 
@@ -108,60 +146,16 @@ CLI::Validator Grammar::whole_number(std::int64_t first, std::int64_t last) {
             ""};
 }
 
-CLI::Validator Grammar::byte_count() {
-    return {[](std::string& text) {
-                const auto bytes = parse_bytes(text);
-                if (!bytes || *bytes == 0) return text + " is not a size of at least 1 byte, such as 500, 64k or 4M";
-                text = std::to_string(*bytes);
-                return std::string();
-            },
-            ""};
-}
-
-void Grammar::table_option(CLI::App* sub, std::string& table) {
-    sub->add_option("-t,--table", table, "Table")->envname("ASHLAR_TABLE")->capture_default_str();
-}
-
 void Grammar::either_option(CLI::App* sub, const std::string& name, std::optional<bool>& target,
                             const std::string& about) {
     sub->add_flag_function(
         "--" + name + ",!--no-" + name, [&target](std::int64_t count) { target = count > 0; }, about);
 }
 
-void Grammar::request_options(CLI::App* sub, TypedOptions& typed, bool writes) {
-    sub->add_option("--level", typed.level,
-                    "Replicas that must answer: one two three quorum all local_one "
-                    "local_quorum each_quorum" +
-                        std::string(writes ? " any" : ""));
-    number_option(sub, "--replicas", typed.replicas, "The same as a number", 1, replicas_max);
-    either_option(sub, "owners-only", typed.owners_only,
-                  "Only owners count, not stand-ins (default: as the table says)");
-    if (writes) sub->add_option("--sync", typed.sync, "When a write counts as stored: always, interval, never");
-}
-
-void Grammar::request_id_option(CLI::App* sub, TypedOptions& typed) {
-    sub->add_option("--request-id", typed.request_id,
-                    "Id of this write, 32 hex digits: repeat it with the same id, and nodes that have made it do not "
-                    "make it again");
-}
-
 std::int32_t Grammar::deadline_ms(std::int64_t usual_ms) {
     std::int64_t& waits_ms = order_.common.clients.timeout_ms;
     if (common_.timeout.empty()) waits_ms = order_.common.admin.timeout_ms = usual_ms;
     return static_cast<std::int32_t>(waits_ms);
-}
-
-std::optional<Failure> Grammar::finish_options(const TypedOptions& typed, thrift::RequestOptions& out) {
-    out.__set_timeout_ms(deadline_ms(usual_time_ms));
-    return finish_consistency(typed, out);
-}
-
-std::optional<Failure> Grammar::finish_bytes(std::string& text, const char* what) const {
-    if (!common_.hex) return std::nullopt;
-    auto bytes = from_hex(text);
-    if (!bytes) return misused(std::string("with --hex the ") + what + " must be pairs of hex digits");
-    text = *bytes;
-    return std::nullopt;
 }
 
 Reading read_arguments(int count, char** arguments) {

@@ -1,11 +1,17 @@
 // The command line, read.
 #pragma once
 
+#include <functional>
 #include <optional>
 
-#include "parsed_command.h"
+#include "connection/session.h"
 
 namespace ashlar::cli {
+
+struct Order {
+    Common common;
+    std::function<Exit(Session&)> run;
+};
 
 /// An order to carry out; or none: end with `exit`, after help or the version was printed, or tell the failure.
 struct Reading {

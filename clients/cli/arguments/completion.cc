@@ -1,7 +1,6 @@
 #include "arguments/completion.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 
 #include "AshlarAdmin.h"
@@ -14,41 +13,6 @@ namespace ashlar::cli {
 namespace {
 
 constexpr std::int64_t patience_ms = 1000;
-
-enum class Wanted { nothing, files, tables, plugins, listed };
-struct Place {
-    std::string_view name;
-    Wanted wanted;
-};
-
-/// `listed`: the description ends with the words that are allowed.
-constexpr std::array<Place, 16> option_values{{{"--table", Wanted::tables},
-                                               {"--to", Wanted::files},
-                                               {"--from", Wanted::files},
-                                               {"--changes", Wanted::files},
-                                               {"--work-directory", Wanted::files},
-                                               {"--level", Wanted::listed},
-                                               {"--sync", Wanted::listed},
-                                               {"--format", Wanted::listed},
-                                               {"--file", Wanted::files},
-                                               {"--output", Wanted::files},
-                                               {"--state", Wanted::files},
-                                               {"--acked", Wanted::files},
-                                               {"--ashlard", Wanted::files},
-                                               {"--config", Wanted::files},
-                                               {"--keep", Wanted::files},
-                                               {"--plugin", Wanted::plugins}}};
-constexpr std::array<Place, 5> verb_values{{{"ashlar import", Wanted::files},
-                                            {"ashlar config check", Wanted::files},
-                                            {"ashlar table describe", Wanted::tables},
-                                            {"ashlar table drop", Wanted::tables},
-                                            {"ashlar plugin info", Wanted::plugins}}};
-
-template <std::size_t N>
-Wanted wanted_at(const std::array<Place, N>& places, std::string_view name) {
-    const auto found = std::ranges::find(places, name, &Place::name);
-    return found == places.end() ? Wanted::nothing : found->wanted;
-}
 
 struct Candidate {
     std::string word, about;
@@ -84,12 +48,12 @@ Result<Answer> ask(const std::string& admin, void (Node::*call)(Answer&, const R
     });
 }
 
-std::vector<Candidate> named_by_node(Wanted wanted, const std::string& admin) {
+std::vector<Candidate> named_by_node(Offers wanted, const std::string& admin) {
     std::vector<Candidate> out;
-    if (wanted == Wanted::tables) {
+    if (wanted == Offers::tables) {
         if (auto answer = ask(admin, &Node::describe_tables))
             for (const auto& table : answer->tables) out.push_back({table.name, table.resolver});
-    } else if (wanted == Wanted::plugins) {
+    } else if (wanted == Offers::plugins) {
         if (auto answer = ask(admin, &Node::plugins))
             for (const auto& plugin : answer->plugins) out.push_back({plugin.name, plugin.summary});
     }
@@ -130,20 +94,20 @@ int Grammar::complete(const std::vector<std::string>& typed, Output& out) {
     const CLI::Option* option = is_option ? words.find(name) : nullptr;
     if (option != nullptr && option->get_items_expected_max() == 0) option = nullptr;
 
-    Wanted wanted = Wanted::nothing;
+    Offers wanted = Offers::nothing;
     if (option != nullptr) {
-        for (const std::string& one : option->get_lnames())
-            if (wanted == Wanted::nothing) wanted = wanted_at(option_values, "--" + one);
-        if (wanted == Wanted::listed) print(listed_in(option->get_description()), word, out);
+        wanted = offers_[option];
+        if (wanted == Offers::listed) print(listed_in(option->get_description()), word, out);
     } else if (word.starts_with("-")) {
         print(options_of(&words.app()), word, out);
     } else if (const auto verbs = words.app().get_subcommands([](const CLI::App*) { return true; }); !verbs.empty()) {
         for (const CLI::App* verb : verbs) print({{verb->get_name(), verb->get_description()}}, word, out);
     } else {
-        wanted = wanted_at(verb_values, words.verb());
+        const auto arguments = words.app().get_options([](const CLI::Option* one) { return one->get_positional(); });
+        if (!arguments.empty()) wanted = offers_[arguments.front()];
     }
-    if (wanted == Wanted::files) out.line(":files");
-    if (wanted != Wanted::tables && wanted != Wanted::plugins) return 0;
+    if (wanted == Offers::files) out.line(":files");
+    if (wanted != Offers::tables && wanted != Offers::plugins) return 0;
 
     std::string admin = common_.admin;
     if (const char* usual = std::getenv("ASHLAR_ADMIN"); usual != nullptr) admin = usual;

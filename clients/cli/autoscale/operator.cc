@@ -38,7 +38,7 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
                 std::min(ring->epoch, status->epoch)};
 }
 
-Operator::Operator(const RingAutoscale& wanted, Session& session, Say say, Return give_back)
+Operator::Operator(const Wanted& wanted, Session& session, Say say, Return give_back)
     : wanted_(wanted),
       session_(session),
       say_(std::move(say)),

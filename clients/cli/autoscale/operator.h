@@ -15,6 +15,16 @@
 
 namespace ashlar::cli::autoscale {
 
+/// What its command line asks for.
+struct Wanted {
+    thrift::CapacityRules rules;
+    int most = 0;
+    std::string add_command, remove_command;
+    std::int64_t replace_dead_after_s = 0;
+    std::int64_t look_every_s = 15;
+    bool dry_run = false;
+};
+
 /// What the cluster says of itself now. The advice is by these rules.
 Result<Seen> see(Session& session, const thrift::CapacityRules& rules);
 
@@ -25,7 +35,7 @@ public:
 
     /// `say` is told each sentence once. `give_back` gets what has left. Without it the command for that is run, or
     /// people are told that they may stop the machine.
-    Operator(const RingAutoscale& wanted, Session& session, Say say, Return give_back = nullptr);
+    Operator(const Wanted& wanted, Session& session, Say say, Return give_back = nullptr);
 
     /// Looks once, and takes the steps that are due. Gives what it saw.
     std::optional<Seen> look();
@@ -37,7 +47,7 @@ private:
     void run_command(const std::string& command, bool adds, const Step& step);
     void change_members(const Step& step);
 
-    const RingAutoscale& wanted_;
+    const Wanted& wanted_;
     Session& session_;
     Say say_;
     Return give_back_;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "backup/entry_stream.h"
+#include "backup/options.h"
 #include "backup/read_back.h"
 #include "backup/restored_table.h"
 #include "import/pipeline.h"

@@ -7,6 +7,7 @@
 
 #include "backup/comparison.h"
 #include "backup/manifest.h"
+#include "backup/options.h"
 #include "import/restore.h"
 #include "import/target.h"
 

@@ -3,6 +3,7 @@
 
 #include "backup/catalogue.h"
 #include "backup/deletion.h"
+#include "backup/place_options.h"
 #include "backup/this_cluster.h"
 #include "connection/session.h"
 #include "output/byte_text.h"
@@ -19,8 +20,6 @@ std::vector<std::string> names_of(const std::vector<BackupTable>& tables) {
     for (const BackupTable& table : tables) out.push_back(table.name);
     return out;
 }
-
-}  // namespace
 
 Exit run(const BackupList& wanted, Session& session) {
     auto store = open_store(wanted.place, false);
@@ -103,6 +102,23 @@ Exit run(const BackupDelete& wanted, Session& session) {
                          (*count == 1 ? " file" : " files") + " that no other backup needs");
     }
     return Exit::ok;
+}
+
+}  // namespace
+
+void add_backup(Verb& ashlar) {
+    Verb& list = backup::verb(ashlar, "list", "Backups, and what is in them");
+    auto& listed = list.does<BackupList>(run);
+    backup::needs_place(list, listed.place, listed.place.list, "--list-command and --from-command");
+    backup::read_options(list, listed.place);
+    list.option("--cluster", &listed.cluster, "Only those of this cluster, by its name or id");
+
+    Verb& remove = backup::verb(ashlar, "delete", "Delete a backup, and the files that no other one needs");
+    auto& deleted = remove.does<BackupDelete>(run);
+    backup::needs_place(remove, deleted.place, deleted.place.list, "--list-command");
+    remove.option("backup", &deleted.id, "Which one").required();
+    backup::read_options(remove, deleted.place);
+    backup::delete_command(remove, deleted.place);
 }
 
 }  // namespace ashlar::cli

@@ -3,11 +3,13 @@
 #include <memory>
 #include <set>
 
+#include "arguments/duration.h"
 #include "ashlar/version.h"
 #include "backup/byte_progress.h"
 #include "backup/catalogue.h"
 #include "backup/coverage.h"
 #include "backup/node_checkpoint.h"
+#include "backup/place_options.h"
 #include "backup/transfer.h"
 #include "backup/unfinished_list.h"
 #include "commands/jobs.h"
@@ -396,10 +398,38 @@ void Creation::report() const {
                       "Z" + (manifest_.missing.empty() ? "." : ", as far as the nodes in it have them."));
 }
 
-}  // namespace
-
 Exit run(const BackupCreate& wanted, Session& session) {
     return Creation(wanted, session).go();
+}
+
+}  // namespace
+
+void add_backup_create(Verb& ashlar) {
+    Verb& verb = backup::verb(ashlar, "create", "Back up all tables while the cluster serves");
+    auto& asked = verb.does<BackupCreate>(run);
+    verb.footer = std::string(
+                      "Asks every node that --admin names, and copies only files that no earlier backup has.\n"
+                      "Without --list-command and --from-command it copies all files.\n") +
+                  backup::about_commands;
+    backup::needs_place(verb, asked.place, asked.place.write, "--to-command");
+    verb.option("--to", &asked.place.directory, "Directory for the backups")
+        .or_variable("ASHLAR_BACKUP_DIRECTORY")
+        .offers(Offers::files);
+    verb.option("--to-command", &asked.place.write, "Command that stores its standard input as a file")
+        .or_variable("ASHLAR_BACKUP_TO_COMMAND");
+    backup::read_commands(verb, asked.place);
+    backup::delete_command(verb, asked.place);
+    verb.option("--allow-missing", &asked.allow_missing, "Also if writes may be only on nodes that are not reached");
+    verb.number("--transfers", asked.transfers, "Files that are copied at a time", 1, 64);
+    const auto reread = [&asked](const std::string& typed) {
+        const auto bytes = parse_bytes(typed);
+        if (!bytes) return "'" + typed + "' is no size, such as 10G";
+        asked.reread_bytes = static_cast<std::uint64_t>(*bytes);
+        return std::string();
+    };
+    verb.option("--reread", reread,
+                "How much of what is stored there is read again, to see that it is whole (default: 1G)")
+        .called("SIZE");
 }
 
 }  // namespace ashlar::cli

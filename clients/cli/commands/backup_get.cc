@@ -4,6 +4,7 @@
 #include "backup/catalogue.h"
 #include "backup/entry_stream.h"
 #include "backup/local_files.h"
+#include "backup/place_options.h"
 #include "backup/this_cluster.h"
 #include "commands/daemon_program.h"
 #include "commands/printed_value.h"
@@ -133,8 +134,6 @@ Exit report(const BackupGet& wanted, const Found& found, const Answer& answer, S
     return unsettled || (values.size() > 1 && wanted.strict) ? Exit::conflict : Exit::ok;
 }
 
-}  // namespace
-
 Exit run(const BackupGet& wanted, Session& session) {
     import::watch_interrupts();
     auto store = open_store(wanted.place, false);
@@ -152,6 +151,25 @@ Exit run(const BackupGet& wanted, Session& session) {
     files->remove(found->manifest);
     if (!answer) return session.fail(answer.failure());
     return report(wanted, *found, *answer, session);
+}
+
+}  // namespace
+
+void add_backup_get(Verb& ashlar) {
+    Verb& verb = backup::verb(ashlar, "get", "Print the value that a key has in a backup");
+    auto& asked = verb.does<BackupGet>(run);
+    verb.footer = "Changes nothing. `ashlar put KEY --file FILE` writes it into the cluster again.";
+    backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
+    verb.key(asked.key);
+    verb.option("backup", &asked.id, "Which one (default: the newest whole one of this cluster)");
+    verb.table(asked.table);
+    verb.option("-o,--output", &asked.output_file, "File to write the value to (default: standard output)")
+        .offers(Offers::files);
+    verb.number("--sibling", asked.sibling, "Only this one of several values, counted from 1", 1);
+    verb.option("--strict", &asked.strict, "Exit 6 when there are several values");
+    backup::read_options(verb, asked.place);
+    backup::cluster_option(verb, asked.cluster);
+    backup::reader_options(verb, asked.work_directory, asked.daemon);
 }
 
 }  // namespace ashlar::cli

@@ -3,6 +3,7 @@
 
 #include "backup/catalogue.h"
 #include "backup/deletion.h"
+#include "backup/place_options.h"
 #include "backup/retention.h"
 #include "backup/this_cluster.h"
 #include "connection/session.h"
@@ -139,14 +140,37 @@ Exit Pruning::report(std::int64_t files) const {
     return Exit::ok;
 }
 
-}  // namespace
-
 Exit run(const BackupPrune& wanted, Session& session) {
     auto store = open_store(wanted.place, false);
     if (!store) return session.fail(store.failure());
     auto contents = contents_of(**store);
     if (!contents) return session.fail(contents.failure());
     return Pruning(wanted, **store, *contents, session).go();
+}
+
+}  // namespace
+
+void add_backup_prune(Verb& ashlar) {
+    Verb& verb = backup::verb(ashlar, "prune", "Delete old backups, and keep some of each age");
+    auto& asked = verb.does<BackupPrune>(run);
+    verb.footer =
+        "Only backups of the cluster at --endpoints. One stays if one of the rules keeps it; days, weeks and months "
+        "are those of\nUTC, and only those with a backup count. Backups that lack nodes push out none that is whole. "
+        "What was never completed\ngoes, too.";
+    backup::needs_place(verb, asked.place, asked.place.list, "--list-command");
+    constexpr std::int64_t most = std::numeric_limits<std::uint32_t>::max();
+    verb.number("--keep-last", asked.last, "The newest N", 0, most);
+    verb.number("--keep-daily", asked.daily, "The newest one of each of the last N days", 0, most);
+    verb.number("--keep-weekly", asked.weekly, "The newest one of each of the last N weeks", 0, most);
+    verb.number("--keep-monthly", asked.monthly, "The newest one of each of the last N months", 0, most);
+    verb.check([&asked](const Common&) -> std::optional<Failure> {
+        if ((asked.last | asked.daily | asked.weekly | asked.monthly) != 0) return std::nullopt;
+        return misused("say what to keep, such as --keep-daily 7 --keep-weekly 4");
+    });
+    backup::cluster_option(verb, asked.cluster);
+    verb.option("--dry-run", &asked.dry_run, "Say what would go");
+    backup::read_options(verb, asked.place);
+    backup::delete_command(verb, asked.place);
 }
 
 }  // namespace ashlar::cli

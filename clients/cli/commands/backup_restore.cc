@@ -4,6 +4,7 @@
 #include "backup/byte_progress.h"
 #include "backup/catalogue.h"
 #include "backup/local_files.h"
+#include "backup/place_options.h"
 #include "backup/restoration.h"
 #include "backup/this_cluster.h"
 #include "import/interrupt.h"
@@ -186,8 +187,6 @@ Result<Done> check_versions(const Session& session) {
     return Done{};
 }
 
-}  // namespace
-
 Exit run(const BackupRestore& wanted, Session& session) {
     import::watch_interrupts();
     auto store = open_store(wanted.place, false);
@@ -214,6 +213,39 @@ Exit run(const BackupRestore& wanted, Session& session) {
     // After an interruption the next run goes on with them.
     if (done || !restoration.begun()) files->remove(*manifest);
     return exit;
+}
+
+}  // namespace
+
+void add_backup_restore(Verb& ashlar) {
+    Verb& verb = backup::verb(ashlar, "restore", "Write the tables of a backup into this cluster or another one");
+    auto& asked = verb.does<BackupRestore>(run);
+    verb.footer =
+        "Creates missing tables, and writes the keys that are missing. What is there, or was removed there, is later "
+        "than the\nbackup and stays, so applications may write meanwhile. With --overwrite the keys of the backup get "
+        "its values.\nA table that was in use since the backup is refused without --keep-existing or --overwrite.\n"
+        "Exit 0 when every key was stored and found again, 1 when something was refused, failed or is missing.";
+    backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
+    verb.option("backup", &asked.id, "Which one (default: the newest whole one of this cluster)");
+    backup::read_options(verb, asked.place);
+    backup::cluster_option(verb, asked.cluster);
+    verb.option("-t,--table", &asked.tables, "Only this table (may repeat)").offers(Offers::tables);
+    verb.option("--into", &asked.into, "Name for the restored table");
+    verb.option("--overwrite", &asked.overwrite, "Replace what is there, also newer values");
+    verb.option("--keep-existing", &asked.keep_existing,
+                "Write missing keys also to tables that were in use since the backup")
+        .excludes("--overwrite");
+    verb.option("--dry-run", &asked.dry_run, "Read everything and say what would change");
+    verb.option("--changes", &asked.changes_file,
+                "Write each key to this file that has another value or was removed: whether it stays so or not")
+        .offers(Offers::files);
+    verb.option("--allow-missing", &asked.allow_missing, "Restore what is there of a damaged backup");
+    verb.flag_against("--no-verify", asked.verify, "Do not read everything again afterwards");
+    verb.flag_against("--no-resume", asked.resume, "Start over, whatever an earlier run noted");
+    verb.option("--state", &asked.state_file, "Where to note how far it got (default: beside the backup)")
+        .offers(Offers::files);
+    backup::reader_options(verb, asked.work_directory, asked.daemon);
+    verb.request_options(asked.options, Verb::Requests::write);
 }
 
 }  // namespace ashlar::cli

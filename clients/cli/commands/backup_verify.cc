@@ -7,6 +7,7 @@
 #include "backup/entry_stream.h"
 #include "backup/file_check.h"
 #include "backup/local_files.h"
+#include "backup/place_options.h"
 #include "backup/side_by_side.h"
 #include "backup/this_cluster.h"
 #include "commands/daemon_program.h"
@@ -218,8 +219,6 @@ void Verification::report_text(const std::vector<std::string>& open) const {
                  (open.size() == 1 ? "it" : "them") + ", or make a new one");
 }
 
-}  // namespace
-
 Exit run(const BackupVerify& wanted, Session& session) {
     import::watch_interrupts();
     auto store = open_store(wanted.place, false);
@@ -229,6 +228,19 @@ Exit run(const BackupVerify& wanted, Session& session) {
     if (!found) return session.fail(found.failure());
     for (const std::string& other : found->passed_over) session.out.complain(escape(other));
     return Verification(wanted, **store, found->manifest, session).go();
+}
+
+}  // namespace
+
+void add_backup_verify(Verb& ashlar) {
+    Verb& verb = backup::verb(ashlar, "verify", "Read every byte of a backup and check it");
+    auto& asked = verb.does<BackupVerify>(run);
+    backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
+    verb.option("backup", &asked.id, "Which one (default: the newest)");
+    backup::read_options(verb, asked.place);
+    backup::cluster_option(verb, asked.cluster);
+    backup::reader_options(verb, asked.work_directory, asked.daemon,
+                           "With commands: copy the files to this directory, and check also what is in them");
 }
 
 }  // namespace ashlar::cli

@@ -1,6 +1,9 @@
 // ashlar cluster: plans of the ring, and how far they are.
+#include "commands/cluster.h"
+
 #include <algorithm>
 
+#include "arguments/duration.h"
 #include "commands/ring_text.h"
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
@@ -202,22 +205,129 @@ void print_advice(const thrift::ChangeRingResponse& ring, Session& session) {
     if (ring.advice.empty()) session.out.line("no advice yet: this node has just heard of its ring, or there is none");
 }
 
+/// Makes it a verb that asks for the action of its name.
+thrift::ChangeRingRequest& request_of(Verb& verb) {
+    verb.timeout_ms = ring_agree_ms;
+    auto& request = verb.does<thrift::ChangeRingRequest>(change_ring);
+    request.action = verb.name;
+    return request;
+}
+
+void time_option(Verb& verb, const std::string& name, std::int32_t& out, const char* about, std::int64_t hours_most) {
+    const auto parse = [&out, name, hours_most](const std::string& typed) -> std::optional<Failure> {
+        const auto seconds = parse_seconds(typed);
+        if (!seconds || *seconds > hours_most * 3600)
+            return misused(name + " " + typed + " is not a time of at most " + std::to_string(hours_most) +
+                           " hours, such as 90s, 30m or 24h");
+        out = static_cast<std::int32_t>(*seconds);
+        return std::nullopt;
+    };
+    verb.parsed(name, parse, about).called("TIME");
+}
+
+/// "n3=2"
+std::optional<Failure> finish_pairs(const std::vector<std::string>& typed, const char* option, const char* example,
+                                    std::vector<thrift::NodeSetting>& out) {
+    for (const std::string& text : typed) {
+        const std::size_t sign = text.find('=');
+        if (sign == std::string::npos || sign == 0 || sign + 1 == text.size())
+            return misused(std::string(option) + " " + text + " is not like " + example);
+        thrift::NodeSetting one;
+        one.node = text.substr(0, sign);
+        one.value = text.substr(sign + 1);
+        out.push_back(one);
+    }
+    return std::nullopt;
+}
+
+void describe_plan(Verb& plan, thrift::ChangeRingRequest& request) {
+    const auto pairs = [&plan](const char* name, std::vector<thrift::NodeSetting>& out, const char* example,
+                               const char* about) {
+        auto& typed = plan.keep<std::vector<std::string>>();
+        plan.option(name, &typed, about);
+        plan.check([&typed, &out, name, example](const Common&) { return finish_pairs(typed, name, example, out); });
+    };
+    auto& balance = plan.keep<std::string>();
+    plan.option("balance", &balance, "Move load off the busiest nodes, by the requests of the last minutes")
+        .one_of({"balance"});
+    plan.option("--join", &request.join, "A new node that waits (may repeat, as all of these)");
+    plan.option("--leave", &request.leave, "A member that shall leave, with its data moved to others first");
+    plan.option("--dead", &request.dead, "A member that is down and never comes back");
+    pairs("--replace", request.replace, "n3=n7", "OLD=NEW: a new node takes the place of a member");
+    pairs("--capacity", request.capacity, "n3=2", "NODE=WEIGHT: 2 holds twice as much as 1");
+    pairs("--rack", request.rack, "n3=r2", "NODE=RACK: where the node stands now");
+    pairs("--datacentre", request.datacentre, "n3=west", "NODE=DATACENTRE: where the node stands now");
+    plan.option("--replicator", &request.replicator,
+                "The plugin that shall place keys: datacentre_aware, simple or another one");
+    plan.option("--allow", &request.allow, "A risk that a refused plan named");
+    plan.check([&](const Common&) -> std::optional<Failure> {
+        request.__isset.datacentre = !request.datacentre.empty();
+        request.__isset.replicator = !request.replicator.empty();
+        if (!balance.empty()) request.__set_balance(true);
+        const bool is_empty = request.join.empty() && request.leave.empty() && request.dead.empty() &&
+                              request.replace.empty() && request.capacity.empty() && request.rack.empty() &&
+                              request.datacentre.empty();
+        if (is_empty && request.replicator.empty() && balance.empty())
+            return misused("cluster plan needs a change, such as --join n4 or --leave n1, or the word balance");
+        if (!request.replicator.empty() && (!is_empty || !balance.empty()))
+            return misused("cluster plan --replicator changes nothing else: make two plans, one after the other");
+        if (!is_empty && !balance.empty())
+            return misused("cluster plan balance changes no members: make two plans, one after the other");
+        return std::nullopt;
+    });
+}
+
 }  // namespace
 
-Exit run(const RingChange& change, Session& session) {
-    const std::string& action = change.request.action;
+Exit change_ring(const thrift::ChangeRingRequest& asked, Session& session) {
+    thrift::ChangeRingRequest request = asked;
+    request.__set_timeout_ms(static_cast<std::int32_t>(session.admin_route.timeout_ms));
+    const std::string& action = request.action;
     const bool only_looks = action == "status" || action == "plan" || action == "advice";
     auto ring =
-        ask_admin(session, only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, change.request);
+        ask_admin(session, only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
     if (!ring) return session.fail(ring.failure());
     if (session.json)
         print_json(*ring, action == "plan", session);
     else
         action == "advice"       ? print_advice(*ring, session)
         : action != "plan"       ? print_status(*ring, session)
-        : change.request.balance ? print_balance(*ring, session)
+        : request.balance ? print_balance(*ring, session)
                                  : print_plan(*ring, session);
     return Exit::ok;
+}
+
+void capacity_options(Verb& verb, thrift::CapacityRules& rules) {
+    verb.number("--target-load", rules.load_percent, "How busy a node shall be, in percent (default: 60)", 1, 100);
+    verb.number("--target-disk", rules.disk_percent, "How full its disk shall be, in percent (default: 70)", 1, 100);
+    verb.number("--target-requests", rules.requests, "A second, of one node as a replica (default: any number)", 1,
+                1'000'000'000);
+    verb.number("--least", rules.least, "Nodes that stay in any case (default: as many as replicas)", 1, 4096);
+    time_option(verb, "--short-for", rules.short_for_s, "For so long more nodes must be needed (default: 3m)", 24);
+    time_option(verb, "--ample-for", rules.ample_for_s, "For so long fewer nodes must do (default: 30m)", 48);
+    time_option(verb, "--machine-time", rules.machine_time_s, "Until a new machine runs a node (default: 5m)", 24);
+}
+
+void add_cluster(Verb& ashlar) {
+    Verb& cluster = ashlar.verb("cluster", "Nodes join, leave and are replaced");
+    request_of(cluster.verb("status", "How far data has moved, and which new nodes wait"));
+
+    Verb& plan = cluster.verb("plan", "What a change would do; nothing changes");
+    describe_plan(plan, request_of(plan));
+
+    Verb& commit = cluster.verb("commit", "Begin a planned change");
+    auto& committed = request_of(commit);
+    committed.__isset.plan = true;
+    commit.option("plan", &committed.plan, "As `ashlar cluster plan` named it").required();
+
+    request_of(cluster.verb("pause", "Nothing more sets out; what is half moved ends"));
+    request_of(cluster.verb("resume", "Go on"));
+    request_of(cluster.verb("cancel", "What has moved goes back"));
+
+    Verb& advice = cluster.verb("advice", "How many nodes the traffic needs");
+    auto& advised = request_of(advice);
+    advised.__isset.rules = true;
+    capacity_options(advice, advised.rules);
 }
 
 }  // namespace ashlar::cli

@@ -4,7 +4,10 @@
 #include <charconv>
 #include <map>
 
+#include "arguments/argument_values.h"
+#include "ashlar_constants.h"
 #include "backup/child.h"
+#include "commands/cluster.h"
 #include "commands/daemon_program.h"
 #include "commands/ring_text.h"
 #include "connection/session.h"
@@ -12,6 +15,18 @@
 
 namespace ashlar::cli {
 namespace {
+
+/// A cluster that is only described.
+struct RingSimulation {
+    int nodes = 3, datacentres = 1, racks = 1;
+    int join = 0, leave = 0;
+    int replicas = 3;
+    std::int32_t level = thrift::g_ashlar_constants.LEVEL_QUORUM;
+    std::string lose;                   ///< empty: nothing
+    std::vector<std::string> settings;  ///< of the daemon, NAME=VALUE
+    std::string daemon;                 ///< empty: the one that belongs to this program
+    bool today = false;                 ///< it begins with the running cluster
+};
 
 /// What a node should have at least, as docs/install.md says.
 constexpr unsigned partitions_per_node = 32;
@@ -63,9 +78,17 @@ void print_simulation(const RingSimulation& wanted, Figures& found, const std::s
                  share("writes_refused_ppm") + " refuse writes");
 }
 
-}  // namespace
+Exit simulate_today(const RingSimulation& wanted, Session& session) {
+    if (wanted.join + wanted.leave == 0) return session.fail(misused("--today needs a change: --join 3 or --leave 1"));
+    thrift::ChangeRingRequest request;
+    request.action = "plan";
+    request.__set_imagined_join(wanted.join);
+    request.__set_imagined_leave(wanted.leave);
+    return change_ring(request, session);
+}
 
 Exit run(const RingSimulation& wanted, Session& session) {
+    if (wanted.today) return simulate_today(wanted, session);
     const std::string program = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
     std::vector<std::string> words{program, "--simulate-ring", simulated_ring(wanted)};
     for (const std::string& setting : simulated_settings(wanted)) words.insert(words.end(), {"--set", setting});
@@ -99,6 +122,36 @@ Exit run(const RingSimulation& wanted, Session& session) {
     if (!lost.empty()) document["lost"] = lost;
     session.document(document);
     return Exit::ok;
+}
+
+}  // namespace
+
+void add_cluster_simulate(Verb& ashlar) {
+    Verb& verb =
+        ashlar.verb("cluster").verb("simulate", "What a cluster would be like, described or with other nodes than now");
+    auto& asked = verb.does<RingSimulation>(run);
+    verb.timeout_ms = ring_agree_ms;
+    constexpr std::int64_t nodes_max = 1000;
+    verb.option("--today", &asked.today, "Begin with the running cluster, not with a described one");
+    verb.number("--nodes", asked.nodes, "In all data centres together", 1, nodes_max).excludes("--today");
+    verb.number("--dcs", asked.datacentres, "Data centres", 1, nodes_max).excludes("--today");
+    verb.number("--racks", asked.racks, "In each data centre", 1, nodes_max).excludes("--today");
+    verb.number("--join", asked.join, "So many nodes are added", 0, nodes_max);
+    verb.number("--leave", asked.leave, "So many leave", 0, nodes_max);
+    verb.number("--replicas", asked.replicas, "Of each key; with several data centres, in each", 1, nodes_max)
+        .excludes("--today");
+    const auto level = [&asked](const std::string& typed) -> std::optional<Failure> {
+        asked.level = level_of(typed).value_or(0);
+        if (asked.level != 0) return std::nullopt;
+        return misused("--level " + typed + " is not one two three quorum all local_one local_quorum each_quorum");
+    };
+    verb.parsed("--level", level, "At which clients read and write (default: quorum)").excludes("--today");
+    verb.option("--lose", &asked.lose, "What fails: node, rack or dc")
+        .one_of({"node", "rack", "dc"})
+        .excludes("--today")
+        .offers(Offers::listed);
+    verb.option("--set", &asked.settings, "A setting, such as partitioner.use=ordered (may repeat)");
+    verb.daemon(asked.daemon);
 }
 
 }  // namespace ashlar::cli

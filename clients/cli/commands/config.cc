@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "arguments/verb.h"
 #include "commands/daemon_program.h"
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
@@ -14,7 +15,12 @@ namespace {
 
 using Client = thrift::AshlarAdminClient;
 
-}  // namespace
+struct ConfigShow {
+    std::string prefix;
+};
+struct ConfigCheck {
+    std::string file, daemon;
+};
 
 Exit run(const ConfigShow& wanted, Session& session) {
     auto answer = ask_admin(session, Repeat::elsewhere, &Client::config, thrift::ConfigRequest());
@@ -50,6 +56,18 @@ Exit run(const ConfigCheck& check, Session& session) {
     ::execlp(program.c_str(), "ashlard", "--check-config", check.file.c_str(), static_cast<char*>(nullptr));
     return session.fail(failed("cannot run " + program + ": " + std::strerror(errno) +
                                ". Name the daemon with --ashlard, or run: ashlard --check-config " + check.file));
+}
+
+}  // namespace
+
+void add_config(Verb& ashlar) {
+    Verb& config = ashlar.verb("config", "Configuration");
+    Verb& show = config.verb("show", "The node's settings and where each comes from");
+    show.option("prefix", &show.does<ConfigShow>(run).prefix, "Only settings that begin with it");
+    Verb& check = config.verb("check", "Check a file as ashlard --check-config does");
+    auto& asked = check.does<ConfigCheck>(run);
+    check.option("file", &asked.file, "File").required().offers(Offers::files);
+    check.daemon(asked.daemon);
 }
 
 }  // namespace ashlar::cli

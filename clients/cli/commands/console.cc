@@ -1,10 +1,13 @@
 // console: the way into the page that a node serves for people.
+#include "arguments/verb.h"
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
+
+struct ConsoleOpen {};
 
 bool is_any(const std::string& host) {
     return host == "0.0.0.0" || host == "::";
@@ -13,8 +16,6 @@ bool is_any(const std::string& host) {
 bool is_loopback(const std::string& host) {
     return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
-
-}  // namespace
 
 Exit run(const ConsoleOpen&, Session& session) {
     const auto answer =
@@ -41,6 +42,12 @@ Exit run(const ConsoleOpen&, Session& session) {
             "(the browser needs the certificate of a client: import client.p12, see ashlar keys client)");
     session.out.remark("(whoever has the link may change the cluster, for 12 hours)");
     return Exit::ok;
+}
+
+}  // namespace
+
+void add_console(Verb& ashlar) {
+    ashlar.verb("console", "Print a link to the console, which shows the cluster in a browser").does<ConsoleOpen>(run);
 }
 
 }  // namespace ashlar::cli

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "arguments/verb.h"
 #include "commands/daemon_program.h"
 #include "connection/admin_call.h"
 #include "connection/local_node.h"
@@ -14,6 +15,10 @@ namespace {
 
 using doctor::Check;
 using doctor::Checks;
+
+struct Doctor {
+    std::string config, daemon;  ///< empty: those that a start would take
+};
 
 /// The keys of --keys, else those of the node itself, where they can be read.
 std::shared_ptr<const TlsKeys> keys_for(const doctor::NodeSettings& settings, const Session& session) {
@@ -97,8 +102,6 @@ void print_text(const Checks& checks, Output& out) {
     }
 }
 
-}  // namespace
-
 Exit run(const Doctor& wanted, Session& session) {
     const Checks checks = all_checks(wanted, session);
     if (session.json)
@@ -107,6 +110,18 @@ Exit run(const Doctor& wanted, Session& session) {
         print_text(checks, session.out);
     const bool is_good = std::all_of(checks.begin(), checks.end(), [](const Check& one) { return one.harm.empty(); });
     return is_good ? Exit::ok : Exit::failed;
+}
+
+}  // namespace
+
+void add_doctor(Verb& ashlar) {
+    Verb& verb = ashlar.verb("doctor", "Check this machine for what hurts a node: clock, limits, disk, ports, network");
+    auto& asked = verb.does<Doctor>(run);
+    verb.footer =
+        "Run it where the node runs or will run, as root to see all. It changes nothing. Exit 1 if something hurts.";
+    verb.option("--config", &asked.config, "The node's configuration (default: what ashlard reads)")
+        .offers(Offers::files);
+    verb.daemon(asked.daemon);
 }
 
 }  // namespace ashlar::cli

@@ -1,6 +1,7 @@
 // export: a whole table as JSON lines, from which import makes the same table again (docs/import_export.md).
 #include <memory>
 
+#include "arguments/verb.h"
 #include "commands/pages.h"
 #include "export/entry_line.h"
 #include "export/output_file.h"
@@ -12,6 +13,11 @@
 
 namespace ashlar::cli {
 namespace {
+
+struct Export {
+    std::string table, prefix, file;  ///< file: empty or "-" is standard output
+    thrift::RequestOptions options;
+};
 
 /// One run of the verb.
 class Exporting {
@@ -129,10 +135,19 @@ void Exporting::report() {
                         (file_ ? " to " + wanted_.file : ""));
 }
 
-}  // namespace
-
 Exit run(const Export& wanted, Session& session) {
     return Exporting(wanted, session).go();
+}
+
+}  // namespace
+
+void add_export(Verb& ashlar) {
+    Verb& verb = ashlar.verb("export", "Write a whole table as JSON lines that import reads back");
+    auto& asked = verb.does<Export>(run);
+    verb.table(asked.table);
+    verb.bytes("--prefix", asked.prefix, "Only keys that begin with it", "prefix");
+    verb.option("-o,--output", &asked.file, "File to write (default: standard output)").offers(Offers::files);
+    verb.request_options(asked.options, Verb::Requests::read);
 }
 
 }  // namespace ashlar::cli

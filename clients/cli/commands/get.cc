@@ -1,20 +1,33 @@
 // get and exists: one key.
+#include "arguments/verb.h"
 #include "commands/printed_value.h"
 #include "commands/siblings.h"
-#include "connection/session.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
 
+struct Get {
+    std::string table, key;
+    thrift::RequestOptions options;
+    bool show_context = false;
+    bool strict = false;
+    std::size_t sibling = 0;  ///< print only this one, raw; 0: all
+};
+struct Exists {
+    std::string table, key;
+    thrift::RequestOptions options;
+    bool quiet = false;
+};
+
 /// Asks something that changes nothing of one key, so that another node may be asked if one fails.
-template <class Request, class Response, class Verb, class Call>
-auto ask_of_key(const Verb& verb, Session& session, Call call) {
+template <class Request, class Response, class Asked, class Call>
+auto ask_of_key(const Asked& asked, Session& session, Call call) {
     Request request;
-    request.__set_table(verb.table);
-    request.__set_key(verb.key);
-    request.__set_options(verb.options);
+    request.__set_table(asked.table);
+    request.__set_key(asked.key);
+    request.__set_options(asked.options);
     return session.data.ask(Repeat::elsewhere, [&](auto& client) {
         Response out;
         call(client, out, request);
@@ -38,8 +51,6 @@ void print_json(const Get& get, const thrift::GetResponse& answer, Session& sess
     session.document(document);
 }
 
-}  // namespace
-
 Exit run(const Get& get, Session& session) {
     auto answer = ask_of_key<thrift::GetRequest, thrift::GetResponse>(
         get, session, [](auto& client, auto& out, const auto& request) { client.get(out, request); });
@@ -54,7 +65,7 @@ Exit run(const Get& get, Session& session) {
         return session.fail(failed("there is no sibling " + std::to_string(get.sibling) + " of " +
                                    quoted(get, session) + ": it has " + std::to_string(answer->values.size())));
     } else if (several && get.sibling == 0) {
-        print_siblings(get, *answer, session);
+        print_siblings(get.table, get.key, *answer, session);
     } else {
         print_value(answer->values[get.sibling == 0 ? 0 : get.sibling - 1].value, session);
         // On standard error, so that the value on standard output stays as it is.
@@ -83,6 +94,26 @@ Exit run(const Exists& exists, Session& session) {
         session.out.line(answer->found ? "yes" + siblings : "no");
     }
     return answer->found ? Exit::ok : Exit::not_found;
+}
+
+}  // namespace
+
+void add_get(Verb& ashlar) {
+    Verb& get = ashlar.verb("get", "Print the value of a key, raw when not on a terminal");
+    auto& got = get.does<Get>(run);
+    get.key(got.key);
+    get.table(got.table);
+    get.option("--show-context", &got.show_context, "Also print the context, for put --context");
+    get.option("--strict", &got.strict, "Exit 6 when there are siblings");
+    get.number("--sibling", got.sibling, "Print only this one of the siblings, counted from 1", 1);
+    get.request_options(got.options, Verb::Requests::read);
+
+    Verb& exists = ashlar.verb("exists", "Say whether a key is there (exit 0 or 5)");
+    auto& sought = exists.does<Exists>(run);
+    exists.key(sought.key);
+    exists.table(sought.table);
+    exists.option("-q,--quiet", &sought.quiet, "Print nothing");
+    exists.request_options(sought.options, Verb::Requests::read);
 }
 
 }  // namespace ashlar::cli

@@ -6,8 +6,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "arguments/argument_values.h"
+#include "arguments/verb.h"
 #include "import/account.h"
 #include "import/interrupt.h"
+#include "import/options.h"
 #include "import/pipeline.h"
 #include "import/restore.h"
 #include "import/source_text.h"
@@ -270,10 +273,54 @@ Result<Done> Run::settled(Batch& batch) {
     return Done{};
 }
 
-}  // namespace
-
 Exit run(const Import& wanted, Session& session) {
     return Run(wanted, session).go();
+}
+
+}  // namespace
+
+void add_import(Verb& ashlar) {
+    Verb& verb = ashlar.verb("import", "Store every record of a file: JSON lines, CSV, Debian control");
+    auto& asked = verb.does<Import>(run);
+    auto& delimiter = verb.keep<std::string>();
+    auto& column = verb.keep<std::string>();
+    verb.option("file", &asked.file, "File to read, also packed with gzip or zstd; - is standard input")
+        .required()
+        .offers(Offers::files);
+    verb.table(asked.table);
+    verb.option(
+        "--create-table", &asked.create_table,
+        "Make the table if it is missing, as the file says if it is an export (one of the same name is made anyway)");
+    verb.option("--format", &asked.format, "json, csv or control (default: by the file's name, or its beginning)")
+        .offers(Offers::listed);
+    verb.option("--encoding", &asked.encoding,
+                "What the text is in, such as windows-1252 (default: UTF-8, or UTF-16 where that is certain); "
+                "binary: any bytes");
+    verb.option("--key-field", &asked.key_field, "JSON: the member that is the key; the whole object is the value");
+    verb.option("--ttl-field", &asked.ttl_field,
+                "JSON: the member with the seconds that a value lives; 0 or less: for ever");
+    verb.option("--key-column", &column, "CSV: the column that is the key (default: key, or the first)");
+    verb.option("--value-column", &asked.value_column,
+                "CSV: store this column alone (default: value, or the row as JSON)");
+    verb.option("--delimiter", &delimiter, "CSV: what separates fields (default: as the first rows have it)");
+    verb.number("--header-line", asked.header_line,
+                "CSV: the line that names the columns (default: the first, or the one below a title)", 1);
+    verb.bytes("--key-prefix", asked.key_prefix, "Put this before every key", "key prefix");
+    verb.parsed(
+        "--ttl", [&asked](const std::string& typed) { return finish_ttl(typed, asked.ttl_s); },
+        "Expire after this time, unless the file says when: 30s, 1h30m, 7d (a bare number: seconds)");
+    verb.number("--batch", asked.batch, "Records per request (default: 128, at most the server's bound)", 0,
+                std::numeric_limits<std::uint32_t>::max());
+    verb.size("--record-bytes-max", asked.record_bytes_max,
+              "Longer records are refused: 64k, 4M (a bare number: bytes; default: what the node's largest entry "
+              "may take)");
+    verb.option("--state", &asked.state_file, "Where to note how far it got (default: FILE.ashlar-import)")
+        .offers(Offers::files);
+    verb.flag_against("--no-resume", asked.resume, "Start over, whatever an earlier run noted");
+    verb.option("--acked", &asked.acked_file, "Append the key of each stored record, in order").offers(Offers::files);
+    verb.option("--strict", &asked.strict, "Refused records are a failure");
+    verb.request_options(asked.options, Verb::Requests::write);
+    verb.check([&](const Common&) { return finish_import(asked, delimiter, column); });
 }
 
 }  // namespace ashlar::cli

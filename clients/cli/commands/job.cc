@@ -1,6 +1,7 @@
 // repair, verify, scrub: long work on every node that --admin names; job list, watch, cancel: what is under way.
 #include <algorithm>
 
+#include "arguments/verb.h"
 #include "ashlar_constants.h"
 #include "commands/job_report.h"
 #include "kit/joined.h"
@@ -12,6 +13,23 @@ namespace {
 
 namespace json = boost::json;
 using Client = thrift::AshlarAdminClient;
+
+/// Long work, on every node that --admin names.
+struct Scrub {
+    bool wait = true;
+};
+struct Repair {
+    thrift::RepairRequest request;
+    bool verify = false;  ///< only compare, and say by the exit code whether all are equal
+    bool wait = true;
+};
+struct ErrandList {};
+struct ErrandWatch {
+    std::int64_t number = 0;
+};
+struct ErrandCancel {
+    std::int64_t number = 0;
+};
 
 /// Said without waiting for the end.
 void print_begun(const Errands& errands, Session& session) {
@@ -107,8 +125,6 @@ std::string left_out(const Errands& errands, const thrift::RepairRequest& reques
     return "partitions that only these nodes own were left out (" + kit::joined(others) +
            "): name their admin ports with --admin, too";
 }
-
-}  // namespace
 
 Exit run(const Repair& wanted, Session& session) {
     Errands errands(session);
@@ -254,6 +270,70 @@ Exit run(const ErrandCancel& wanted, Session& session) {
         session.document(document);
     }
     return lost.value_or(Exit::ok);
+}
+
+/// FIRST..LAST: two tokens of 16 hex digits, of which either may be left out.
+std::optional<Failure> finish_range(const std::string& typed, thrift::RepairRequest& out) {
+    const std::size_t dots = typed.find("..");
+    const auto is_token = [](const std::string& text) {
+        return text.empty() ||
+               (text.size() == 16 && text.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos);
+    };
+    const std::string first = typed.substr(0, dots);
+    const std::string last = dots == std::string::npos ? std::string("-") : typed.substr(dots + 2);
+    if (!is_token(first) || !is_token(last))
+        return misused("--range " + typed +
+                       " is not FIRST..LAST with tokens of 16 hex digits, as ashlar key explain prints them");
+    if (!first.empty()) out.__set_first(first);
+    if (!last.empty()) out.__set_last(last);
+    return std::nullopt;
+}
+
+void describe_repair(Verb& verb, bool only_compares, const std::string& exits) {
+    auto& asked = verb.does<Repair>(run);
+    thrift::RepairRequest& request = asked.request;
+    asked.verify = only_compares;
+    request.__set_dry_run(only_compares);
+    verb.footer =
+        "Runs on every node that --admin names: each compares what it owns with the other owners. What no node covered "
+        "is\nlisted. Ctrl-C does not stop it: see ashlar job list.\n" +
+        exits;
+    verb.option("-t,--table", &request.table, "Only this table (default: all)").offers(Offers::tables);
+    verb.parsed(
+        "--range", [&request](const std::string& typed) { return finish_range(typed, request); },
+        "Only these tokens: FIRST..LAST, 16 hex digits each, both included");
+    verb.option("--dc", &request.datacentre, "Only the replicas of this data centre, with each other");
+    verb.flag_against("--no-wait", asked.wait, "Start it, print the job's number, and exit");
+    if (!only_compares) verb.option("--dry-run", &request.dry_run, "Report differences without repairing them");
+    verb.check([&request](const Common&) {
+        request.__isset.table = !request.table.empty();
+        request.__isset.datacentre = !request.datacentre.empty();
+        return std::nullopt;
+    });
+}
+
+}  // namespace
+
+void add_job(Verb& ashlar) {
+    describe_repair(ashlar.verb("repair", "Compare replicas now and repair differences"), false,
+                    "Exit 0 when every owner was compared and repaired, 4 when one did not answer, 1 when something "
+                    "failed.");
+    describe_repair(ashlar.verb("verify", "Compare replicas now without changing them"), true,
+                    "Exit 0 when all replicas are equal, 1 when any differ, 4 when one did not answer. A write under "
+                    "way may\nshow as a difference that is gone a moment later.");
+
+    Verb& scrub = ashlar.verb("scrub", "Read every block on the disk and repair damaged ones");
+    scrub.footer =
+        "Runs on every node that --admin names, and waits until damaged blocks are repaired.\nExit 0 when all blocks "
+        "are good or repaired, 1 when a bad one remains.";
+    scrub.flag_against("--no-wait", scrub.does<Scrub>(run).wait, "Start it, print the job's number, and exit");
+
+    Verb& job = ashlar.verb("job", "Repairs, comparisons and scrubs: running, or ended recently");
+    job.verb("list", "All, on every node that --admin names").does<ErrandList>(run);
+    Verb& watch = job.verb("watch", "Follow one until it ends");
+    watch.number("job", watch.does<ErrandWatch>(run).number, "Number").required();
+    Verb& cancel = job.verb("cancel", "End a repair or a comparison early");
+    cancel.number("job", cancel.does<ErrandCancel>(run).number, "Number").required();
 }
 
 }  // namespace ashlar::cli

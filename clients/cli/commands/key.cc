@@ -1,6 +1,7 @@
 // key explain: one key as the whole cluster holds it.
 #include <algorithm>
 
+#include "arguments/verb.h"
 #include "commands/siblings.h"
 #include "connection/admin_call.h"
 #include "kit/joined.h"
@@ -14,6 +15,11 @@ namespace json = boost::json;
 using Client = thrift::AshlarAdminClient;
 using Answer = thrift::ExplainKeyResponse;
 using Replica = thrift::ExplainedReplica;
+
+struct KeyExplain {
+    thrift::ExplainKeyRequest request;
+    bool strict = false;
+};
 
 json::object json_entry(const thrift::ExplainedEntry& entry) {
     json::array versions, clock;
@@ -237,8 +243,6 @@ void print_verdict(const Answer& answer, Output& out) {
         out.line(counted(values_of(answer.joined), "sibling", "siblings") + ": ashlar get shows them");
 }
 
-}  // namespace
-
 Exit run(const KeyExplain& wanted, Session& session) {
     auto answer = ask_admin(session, Repeat::elsewhere, &Client::explain_key, wanted.request);
     if (!answer) return session.fail(answer.failure());
@@ -261,6 +265,23 @@ Exit run(const KeyExplain& wanted, Session& session) {
     const bool differ = std::any_of(answer->replicas.begin(), answer->replicas.end(),
                                     [](const Replica& replica) { return replica.repaired; });
     return wanted.strict && (differ || values_of(answer->joined) > 1) ? Exit::conflict : Exit::ok;
+}
+
+}  // namespace
+
+void add_key(Verb& ashlar) {
+    Verb& explain = ashlar.verb("key", "How the cluster stores a key")
+                        .verb("explain", "Its owners, what each replica stores, and pending hints");
+    auto& asked = explain.does<KeyExplain>(run);
+    // A node that has not said by then what it holds of one key is not well.
+    explain.timeout_ms = 2000;
+    explain.key(asked.request.key);
+    explain.table(asked.request.table);
+    explain.option("--strict", &asked.strict, "Exit 6 when there are siblings or owners differ");
+    explain.check([&asked](const Common& common) {
+        asked.request.__set_timeout_ms(static_cast<std::int32_t>(common.admin.timeout_ms));
+        return std::nullopt;
+    });
 }
 
 }  // namespace ashlar::cli

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "arguments/argument_values.h"
+#include "arguments/verb.h"
 #include "commands/daemon_program.h"
-#include "connection/session.h"
 #include "forming.h"
 #include "free_ports.h"
 #include "kit/joined.h"
@@ -190,8 +190,6 @@ void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, cons
     out.flush();
 }
 
-}  // namespace
-
 Exit run(const Playground& asked, Session& session) {
     Room room;
     if (auto ready = room.open(asked.keep); !ready) return session.fail(ready.failure());
@@ -227,6 +225,47 @@ Exit run(const Playground& asked, Session& session) {
         show(*layout, daemons, *epoch, *table, wanted, session.out);
     session.out.flush();
     return watch(wanted, *layout, daemons, interrupts, session);
+}
+
+}  // namespace
+
+void add_playground(Verb& ashlar) {
+    Verb& verb = ashlar.verb("playground", "Run a test cluster on this machine until Ctrl-C");
+    auto& asked = verb.does<Playground>(run);
+    auto& typed = verb.keep<TypedPlayground>();
+    verb.footer =
+        "Waits until the nodes are one ring, makes the table \"playground\", prints endpoints and what to try.\n"
+        "Ctrl-C or SIGTERM stops every ashlard that runs on one of its configurations, also one you restarted.\n\n"
+        "See a cluster grow and shrink with its load, in about three minutes:\n"
+        "  ashlar playground --nodes 3 --waiting 3 --scale auto --load";
+    verb.number("--nodes", typed.nodes, "Nodes in each data centre", 1, playground_nodes_max).shows_default();
+    verb.number("--dcs", typed.datacentres, "Data centres; with several each holds all replicas", 1,
+                playground_nodes_max)
+        .shows_default();
+    verb.number("--waiting", typed.waiting,
+                "More nodes in each data centre, which wait to be taken in (ashlar cluster plan --join n4)", 0,
+                playground_nodes_max);
+    verb.option("--scale", &typed.scale,
+                "auto: takes in those that wait and lets them go, as ashlar cluster autoscale does, by requests")
+        .called("auto");
+    verb.option("--load", &typed.load,
+                "Applications use the cluster more and less, and check every value: until Ctrl-C, or with --scale "
+                "until it has grown and shrunk again");
+    verb.option("--open", &typed.open,
+                "With --load, and a page in the browser on which you kill nodes by a click and set the load. Without "
+                "--waiting also --waiting 3 --scale auto");
+    verb.option("--secure", &typed.secure,
+                "Make keys, and let in only who has a certificate; the file env has the operator's");
+    verb.option("--keep", &typed.keep,
+                "Use this directory and leave it; a playground that is there goes on with its data")
+        .offers(Offers::files);
+    verb.option("--addresses", &typed.addresses,
+                "Listen on these, one for each node, at the usual ports (default: loopback, free ports)");
+    verb.option("--set", &typed.settings, "NAME=VALUE: a setting of every node (may repeat)");
+    verb.daemon(typed.daemon);
+    verb.option("--prepare", &typed.prepare,
+                "Only write directories and configurations into --keep, and start nothing");
+    verb.check([&](const Common&) { return finish_playground(typed, asked); });
 }
 
 }  // namespace ashlar::cli

@@ -1,4 +1,5 @@
 // plugin list and plugin info: what the node found in its plugin directory, and what it runs.
+#include "arguments/verb.h"
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -8,6 +9,11 @@ namespace {
 
 namespace json = boost::json;
 using Client = thrift::AshlarAdminClient;
+
+struct PluginList {};
+struct PluginCard {
+    std::string name;  ///< NAME or KIND/NAME
+};
 
 json::object json_card(const thrift::PluginCard& card) {
     json::object out = {{"kind", card.kind},
@@ -30,8 +36,6 @@ std::string state_of(const thrift::PluginCard& card) {
 Result<thrift::PluginsResponse> ask_plugins(Session& session) {
     return ask_admin(session, Repeat::elsewhere, &Client::plugins, thrift::PluginsRequest());
 }
-
-}  // namespace
 
 Exit run(const PluginList&, Session& session) {
     auto answer = ask_plugins(session);
@@ -81,6 +85,15 @@ Exit run(const PluginCard& wanted, Session& session) {
     Failure missing = failed("the node has no plugin " + wanted.name + ": see ashlar plugin list");
     missing.exit = Exit::not_found;
     return session.fail(missing);
+}
+
+}  // namespace
+
+void add_plugin(Verb& ashlar) {
+    Verb& plugin = ashlar.verb("plugin", "The node's plugins");
+    plugin.verb("list", "Installed and loaded plugins").does<PluginList>(run);
+    Verb& info = plugin.verb("info", "Details of one plugin");
+    info.option("name", &info.does<PluginCard>(run).name, "NAME or KIND/NAME").required().offers(Offers::plugins);
 }
 
 }  // namespace ashlar::cli

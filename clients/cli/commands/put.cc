@@ -1,12 +1,36 @@
 // put, update and remove: one key.
+#include "arguments/argument_values.h"
+#include "arguments/verb.h"
+#include "commands/crdt_operation.h"
 #include "commands/value_source.h"
-#include "connection/session.h"
 #include "import/patience.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
+
+struct Put {
+    enum class When { overwrite, on_context, blind, if_context };
+    std::string table, key;
+    Source value;
+    When when = When::overwrite;
+    std::string context;
+    std::optional<std::int64_t> ttl_s;
+    thrift::RequestOptions options;
+};
+/// An operation on a value that merges.
+struct Update {
+    std::string table, key;
+    std::string operation;
+    std::optional<std::string> context;
+    thrift::RequestOptions options;
+};
+struct Remove {
+    std::string table, key;
+    std::optional<std::string> context;
+    thrift::RequestOptions options;
+};
 
 /// What became of a write, for a person at a terminal; a script gets silence, or JSON.
 template <class Answer>
@@ -59,8 +83,6 @@ Exit put_if(const Put& put, const std::string& value, Session& session) {
                                              : "not stored: the key changed since that context was read");
     return Exit::conflict;
 }
-
-}  // namespace
 
 Exit run(const Put& put, Session& session) {
     auto value = read_value(put.value);
@@ -124,6 +146,113 @@ Exit run(const Remove& remove, Session& session) {
     if (!session.json)
         session.out.complain("\"" + session.shown(remove.key) + "\" was not in table " + escape(remove.table));
     return Exit::not_found;
+}
+
+struct TypedPut {
+    std::string file, context, ttl;
+    std::optional<std::string> value;        ///< - is standard input
+    std::optional<std::string> plain_value;  ///< as it is
+    std::optional<std::string> if_context;   ///< empty: only if nothing is there
+    bool standard_input = false, blind = false, if_absent = false;
+};
+
+std::optional<Failure> finish_put(const TypedPut& typed, Put& out) {
+    if (auto bad = finish_ttl(typed.ttl, out.ttl_s)) return bad;
+    if (typed.value.has_value() + typed.plain_value.has_value() + !typed.file.empty() + typed.standard_input != 1) {
+        return misused(
+            "put needs one value: as an argument, with --value VALUE (also one that is or begins with a dash), with "
+            "--file FILE, or from standard input with - or -x");
+    }
+    if (typed.plain_value) {
+        out.value = {Source::Kind::argument, *typed.plain_value};
+    } else if (typed.standard_input || typed.value == "-") {
+        out.value.kind = Source::Kind::standard_input;
+    } else if (typed.value) {
+        out.value = {Source::Kind::argument, *typed.value};
+    } else {
+        out.value = {Source::Kind::file, typed.file};
+    }
+    if (!typed.context.empty() + typed.blind + typed.if_context.has_value() + typed.if_absent > 1) {
+        return misused("--context, --blind, --if-context and --if-absent exclude each other");
+    }
+    if (typed.blind) out.when = Put::When::blind;
+    if (!typed.context.empty()) out.when = Put::When::on_context;
+    if (typed.if_context || typed.if_absent) out.when = Put::When::if_context;
+    return finish_context(typed.context + typed.if_context.value_or(""), out.context);
+}
+
+
+void describe_put(Verb& put) {
+    auto& asked = put.does<Put>(run);
+    auto& typed = put.keep<TypedPut>();
+    put.key(asked.key);
+    put.option("value", &typed.value, "Value; - reads it from standard input");
+    put.option("--value", &typed.plain_value, "The value as it is, also one that is or begins with a dash");
+    put.option("-f,--file", &typed.file, "Take the value from this file").offers(Offers::files);
+    put.option("-x,--stdin", &typed.standard_input, "Take the value from standard input");
+    put.table(asked.table);
+    put.option("--context", &typed.context, "Replace exactly what the read with this context saw (base64)");
+    put.option("--blind", &typed.blind, "Write without reading: existing values stay as siblings");
+    put.option("--if-context", &typed.if_context,
+               "Only if the key still has exactly this context; empty: only if nothing is there");
+    put.option("--if-absent", &typed.if_absent, "Only if nothing is there");
+    put.option("--ttl", &typed.ttl, "Expire after this time: 30s, 1h30m, 7d; 0 never (a bare number: seconds)");
+    put.request_options(asked.options, Verb::Requests::write_one_key);
+    put.check([&](const Common&) { return finish_put(typed, asked); });
+}
+
+void describe_update(Verb& update) {
+    auto& asked = update.does<Update>(run);
+    auto& operation = update.keep<CrdtOperation>();
+    update.key(asked.key);
+    update.table(asked.table);
+    const auto at_field = [&operation](const std::string& field) -> std::string {
+        // An operation without a field would make the key itself a counter, a set or a register.
+        if (field.empty())
+            return "it is empty, and a field has a name; leave it away to change the value of the key itself";
+        operation.at(field);
+        return "";
+    };
+    update.option("--field", at_field, "What follows is done to this field of a map: NAME, or MAP/NAME").in_order();
+    const auto increment = Verb::whole_number([&operation](std::int64_t by) { operation.increment(by); },
+                                              std::numeric_limits<std::int64_t>::min(),
+                                              std::numeric_limits<std::int64_t>::max());
+    update.option("--increment", increment, "Add to a counter").called("INT").in_order();
+    const auto step = [&update](const char* name, const char* about, auto act) {
+        const auto take = [act](const std::string& text) {
+            act(text);
+            return std::string();
+        };
+        update.option(name, take, about).in_order();
+    };
+    step("--add", "Add an element to a set", [&operation](const std::string& text) { operation.add(text); });
+    step("--remove", "Take an element out of a set", [&operation](const std::string& text) { operation.remove(text); });
+    step("--assign", "Set a register", [&operation](const std::string& text) { operation.assign(text); });
+    step("--clear", "Take this field of a map away, of whatever kind", [&operation](const std::string& field) {
+        operation.at(field);
+        operation.clear();
+    });
+    update.base64("--context", asked.context, "Take away only what the read with this context saw (base64)");
+    update.request_options(asked.options, Verb::Requests::write_one_key);
+    update.check([&](const Common&) -> std::optional<Failure> {
+        if (operation.empty()) return misused("update needs --increment, --add, --remove, --assign or --clear");
+        asked.operation = operation.bytes();
+        return std::nullopt;
+    });
+}
+
+}  // namespace
+
+void add_put(Verb& ashlar) {
+    describe_put(ashlar.verb("put", "Store a value, replacing the present one"));
+    describe_update(ashlar.verb("update", "Change a value that merges (resolver crdt): counter, set, register, map"));
+
+    Verb& remove = ashlar.verb("remove", "Remove a key");
+    auto& asked = remove.does<Remove>(run);
+    remove.key(asked.key);
+    remove.table(asked.table);
+    remove.base64("--context", asked.context, "Remove only what the read with this context saw (base64)");
+    remove.request_options(asked.options, Verb::Requests::write_one_key);
 }
 
 }  // namespace ashlar::cli

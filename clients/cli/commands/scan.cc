@@ -1,12 +1,22 @@
 // scan: entries for a person, or as JSON lines with all that is known of each.
 #include <algorithm>
 
+#include "arguments/verb.h"
 #include "commands/pages.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
+
+struct Scan {
+    std::string table, prefix;
+    std::optional<std::string> page;
+    std::uint64_t limit = 100;  ///< entries in all; 0: the whole table
+    bool reverse = false;
+    bool keys_only = false;
+    thrift::RequestOptions options;
+};
 
 constexpr std::size_t terminal_bytes = 80;
 
@@ -30,8 +40,6 @@ void print_entry(const Scan& scan, const thrift::ScanEntry& entry, Session& sess
     }
     session.out.line(line);
 }
-
-}  // namespace
 
 Exit run(const Scan& scan, Session& session) {
     thrift::ScanRequest request;
@@ -62,6 +70,20 @@ Exit run(const Scan& scan, Session& session) {
         session.out.remark("(more: --page " + to_base64(next) + ", or --limit 0 for all)");
     }
     return Exit::ok;
+}
+
+}  // namespace
+
+void add_scan(Verb& ashlar) {
+    Verb& scan = ashlar.verb("scan", "List entries in the order of the ring");
+    auto& asked = scan.does<Scan>(run);
+    scan.table(asked.table);
+    scan.bytes("--prefix", asked.prefix, "Only keys that begin with it", "prefix");
+    scan.number("--limit", asked.limit, "Entries in all; 0: the whole table").shows_default();
+    scan.base64("--page", asked.page, "Go on where an earlier scan ended (base64)");
+    scan.option("--reverse", &asked.reverse, "From the end");
+    scan.option("--keys-only", &asked.keys_only, "Without values");
+    scan.request_options(asked.options, Verb::Requests::read);
 }
 
 }  // namespace ashlar::cli

@@ -33,7 +33,8 @@ DotParts parts_of(const std::string& dot) {
     return {dot.substr(0, first), dot.substr(first + 1, second - first - 1), dot.substr(second + 1)};
 }
 
-void print_siblings(const Get& get, const thrift::GetResponse& answer, Session& session) {
+void print_siblings(const std::string& table, const std::string& key, const thrift::GetResponse& answer,
+                    Session& session) {
     // What reads standard output wants a value, and there is not one.
     auto say = [&out = session.out](std::string_view text) { out.to_terminal() ? out.line(text) : out.remark(text); };
     const auto where = addresses(session);
@@ -48,7 +49,7 @@ void print_siblings(const Get& get, const thrift::GetResponse& answer, Session& 
              utc_time(version.written_us), version.__isset.expires_us ? utc_time(version.expires_us) : "never",
              escape(dot.node), at == where.end() ? "-" : escape(at->second), escape(dot.counter), escape(version.dot)});
     }
-    say(std::to_string(answer.values.size()) + " siblings of \"" + session.shown(get.key) +
+    say(std::to_string(answer.values.size()) + " siblings of \"" + session.shown(key) +
         "\", written concurrently:");
     say("");
     for (const std::string& line : columns.lines(session.out.width())) say(line);
@@ -56,11 +57,11 @@ void print_siblings(const Get& get, const thrift::GetResponse& answer, Session& 
     const std::string context = to_base64(answer.context);
     say("context: " + context);
     // What a shell or the option parser might take for something else is given in hex.
-    const bool plain = !session.hex && escape(get.key) == get.key && !get.key.starts_with('-');
-    const std::string key = plain ? quoted_word(get.key) : "--hex " + to_hex(get.key);
-    const std::string table = get.table == "default" ? "" : " -t " + escape(get.table);
-    say("settle them all: ashlar put " + key + table + " VALUE --context " + context);
-    say("print one, raw:  ashlar get " + key + table + " --sibling N");
+    const bool plain = !session.hex && escape(key) == key && !key.starts_with('-');
+    const std::string typed_key = plain ? quoted_word(key) : "--hex " + to_hex(key);
+    const std::string typed_table = table == "default" ? "" : " -t " + escape(table);
+    say("settle them all: ashlar put " + typed_key + typed_table + " VALUE --context " + context);
+    say("print one, raw:  ashlar get " + typed_key + typed_table + " --sibling N");
 }
 
 }  // namespace ashlar::cli

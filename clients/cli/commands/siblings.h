@@ -15,6 +15,7 @@ struct DotParts {
 DotParts parts_of(const std::string& dot);
 
 /// Of a get that found several values. On standard error where standard output is no terminal.
-void print_siblings(const Get& get, const thrift::GetResponse& answer, Session& session);
+void print_siblings(const std::string& table, const std::string& key, const thrift::GetResponse& answer,
+                    Session& session);
 
 }  // namespace ashlar::cli

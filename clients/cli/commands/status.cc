@@ -1,6 +1,7 @@
 // status: how the node is, and how it sees the others.
 #include <algorithm>
 
+#include "arguments/verb.h"
 #include "ashlar_admin_constants.h"
 #include "connection/admin_call.h"
 #include "kit/joined.h"
@@ -12,6 +13,10 @@ namespace {
 
 namespace json = boost::json;
 using Client = thrift::AshlarAdminClient;
+
+struct Status {
+    bool counters = false;
+};
 
 json::object json_facts(const std::vector<thrift::Fact>& facts) {
     json::object out;
@@ -210,8 +215,6 @@ void complain_of_silent(const thrift::StatusResponse& status, Session& session) 
                                     session.admin.where().text() + " sees it"));
 }
 
-}  // namespace
-
 Exit run(const Status& wanted, Session& session) {
     thrift::StatusRequest request;
     request.__set_counters(wanted.counters);
@@ -245,6 +248,13 @@ Exit run(const Status& wanted, Session& session) {
     print_facts("ENGINE", status->engine, session);
     if (wanted.counters) print_facts("COUNTER", status->counters, session);
     return exit_of(*status);
+}
+
+}  // namespace
+
+void add_status(Verb& ashlar) {
+    Verb& status = ashlar.verb("status", "Health of a node and how it sees the cluster");
+    status.option("--counters", &status.does<Status>(run).counters, "Also every counter");
 }
 
 }  // namespace ashlar::cli

@@ -3,9 +3,16 @@
 
 #include <string>
 
-#include "parsed_command.h"
+#include "connection/result.h"
 
 namespace ashlar::cli {
+
+/// Where a value comes from.
+struct Source {
+    enum class Kind { argument, file, standard_input };
+    Kind kind = Kind::standard_input;
+    std::string text;  ///< the value itself, or the file's name
+};
 
 /// No node accepts more in one frame; the limit on entries is far below it.
 inline constexpr std::size_t value_bytes_max = 64 * 1024 * 1024;

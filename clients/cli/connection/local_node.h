@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "parsed_command.h"
+#include "connection/session.h"
 
 namespace ashlar::cli {
 

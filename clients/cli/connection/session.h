@@ -18,6 +18,13 @@ class object;
 
 namespace ashlar::cli {
 
+/// What every verb understands.
+struct Common {
+    Route clients, admin;
+    bool json = false;
+    bool hex = false;
+};
+
 /// Says why on standard error, as JSON on standard output too where that is asked for, and gives the exit code.
 Exit tell(const Failure& failure, bool json, Output& out);
 
@@ -58,49 +65,16 @@ public:
     Connection<thrift::AshlarAdminClient> admin;
 };
 
-Exit run(const Get& get, Session& session);
-Exit run(const Put& put, Session& session);
-Exit run(const Update& update, Session& session);
-Exit run(const Remove& remove, Session& session);
-Exit run(const Exists& exists, Session& session);
-Exit run(const Scan& scan, Session& session);
-Exit run(const Export& wanted, Session& session);
-Exit run(const Import& import, Session& session);
-Exit run(const KeyExplain& explain, Session& session);
-Exit run(const Status& status, Session& session);
 Exit run(const RingShow& wanted, Session& session);
-Exit run(const PluginList& list, Session& session);
-Exit run(const PluginCard& card, Session& session);
 Exit run(const TableCreate& create, Session& session);
 Exit run(const TableList& list, Session& session);
 Exit run(const TableShow& show, Session& session);
 Exit run(const TableDrop& drop, Session& session);
 Exit run(const TableAlter& alter, Session& session);
-Exit run(const RingChange& change, Session& session);
-Exit run(const RingAutoscale& wanted, Session& session);
-Exit run(const RingSimulation& wanted, Session& session);
-Exit run(const ConfigShow& show, Session& session);
-Exit run(const ConfigCheck& check, Session& session);
-Exit run(const Scrub& scrub, Session& session);
-Exit run(const Repair& repair, Session& session);
-Exit run(const ErrandList& list, Session& session);
-Exit run(const ErrandWatch& watch, Session& session);
-Exit run(const ErrandCancel& cancel, Session& session);
-Exit run(const Playground& asked, Session& session);
-Exit run(const BackupCreate& wanted, Session& session);
-Exit run(const BackupList& wanted, Session& session);
-Exit run(const BackupVerify& wanted, Session& session);
-Exit run(const BackupGet& wanted, Session& session);
-Exit run(const BackupDelete& wanted, Session& session);
-Exit run(const BackupPrune& wanted, Session& session);
-Exit run(const BackupRestore& wanted, Session& session);
-Exit run(const Doctor& wanted, Session& session);
 Exit run(const KeysInit& wanted, Session& session);
 Exit run(const KeysNode& wanted, Session& session);
 Exit run(const KeysClient& wanted, Session& session);
 Exit run(const KeysRenew& wanted, Session& session);
 Exit run(const KeysStatus& wanted, Session& session);
-Exit run(const Bench& wanted, Session& session);
-Exit run(const ConsoleOpen& wanted, Session& session);
 
 }  // namespace ashlar::cli

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "connection/result.h"
+#include "import/options.h"
 #include "lines.h"
-#include "parsed_command.h"
 
 namespace ashlar::cli::import {
 

@@ -1,4 +1,4 @@
-// What a command line asks of import and export, as values.
+// What a command line asks of import, as values.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,6 @@
 
 namespace ashlar::cli {
 
-struct Export {
-    std::string table, prefix, file;  ///< file: empty or "-" is standard output
-    thrift::RequestOptions options;
-};
 struct Import {
     std::string table, file;  ///< file: "-" is standard input
     std::string format;       ///< json, csv, control; empty: by the name, or what the file holds

@@ -11,7 +11,8 @@
 
 #include <boost/json.hpp>
 
-#include "parsed_command.h"
+#include "connection/connection.h"
+#include "playground/options.h"
 
 namespace ashlar::cli::play {
 

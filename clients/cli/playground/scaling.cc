@@ -15,8 +15,8 @@ bool is_brief(const std::string& state) {
     return state == "moving" || state == "rising" || state == "quiet";
 }
 
-RingAutoscale rules_of(const Layout& layout, bool acts) {
-    RingAutoscale out;
+autoscale::Wanted rules_of(const Layout& layout, bool acts) {
+    autoscale::Wanted out;
     const auto datacentres = static_cast<std::size_t>(layout.datacentres);
     out.most = static_cast<int>(layout.nodes.size() / datacentres);
     out.dry_run = !acts;

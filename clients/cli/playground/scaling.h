@@ -49,7 +49,7 @@ private:
     void note(const autoscale::Seen& seen);
 
     const Layout& layout_;
-    RingAutoscale rules_;
+    autoscale::Wanted rules_;
     Session session_;
     autoscale::Operator operator_;
     std::vector<std::string> steps_;  ///< that were taken by the look that is under way

@@ -9,6 +9,7 @@
 #include "arguments/nearest.h"
 #include "ashlar_constants.h"
 #include "connection/endpoint.h"
+#include "import/options.h"
 
 namespace ashlar::cli {
 namespace {
@@ -137,48 +138,6 @@ TEST(Options, ARequestIdIsSixteenBytes) {
     }
 }
 
-TEST(Puts, TakeExactlyOneValueAndOneCondition) {
-    auto typed = [](std::optional<std::string> value, const char* file, bool standard_input) {
-        TypedPut out;
-        out.value = std::move(value);
-        out.file = file;
-        out.standard_input = standard_input;
-        return out;
-    };
-    Put put;
-    EXPECT_FALSE(finish_put(typed("", "", false), put)) << "an empty value is a value";
-    EXPECT_EQ(put.value.kind, Source::Kind::argument);
-    EXPECT_EQ(put.when, Put::When::overwrite);
-    EXPECT_FALSE(finish_put(typed("-", "", false), put));
-    EXPECT_EQ(put.value.kind, Source::Kind::standard_input);
-    EXPECT_FALSE(finish_put(typed({}, "name", false), put));
-    EXPECT_EQ(put.value.kind, Source::Kind::file);
-    EXPECT_TRUE(finish_put(typed({}, "", false), put));
-    EXPECT_TRUE(finish_put(typed("v", "name", false), put));
-    EXPECT_TRUE(finish_put(typed("v", "", true), put));
-    TypedPut dash = typed({}, "", false);
-    dash.plain_value = "-";
-    EXPECT_FALSE(finish_put(dash, put));
-    EXPECT_EQ(put.value.kind, Source::Kind::argument) << "what standard input is called";
-    EXPECT_EQ(put.value.text, "-");
-    dash.value = "v";
-    EXPECT_TRUE(finish_put(dash, put));
-    TypedPut both = typed("v", "", false);
-    both.blind = both.if_absent = true;
-    EXPECT_TRUE(finish_put(both, put));
-    TypedPut absent = typed("v", "", false);
-    absent.if_absent = true;
-    Put conditional;
-    EXPECT_FALSE(finish_put(absent, conditional));
-    EXPECT_EQ(conditional.when, Put::When::if_context);
-    EXPECT_EQ(conditional.context, "");
-    absent.if_absent = false;
-    absent.if_context = "";
-    conditional = Put();
-    EXPECT_FALSE(finish_put(absent, conditional));
-    EXPECT_EQ(conditional.when, Put::When::if_context) << "an empty context is that of nothing, and no plain put";
-}
-
 TEST(Common, EndpointsAndTimeoutAreChecked) {
     Common out;
     TypedCommon typed;
@@ -221,28 +180,6 @@ TEST(Imports, DelimiterAndFormatAreChecked) {
     EXPECT_TRUE(finish_import(import, "ab", ""));
     import.format = "xml";
     EXPECT_TRUE(finish_import(import, "", ""));
-}
-
-TEST(Ranges, AreTwoTokensOfWhichEitherMayBeLeftOut) {
-    auto read = [](const char* range) {
-        TypedRepair typed;
-        typed.range = range;
-        Repair out;
-        return finish_repair(typed, out) ? std::optional<Repair>() : std::optional(out);
-    };
-    auto both = read("00000000000000ff..0FFFFFFFFFFFFFFF");
-    ASSERT_TRUE(both);
-    EXPECT_EQ(both->request.first, "00000000000000ff");
-    EXPECT_EQ(both->request.last, "0FFFFFFFFFFFFFFF");
-    auto from = read("00000000000000ff..");
-    ASSERT_TRUE(from);
-    EXPECT_FALSE(from->request.__isset.last);
-    auto to = read("..00000000000000ff");
-    ASSERT_TRUE(to);
-    EXPECT_FALSE(to->request.__isset.first);
-    for (const char* bad : {"ff..", "..ff", "00000000000000ff", "00000000000000ff-00000000000000ff", "x..y",
-                            "00000000000000fg..", "00000000000000ff...00000000000000ff"})
-        EXPECT_FALSE(read(bad)) << bad;
 }
 
 }  // namespace

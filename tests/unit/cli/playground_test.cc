@@ -4,8 +4,8 @@
 #include <chrono>
 #include <fstream>
 
-#include "arguments/argument_values.h"
 #include "layout.h"
+#include "playground/options.h"
 #include "test_folder.h"
 #include "watch.h"
 

@@ -1,0 +1,106 @@
+#include "arguments/verb.h"
+
+#include <utility>
+
+#include "arguments/argument_values.h"
+#include "arguments/duration.h"
+#include "output/byte_text.h"
+
+namespace ashlar::cli {
+
+Verb& Verb::verb(const std::string& word, const std::string& description) {
+    const auto found = std::ranges::find(verbs, word, &Verb::name);
+    return found != verbs.end() ? *found : verbs.emplace_back(Verb{.name = word, .about = description});
+}
+
+Option& Verb::option(std::string names, Option::Target target, std::string description) {
+    Option& out = options.emplace_back(Option{std::move(names), std::move(target), std::move(description)});
+    if (auto* const* text = std::get_if<std::string*>(&out.target)) out.usual = **text;
+    return out;
+}
+
+Option& Verb::flag_against(std::string names, bool& target, std::string description) {
+    bool& given = keep<bool>();
+    check([&](const Common&) {
+        target = !given;
+        return std::nullopt;
+    });
+    return option(std::move(names), &given, std::move(description));
+}
+
+Option& Verb::parsed(std::string names, Parse parse, std::string description) {
+    auto& typed = keep<std::string>();
+    check([&typed, parse = std::move(parse)](const Common&) { return typed.empty() ? std::nullopt : parse(typed); });
+    return option(std::move(names), &typed, std::move(description));
+}
+
+Option::Take Verb::whole_number(std::function<void(std::int64_t)> take, std::int64_t first, std::int64_t last) {
+    return [take = std::move(take), first, last](const std::string& typed) {
+        const auto value = parse_number(typed, first, last);
+        if (!value) return no_number(typed, first, last);
+        take(*value);
+        return std::string();
+    };
+}
+
+Option::Take Verb::byte_count(std::function<void(std::int64_t)> take) {
+    return [take = std::move(take)](const std::string& typed) {
+        const auto value = parse_bytes(typed);
+        if (!value || *value == 0) return typed + " is not a size of at least 1 byte, such as 500, 64k or 4M";
+        take(*value);
+        return std::string();
+    };
+}
+
+Option& Verb::bytes(std::string names, std::string& target, std::string description, const char* what) {
+    check([&target, what](const Common& common) -> std::optional<Failure> {
+        if (!common.hex) return std::nullopt;
+        const auto read = from_hex(target);
+        if (!read) return misused(std::string("with --hex the ") + what + " must be pairs of hex digits");
+        target = *read;
+        return std::nullopt;
+    });
+    return option(std::move(names), &target, std::move(description));
+}
+
+Option& Verb::base64(std::string names, std::optional<std::string>& target, std::string description) {
+    const auto parse = [&target](const std::string& typed) { return finish_context(typed, target.emplace()); };
+    return parsed(std::move(names), parse, std::move(description));
+}
+
+void Verb::table(std::string& target) {
+    target = "default";
+    option("-t,--table", &target, "Table").or_variable("ASHLAR_TABLE").shows_default().offers(Offers::tables);
+}
+
+void Verb::key(std::string& target) {
+    bytes("key", target, "Key", "key").required();
+}
+
+void Verb::daemon(std::string& target, std::string description) {
+    option("--ashlard", &target, std::move(description)).or_variable("ASHLARD").offers(Offers::files);
+}
+
+void Verb::request_options(thrift::RequestOptions& target, Requests kind) {
+    auto& typed = keep<TypedOptions>();
+    const bool writes = kind != Requests::read;
+    option("--level", &typed.level,
+           std::string("Replicas that must answer: one two three quorum all local_one local_quorum each_quorum") +
+               (writes ? " any" : ""))
+        .offers(Offers::listed);
+    // As much as the field of a request holds; the node says what it has.
+    number("--replicas", typed.replicas, "The same as a number", 1, std::numeric_limits<std::int32_t>::max());
+    option("--owners-only", &typed.owners_only, "Only owners count, not stand-ins (default: as the table says)");
+    if (writes)
+        option("--sync", &typed.sync, "When a write counts as stored: always, interval, never").offers(Offers::listed);
+    if (kind == Requests::write_one_key)
+        option("--request-id", &typed.request_id,
+               "Id of this write, 32 hex digits: repeat it with the same id, and nodes that have made it do not make "
+               "it again");
+    check([&](const Common& common) {
+        target.__set_timeout_ms(static_cast<std::int32_t>(common.clients.timeout_ms));
+        return finish_consistency(typed, target);
+    });
+}
+
+}  // namespace ashlar::cli

@@ -1,0 +1,49 @@
+#include "backup/place_options.h"
+
+namespace ashlar::cli::backup {
+
+Verb& verb(Verb& ashlar, const std::string& name, const std::string& about) {
+    Verb& all = ashlar.verb("backup", "Back up and restore tables");
+    all.footer = about_commands;
+    return all.verb(name, about);
+}
+
+void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed, const char* named) {
+    verb.check([&place, &needed, named](const Common&) -> std::optional<Failure> {
+        const bool commands = !(place.write + place.read + place.list + place.remove).empty();
+        if (!place.directory.empty() && commands) return misused("name a directory or commands, not both");
+        if (place.directory.empty() && needed.empty())
+            return misused(std::string("say where the backups are: a directory, or ") + named);
+        return std::nullopt;
+    });
+}
+
+void read_options(Verb& verb, BackupPlace& place) {
+    verb.option("--from", &place.directory, "Directory with the backups")
+        .or_variable("ASHLAR_BACKUP_DIRECTORY")
+        .offers(Offers::files);
+    read_commands(verb, place);
+}
+
+void read_commands(Verb& verb, BackupPlace& place) {
+    verb.option("--from-command", &place.read, "Command that writes a file to its standard output")
+        .or_variable("ASHLAR_BACKUP_FROM_COMMAND");
+    verb.option("--list-command", &place.list, "Command that writes the names of all files, one on a line")
+        .or_variable("ASHLAR_BACKUP_LIST_COMMAND");
+}
+
+void delete_command(Verb& verb, BackupPlace& place) {
+    verb.option("--delete-command", &place.remove, "Command that deletes a file")
+        .or_variable("ASHLAR_BACKUP_DELETE_COMMAND");
+}
+
+void cluster_option(Verb& verb, std::string& cluster) {
+    verb.option("--cluster", &cluster, "Of this cluster, by its name or id (default: the one at --endpoints)");
+}
+
+void reader_options(Verb& verb, std::string& work_directory, std::string& daemon, const char* about) {
+    verb.option("--work-directory", &work_directory, about).offers(Offers::files);
+    verb.daemon(daemon, "The program that reads the files (default: beside this one)");
+}
+
+}  // namespace ashlar::cli::backup

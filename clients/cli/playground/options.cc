@@ -1,0 +1,71 @@
+#include "playground/options.h"
+
+#include <algorithm>
+
+#include "connection/endpoint.h"
+#include "output/byte_text.h"
+
+namespace ashlar::cli {
+
+std::optional<Failure> finish_playground(const TypedPlayground& typed, Playground& out) {
+    // Whoever only says --open sees the cluster grow and shrink, as far as there is room.
+    const bool shows_all = typed.open && !typed.waiting && typed.addresses.empty() && typed.datacentres > 0;
+    constexpr int shown_waiting = 3;
+    const int waiting = shows_all ? std::clamp(playground_nodes_max / typed.datacentres - typed.nodes, 0, shown_waiting)
+                                  : typed.waiting.value_or(0);
+    const std::int64_t each = std::int64_t{typed.nodes} + waiting;
+    if (typed.nodes < 1 || typed.datacentres < 1 || waiting < 0 || each > playground_nodes_max ||
+        each * typed.datacentres > playground_nodes_max) {
+        return misused("--nodes and --waiting, times --dcs, must be 1 to " + std::to_string(playground_nodes_max) +
+                       " nodes in all");
+    }
+    if (typed.prepare && typed.keep.empty()) return misused("--prepare needs --keep: what it wrote must stay");
+    if (typed.prepare && (typed.load || !typed.scale.empty()))
+        return misused("--prepare starts nothing: leave out --load and --scale");
+    if (typed.open && (typed.prepare || typed.secure))
+        return misused("--open shows a playground that runs, without --secure: a browser has no certificate for it");
+    if (!typed.scale.empty() && typed.scale != "auto") return misused("--scale " + typed.scale + " is not auto");
+    if (!typed.scale.empty() && waiting == 0)
+        return misused("--scale auto needs nodes that can be taken in: --waiting 3");
+    std::string_view rest = typed.addresses;
+    while (!rest.empty()) {
+        std::string_view one = rest.substr(0, rest.find(','));
+        rest.remove_prefix(std::min(rest.size(), one.size() + 1));
+        one = trimmed(one);
+        out.addresses.emplace_back(one);
+        bool again = std::count(out.addresses.begin(), out.addresses.end(), one) > 1;
+        if (one.empty() || again) return misused("--addresses must name another address for each node");
+    }
+    const auto all = static_cast<std::size_t>(each * typed.datacentres);
+    if (!out.addresses.empty() && out.addresses.size() != all) {
+        return misused("--addresses names " + std::to_string(out.addresses.size()) + ", there are " +
+                       std::to_string(all) + " nodes");
+    }
+    for (const std::string& setting : typed.settings) {
+        auto sign = setting.find('='), dot = setting.find('.');
+        if (sign == std::string::npos || dot == std::string::npos || dot == 0 || dot > sign || dot + 1 == sign) {
+            return misused("--set " + setting + " is not like sync.mode=interval");
+        }
+        std::string name = setting.substr(0, sign);
+        for (std::string_view own :
+             {"cluster.seeds", "cluster.initial_size", "cluster.expect", "node.name", "node.data_directory",
+              "node.datacentre", "node.rack", "listen.clients", "listen.admin", "listen.peers", "listen.background"}) {
+            if (name == own) return misused("--set " + name + ": the playground itself decides it for each node");
+        }
+        out.settings.emplace_back(name, setting.substr(sign + 1));
+    }
+    out.nodes = typed.nodes;
+    out.waiting = waiting;
+    out.any_waiting = typed.open && !typed.waiting && typed.scale.empty();
+    out.scales = !typed.scale.empty() || (shows_all && waiting > 0);
+    out.load = typed.load || typed.open;
+    out.open = typed.open;
+    out.secure = typed.secure;
+    out.datacentres = typed.datacentres;
+    out.keep = typed.keep;
+    out.daemon = typed.daemon;
+    out.prepare = typed.prepare;
+    return std::nullopt;
+}
+
+}  // namespace ashlar::cli
