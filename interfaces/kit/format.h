@@ -12,11 +12,16 @@
 
 namespace ashlar::kit {
 
+/// "0.3.0": the first release that reads it.
+inline std::string release_of(std::uint64_t format) {
+    if (format == 500) format = 600;  // 0.5.0 was never released
+    return text(format / 10'000, ".", format / 100 % 100, ".", format % 100);
+}
+
 /// Refuses `what`, whose format is newer than the newest that this program reads.
 inline Error newer_format(View what, std::uint64_t found, std::uint64_t newest) {
     const std::string reader =
-        found < 100 ? std::string("a later version of Ashlar")
-                    : text("Ashlar ", found / 10'000, ".", found / 100 % 100, ".", found % 100, " or later");
+        found < 100 ? std::string("a later version of Ashlar") : text("Ashlar ", release_of(found), " or later");
     return fail(Code::unsupported,
                 text(what, " has format ", found, ", and this version reads formats up to ", newest, ": use ", reader));
 }

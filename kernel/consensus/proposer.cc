@@ -95,7 +95,7 @@ Result<void> Proposer::make_value() {
     if (at_.proposal.kind == Proposal::Kind::finish || !at_.own.empty()) return {};
     ledger::Agreed next = parts_.changes.state().agreed;
     if (auto done = at_.proposal.edit(next); !done) return done;
-    next.ring.epoch = at_.epoch;
+    ledger::follow(parts_.changes.state().agreed, at_.epoch, next);
     next.stamp = at_.stamp = parts_.random.next();
     Bytes value = ledger::encode_agreed(next);
     if (auto proper = proper_value(parts_.changes.state().agreed, value, at_.mark); !proper) return proper.error();

@@ -12,15 +12,27 @@
 #include "ashlar/result.h"
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
+#include "kit/cluster_settings.h"
 #include "port/request.h"
 #include "port/ring_move.h"
 #include "wire/message.h"
 
 namespace ashlar::ledger {
 
-/// What the background road carries in one message, with room to spare. A member is about 50 bytes, a claim 16, a table
-/// about 60.
+/// What the background transport carries in one message, with room to spare. A member is about 50 bytes, a claim 16, a
+/// table about 60.
 inline constexpr std::size_t agreed_bytes_max = 2 * 1024 * 1024 - 64 * 1024;
+
+/// Who changed the state, for those who ask later.
+struct NotedChange {
+    Epoch epoch;  ///< that it made; 0 until follow()
+    WallTime at;
+    std::string node;  ///< that was asked, by name
+    std::string who;
+    std::string what;
+    bool operator==(const NotedChange&) const = default;
+};
+inline constexpr std::size_t history_max = 100;
 
 struct Agreed {
     Ring ring;                        ///< the wanted one; its epoch is that of all of this; 0: nothing is agreed yet
@@ -34,7 +46,14 @@ struct Agreed {
     std::string replicator;
     /// Whoever has learned of this epoch names versions with it as Actor::slice. 0: nobody has asked for that yet.
     Epoch named_from;
+    kit::ClusterSettings settings;
+    /// The earlier epoch since which only settings have changed, such as rights; 0: this one changed more.
+    Epoch placed;
+    /// The last changes of operators, oldest first. Kept while the state has a setting that needs its format.
+    std::vector<NotedChange> history;
     Epoch epoch() const { return ring.epoch; }
+    /// The number of the ring for requests and clients: a grant is no new ring.
+    Epoch ring_epoch() const { return placed.value != 0 ? placed : epoch(); }
     /// In the wanted ring, or in a former one that partitions still live by; nullptr: no member.
     const Member* member(NodeId node) const;
     /// All of them, sorted by node.
@@ -59,6 +78,10 @@ struct Vote {
     bool operator==(const Vote&) const = default;
 };
 
+/// Makes an edited copy of `before` the state of the next epoch.
+void follow(const Agreed& before, Epoch epoch, Agreed& next);
+/// The oldest format that can say all of it.
+std::uint64_t format_of(const Agreed& agreed);
 /// The oldest protocol whose nodes read the state as encode_agreed() writes it.
 std::uint8_t protocol_of(const Agreed& agreed);
 Bytes encode_agreed(const Agreed& agreed);

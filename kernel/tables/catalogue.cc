@@ -22,7 +22,16 @@ std::vector<Replication> replications_of(const port::Table& table, const port::R
 }  // namespace
 
 void Catalogue::replace(const ledger::Agreed& agreed) {
-    if (!agreed.move.any()) return replace(agreed.tables, std::make_shared<const Ring>(agreed.ring), agreed.replicator);
+    if (agreed.placed.value != 0 && ring_ != nullptr && ring_->epoch == agreed.placed) {
+        // The same tables with other settings: requests under way keep their places.
+        std::ranges::copy(agreed.tables, tables_.begin());
+        return;
+    }
+    if (!agreed.move.any()) {
+        auto ring = std::make_shared<Ring>(agreed.ring);
+        ring->epoch = agreed.ring_epoch();
+        return replace(agreed.tables, std::move(ring), agreed.replicator);
+    }
     serve(agreed.tables,
           std::make_shared<const ring::Topology>(agreed.ring, agreed.members(), agreed.move, agreed.replicator));
 }
@@ -46,6 +55,7 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
         const port::Table& table = tables_[i];
         ServedTable served;
         served.table = &table;
+        served.position = i;
         if (const LoadedResolver* loaded = resolver(table.resolver)) served.resolver = *loaded;
         std::vector<Replication> replications = replications_of(table, topology_->move());
         const auto same =

@@ -32,6 +32,7 @@ struct LoadedResolver {
 
 struct ServedTable {
     const port::Table* table = nullptr;
+    std::size_t position = 0;  ///< among the tables of the agreed state
     LoadedResolver resolver;
     // Shared by all tables with the same replication.
     std::shared_ptr<ring::Placement> placement;

@@ -18,7 +18,7 @@ constexpr std::size_t due_most = 64;
 
 std::uint64_t PastActors::proven(Instant now, const Place& partition) const {
     const ledger::Agreed& agreed = changes_.state().agreed;
-    if (named_from_.value == 0 || agreed.epoch() != epoch_) return 0;
+    if (named_from_.value == 0 || agreed.ring_epoch() != epoch_) return 0;
     // A node that is alone has everything.
     if (agreed.ring.members.size() == 1 && !agreed.move.any()) return ended_before(now) ? named_from_.value : 0;
     const auto known = wanted_.find(partition);
@@ -27,7 +27,7 @@ std::uint64_t PastActors::proven(Instant now, const Place& partition) const {
 
 bool PastActors::names_many(const Place& partition, View entry) {
     const std::uint64_t most = limits_.context_actors;
-    if (kit::actors_in(entry) <= most || changes_.state().agreed.epoch() != epoch_) return false;
+    if (kit::actors_in(entry) <= most || changes_.state().agreed.ring_epoch() != epoch_) return false;
     const std::uint64_t from = named_from_.value;
     const kit::EntryWalk walk(entry);
     kit::Reader in(walk.context());
@@ -85,7 +85,7 @@ bool PastActors::all_follow() const {
 void PastActors::pump(const port::Turn& turn) {
     const ledger::Agreed& agreed = changes_.state().agreed;
     // Partitions may have other borders now.
-    if (std::exchange(epoch_, agreed.epoch()) != agreed.epoch()) wanted_.clear();
+    if (std::exchange(epoch_, agreed.ring_epoch()) != agreed.ring_epoch()) wanted_.clear();
     if (agreed.named_from != named_from_) {
         named_from_ = agreed.named_from;
         followed_ = port::never;

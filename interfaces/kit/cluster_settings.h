@@ -1,0 +1,39 @@
+// All that can be set of a cluster as a whole, on which its members agree. A new setting is a member and a row here,
+// and the place where it acts.
+#pragma once
+
+#include <iterator>
+
+#include "kit/setting.h"
+
+namespace ashlar::kit {
+
+struct ClusterSettings {
+    Names readers;
+    Names writers;
+    Names status;
+    Names operate;
+    Names backup;
+    Names admin;
+    bool named_only = false;
+    bool tables_named_only = false;
+    Names revoked;  ///< kit/revocation.h
+    bool operator==(const ClusterSettings&) const = default;
+};
+
+inline constexpr Setting<ClusterSettings> cluster_settings[] = {
+    {"readers", &ClusterSettings::readers, 700, "Users who may read all tables", 1024},
+    {"writers", &ClusterSettings::writers, 700, "Users who may change all tables", 1024},
+    {"status", &ClusterSettings::status, 700, "Users who may see status, metrics, rights and who changed what", 1024},
+    {"operate", &ClusterSettings::operate, 700, "Users who may change the ring and begin repairs", 1024},
+    {"backup", &ClusterSettings::backup, 700, "Users who may make backups, and so see all values", 1024},
+    {"administrators", &ClusterSettings::admin, 700, "Users who may do everything", 1024},
+    {"named-only", &ClusterSettings::named_only, 700, "Refuse operators and monitoring who were not granted it"},
+    {"tables-named-only", &ClusterSettings::tables_named_only, 700,
+     "All tables, new ones too, refuse users who were not granted them"},
+    {"revoked", &ClusterSettings::revoked, 700, "Certificates that are refused: serial:HEX, name:USER", 4096},
+};
+
+static_assert(member_count<ClusterSettings>() == std::size(cluster_settings), "a member without a row");
+
+}  // namespace ashlar::kit

@@ -1,0 +1,68 @@
+// Numbers with units as people type them: "10", "500ms", "1h30m", "4 MiB". Pure.
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace ashlar::kit {
+
+struct Unit {
+    std::string_view name;
+    std::int64_t size;
+};
+
+/// In milliseconds.
+inline constexpr Unit time_units[] = {{"ms", 1},        {"s", 1000},       {"min", 60'000},   {"m", 60'000},
+                                      {"h", 3'600'000}, {"d", 86'400'000}, {"w", 604'800'000}};
+
+/// One number, or several with units that get smaller, as in 1h30m. `bare`: the size of a number without a unit.
+/// Nothing for anything else, and for what does not fit.
+inline std::optional<std::int64_t> read_quantity(std::string_view text, std::span<const Unit> units,
+                                                 std::int64_t bare) {
+    constexpr std::int64_t none = std::numeric_limits<std::int64_t>::max();
+    const auto skip_spaces = [&text] { text.remove_prefix(std::min(text.find_first_not_of(' '), text.size())); };
+    std::int64_t sum = 0, before = none;
+    do {
+        std::int64_t number = 0, part = 0;
+        const auto [end, bad] = std::from_chars(text.data(), text.data() + text.size(), number);
+        if (bad != std::errc{} || text.front() == '-') return std::nullopt;
+        text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+        skip_spaces();
+        const std::string_view name = text.substr(0, text.find_first_of("0123456789 "));
+        text.remove_prefix(name.size());
+        skip_spaces();
+        std::int64_t size = name.empty() && text.empty() && before == none ? bare : 0;
+        for (const Unit& unit : units)
+            if (unit.name == name) size = unit.size;
+        if (size == 0 || size >= before || __builtin_mul_overflow(number, size, &part) ||
+            __builtin_add_overflow(sum, part, &sum))
+            return std::nullopt;
+        before = size;
+    } while (!text.empty());
+    return sum;
+}
+
+/// A bare number is seconds. A part of a second is refused, not rounded.
+inline std::optional<std::int64_t> read_seconds(std::string_view text) {
+    const auto ms = read_quantity(text, time_units, 1000);
+    if (!ms || *ms % 1000 != 0) return std::nullopt;
+    return *ms / 1000;
+}
+
+/// 5400 as "1h30m".
+inline std::string written_seconds(std::int64_t seconds) {
+    std::string out;
+    for (const auto& [name, size] : {Unit{"d", 86'400}, Unit{"h", 3600}, Unit{"m", 60}, Unit{"s", 1}}) {
+        if (seconds / size != 0) out += std::to_string(seconds / size) + std::string(name);
+        seconds %= size;
+    }
+    return out.empty() ? "0s" : out;
+}
+
+}  // namespace ashlar::kit

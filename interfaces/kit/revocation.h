@@ -1,0 +1,111 @@
+// Certificates that are refused though they have not ended, as texts in a list of names.
+//
+//   name:USER                  each certificate of this name, whoever issues it
+//   serial:HEX                 the one with this serial number
+//   serial:HEX:ENDS            the same; it ends then (seconds since 1970, 0: not known), and the entry may go
+//   serial:HEX:ENDS:ISSUER     only if its issuer's name has this hash: two authorities may give the same numbers
+#pragma once
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "kit/hash.h"
+#include "kit/setting.h"
+#include "kit/text.h"
+
+namespace ashlar::kit {
+
+/// By what a certificate can be revoked. All empty: there is none.
+struct CertificateId {
+    std::string name;
+    std::string serial;  ///< hex
+    std::string issuer;  ///< its common name
+};
+
+/// In capitals, without colons and zeros in front. Empty: it is no serial number.
+inline std::string plain_serial(View text) {
+    constexpr std::size_t digits_max = 80;
+    std::string out;
+    for (const char c : text) {
+        if (c == ':') continue;
+        if (View("0123456789abcdefABCDEF").find(c) == View::npos) return {};
+        if (out == "0") out.clear();
+        out += c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+    }
+    return out.size() <= digits_max ? out : std::string();
+}
+
+struct Revocation {
+    std::string name;    ///< either this
+    std::string serial;  ///< or this, as plain_serial() gives it
+    std::int64_t ends_s = 0;
+    std::string issuer_hash;  ///< empty: of any issuer
+
+    static std::string hash_of(View issuer) { return issuer.empty() ? std::string() : hex16(hash64(issuer)); }
+    /// Nothing: it is none.
+    static std::optional<Revocation> read(View entry) {
+        const auto next = [&entry] {
+            const View part = entry.substr(0, entry.find(':'));
+            entry.remove_prefix(std::min(part.size() + 1, entry.size()));
+            return part;
+        };
+        const View kind = next();
+        if (kind == "name" && !entry.empty()) return Revocation{std::string(entry), {}, 0, {}};
+        Revocation out;
+        out.serial = plain_serial(next());
+        const View ends = next();
+        const auto [end, bad] = std::from_chars(ends.data(), ends.data() + ends.size(), out.ends_s);
+        out.issuer_hash = entry;
+        // A serial number with colons must not pass for one with an end.
+        const bool has_end = bad == std::errc{} && end == ends.data() + ends.size() && (ends == "0" || ends.size() > 8);
+        const bool is_good = kind == "serial" && !out.serial.empty() && (ends.empty() || has_end) &&
+                             (entry.empty() || entry.size() == 16);
+        return is_good ? std::optional(out) : std::nullopt;
+    }
+    std::string entry() const {
+        if (!name.empty()) return "name:" + name;
+        if (!issuer_hash.empty()) return text("serial:", serial, ":", ends_s, ":", issuer_hash);
+        return ends_s == 0 ? "serial:" + serial : text("serial:", serial, ":", ends_s);
+    }
+};
+
+/// Lists of them, to look certificates up in.
+class Revocations {
+public:
+    Revocations() = default;
+    explicit Revocations(const Names& entries) { add(entries); }
+    /// Passes over what is no entry.
+    void add(const Names& entries) {
+        for (const std::string& entry : entries) {
+            const auto one = Revocation::read(entry);
+            if (one && one->name.empty()) serials_.emplace(one->serial, one->issuer_hash);
+            if (one && !one->name.empty()) names_.insert(one->name);
+        }
+    }
+    bool empty() const { return names_.empty() && serials_.empty(); }
+    bool has(const CertificateId& certificate) const {
+        if (names_.contains(certificate.name)) return true;
+        if (serials_.empty()) return false;
+        const std::string serial = plain_serial(certificate.serial);
+        for (auto at = serials_.lower_bound({serial, {}}); at != serials_.end() && at->first == serial; ++at)
+            if (at->second.empty() || at->second == Revocation::hash_of(certificate.issuer)) return true;
+        return false;
+    }
+    /// What its holder is told.
+    std::string sentence(const CertificateId& certificate) const {
+        if (names_.contains(certificate.name))
+            return text("all certificates of '", certificate.name, "' were revoked: use one of another name");
+        return text("this certificate of '", certificate.name, "' was revoked: use the files of `ashlar keys renew ",
+                    certificate.name, "`");
+    }
+    bool operator==(const Revocations&) const = default;
+
+private:
+    std::set<std::string> names_;
+    std::set<std::pair<std::string, std::string>> serials_;  ///< with the hash of the issuer
+};
+
+}  // namespace ashlar::kit
