@@ -64,7 +64,7 @@ const i32 ERROR_UNAVAILABLE = 2
 const i32 ERROR_TIMED_OUT = 3
 /** Too much is under way: after retry_after_ms. */
 const i32 ERROR_OVERLOADED = 4
-/** As INVALID_REQUEST. */
+/** As INVALID_REQUEST: the certificate is refused, or its user lacks a right. `detail` names the command that helps. */
 const i32 ERROR_NOT_AUTHORIZED = 5
 /** The disks that could take it are full: once an operator has made room. */
 const i32 ERROR_NO_SPACE = 6
@@ -166,6 +166,12 @@ struct HelloRequest {
   1: optional string client
   2: optional i32 api_version
 }
+struct Grant {
+  /** empty: the cluster, with all its tables */
+  1: string table
+  /** of "read", "write", "status", "operate", "backup", "admin", with commas between them */
+  2: string rights
+}
 struct HelloResponse {
   1: i32 status
   2: i32 api_version
@@ -184,6 +190,13 @@ struct HelloResponse {
   11: optional i32 frame_bytes_max
   /** as in StatusResponse: another one for each cluster, whatever its name. Nodes of 0.6.0 and older do not tell */
   12: optional string cluster_id
+  /** the name in the certificate of this connection; empty: none. Nodes of 0.6.0 and older tell none of the next four */
+  13: optional string user
+  /** what the user was granted, sorted by table */
+  14: optional list<Grant> rights
+  /** whether calls of operators, and whether all tables, refuse who was not granted them */
+  15: optional bool named_only
+  16: optional bool tables_named_only
 }
 
 struct GetRequest {

@@ -194,6 +194,17 @@ struct TableDescription {
   14: optional bool owners_only
   /** false: a put with neither context nor overwrite is refused. Absent: an older node, true */
   15: optional bool blind_puts
+  /** all other settings that are not as usual, as in SetTableRequest. Absent of nodes of 0.6.0 and older */
+  16: optional list<Fact> settings
+}
+/** Who obeys a change of rights or limits by now. */
+struct Confirmation {
+  /** 0: nobody was asked */
+  1: i32 members
+  /** by name: these may go by the settings of before until they hear of the others */
+  2: list<string> unconfirmed
+  /** for people */
+  3: list<string> notes
 }
 struct CreateTableRequest {
   /** [a-z0-9_-]{1,48} */
@@ -218,6 +229,61 @@ struct CreateTableRequest {
 struct CreateTableResponse {
   1: i32 status
   2: TableDescription table
+  3: optional Confirmation confirmation
+}
+/** Makes or alters a table by any of its settings. One that the node does not know is refused. */
+struct SetTableRequest {
+  1: string name
+  /** names and values as options of `ashlar table create` have them: "ttl" "1h", "named-only" "true", "readers" "+web,-old" */
+  2: list<Fact> settings
+  3: bool create
+  /** although somebody would be refused from then on */
+  4: bool anyway
+  /** as in CreateTableRequest */
+  5: optional i32 timeout_ms
+}
+struct TableSettings {
+  1: string name
+  2: list<Fact> settings
+}
+struct SetClusterRequest {
+  /** as options of `ashlar cluster alter` have them */
+  1: list<Fact> settings
+  /** rights and limits of tables, in the same step */
+  2: list<TableSettings> tables
+  3: bool anyway
+  /** as in CreateTableRequest */
+  4: optional i32 timeout_ms
+}
+struct DescribeClusterRequest {
+}
+struct ClusterResponse {
+  1: i32 status
+  /** those that are not as usual */
+  2: list<Fact> settings
+  3: optional Confirmation confirmation
+}
+struct UnnamedUsesRequest {
+}
+/** What a user has done without having been granted it, at all members since they started. */
+struct UnnamedUse {
+  /** empty: without a name */
+  1: string user
+  /** empty: the cluster */
+  2: string table
+  3: string right
+  4: i64 times
+  /** the last time, and from where */
+  5: i64 ago_s
+  6: string address
+}
+struct UnnamedUsesResponse {
+  1: i32 status
+  2: list<UnnamedUse> uses
+  /** members that did not say, by name */
+  3: list<string> silent
+  /** false: nobody was granted anything, so nobody is counted */
+  4: bool counted
 }
 /** A setting of one node, by its name or 16 hex digits. */
 struct NodeSetting {
@@ -376,7 +442,10 @@ struct DescribeTablesRequest {
 }
 struct DescribeTablesResponse {
   1: i32 status
+  /** without the right status only those that the user may read or write */
   2: list<TableDescription> tables
+  /** that was asked, as 16 hex digits. Absent of nodes of 0.6.0 and older */
+  3: optional string node
 }
 struct DropTableRequest {
   1: string name
@@ -692,7 +761,7 @@ struct OpenConsoleResponse {
   1: i32 status
   /** host:port of listen.http */
   2: string address
-  /** for 12 hours: whoever sends it as "Authorization: Bearer" may look up keys and change the cluster */
+  /** for 12 hours: whoever sends it as "Authorization: Bearer" has the rights of the user who asked for it */
   3: string ticket
   /** https, and a client's certificate in the browser */
   4: bool needs_tls
@@ -703,6 +772,12 @@ service AshlarAdmin {
   CreateTableResponse create_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
   /** Changes what is given of levels, ttl_s and replicas; other replicas begin to move the data. */
   CreateTableResponse alter_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
+  /** Nodes of 0.6.0 and older have none of the next four. */
+  CreateTableResponse set_table(1: SetTableRequest request) throws (1: ashlar.StoreError failure)
+  ClusterResponse set_cluster(1: SetClusterRequest request) throws (1: ashlar.StoreError failure)
+  ClusterResponse describe_cluster(1: DescribeClusterRequest request) throws (1: ashlar.StoreError failure)
+  /** Asks all members. */
+  UnnamedUsesResponse unnamed_uses(1: UnnamedUsesRequest request) throws (1: ashlar.StoreError failure)
   /** Nodes join, leave and are replaced; see ChangeRingRequest. */
   ChangeRingResponse change_ring(1: ChangeRingRequest request) throws (1: ashlar.StoreError failure)
   DescribeTablesResponse describe_tables(1: DescribeTablesRequest request) throws (1: ashlar.StoreError failure)

@@ -7,40 +7,32 @@
 #include "kit/text.h"
 
 namespace ashlar::backup {
-namespace {
 
-void refuse(const port::Turn& turn, port::Ticket ticket, Error error) {
-    port::Failure failure;
-    failure.error = std::move(error);
-    turn.effects.refuse(ticket, failure);
-}
-
-}  // namespace
-
-Checkpoints::One* Checkpoints::find(const port::Turn& turn, const port::AdminRequest& request) {
-    auto found = all_.find(request.job);
+Checkpoints::One* Checkpoints::find(const port::Turn& turn, port::Ticket ticket, std::uint64_t number) {
+    auto found = all_.find(number);
     if (found == all_.end()) {
-        refuse(turn, request.ticket,
-               fail(Code::not_found, kit::text("this node has no checkpoint ", request.job,
-                                               ": it is removed when nobody reads it for 10 minutes, when the disk is "
-                                               "nearly full, and when the node restarts. Start the backup again: it "
-                                               "copies only what it lacks")));
+        port::refuse(
+            turn, ticket,
+            fail(Code::not_found, kit::text("this node has no checkpoint ", number,
+                                            ": it is removed when nobody reads it for 10 minutes, when the disk is "
+                                            "nearly full, and when the node restarts. Start the backup again: it "
+                                            "copies only what it lacks")));
         return nullptr;
     }
     One& one = found->second;
     one.until = turn.now.steady + kept_for;
     if (!one.failed) return &one;
-    refuse(turn, request.ticket, one.failure);
-    remove(turn, request.job);
+    port::refuse(turn, ticket, one.failure);
+    remove(turn, number);
     return nullptr;
 }
 
-void Checkpoints::handle(const port::Turn& turn, const port::AdminRequest& request) {
-    if (request.job == 0) return begin(turn, request.ticket);
-    if (find(turn, request) == nullptr) return;
-    tell(turn, request.ticket, request.job, request.key);
-    if (request.remove) remove(turn, request.job);
-    if (request.complete) note_backup(turn);
+void Checkpoints::handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call) {
+    if (call.number == 0) return begin(turn, request.ticket);
+    if (find(turn, request.ticket, call.number) == nullptr) return;
+    tell(turn, request.ticket, call.number, call.files_after);
+    if (call.remove) remove(turn, call.number);
+    if (call.complete) note_backup(turn);
 }
 
 void Checkpoints::note_backup(const port::Turn& turn) {
@@ -69,12 +61,13 @@ bool Checkpoints::make_room(const port::Turn& turn, Duration& left) {
 }
 
 void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket) {
-    if (disk_ == nullptr) return refuse(turn, ticket, fail(Code::unsupported, "this node keeps no files"));
+    if (disk_ == nullptr) return port::refuse(turn, ticket, fail(Code::unsupported, "this node keeps no files"));
     if (full_)
-        return refuse(turn, ticket,
-                      fail(Code::no_space,
-                           "the disk is nearly full, and a checkpoint would keep files that compaction replaces: free "
-                           "or add space first"));
+        return port::refuse(
+            turn, ticket,
+            fail(Code::no_space,
+                 "the disk is nearly full, and a checkpoint would keep files that compaction replaces: free "
+                 "or add space first"));
     if (Duration left; !make_room(turn, left)) {
         port::Failure failure;
         failure.error = fail(Code::overloaded, kit::text(most,
@@ -140,33 +133,34 @@ void Checkpoints::tell(const port::Turn& turn, port::Ticket ticket, std::uint64_
         out.more = left.size() > files_told;
         out.files = left.first(std::min(left.size(), files_told));
     }
-    turn.effects.checkpoint_told(ticket, out);
+    turn.effects.answer(ticket, out);
 }
 
-void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request) {
-    const One* one = find(turn, request);
+void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request, const port::ReadCheckpoint& call) {
+    const One* one = find(turn, request.ticket, call.number);
     if (one == nullptr) return;
-    auto file = std::lower_bound(one->files->begin(), one->files->end(), request.key,
+    auto file = std::lower_bound(one->files->begin(), one->files->end(), call.file,
                                  [](const port::CheckpointFile& known, View name) { return known.name < name; });
-    if (!one->ready || file == one->files->end() || file->name != request.key)
-        return refuse(turn, request.ticket,
-                      fail(Code::not_found, kit::text("checkpoint ", request.job, " has no file of this name")));
-    if (request.offset > file->bytes || request.bytes == 0 || request.bytes > piece_most)
-        return refuse(turn, request.ticket,
-                      fail(Code::invalid_request, kit::text("offset ", request.offset, " and ", request.bytes,
-                                                            " bytes were asked for; ", file->name, " has ", file->bytes,
-                                                            ", of which 1 to ", piece_most, " can be read at a time")));
+    if (!one->ready || file == one->files->end() || file->name != call.file)
+        return port::refuse(turn, request.ticket,
+                            fail(Code::not_found, kit::text("checkpoint ", call.number, " has no file of this name")));
+    if (call.offset > file->bytes || call.bytes == 0 || call.bytes > piece_most)
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::invalid_request,
+                 kit::text("offset ", call.offset, " and ", call.bytes, " bytes were asked for; ", file->name, " has ",
+                           file->bytes, ", of which 1 to ", piece_most, " can be read at a time")));
     if (reads_ >= reads_most)
-        return refuse(turn, request.ticket,
-                      fail(Code::overloaded, kit::text(reads_, " reads of checkpoints are waiting: try again")));
+        return port::refuse(turn, request.ticket,
+                            fail(Code::overloaded, kit::text(reads_, " reads of checkpoints are waiting: try again")));
     ++reads_;
     auto piece = std::make_shared<Bytes>();
     works_.start(turn, port::WorkQueue::read, request.deadline,
-                 read_piece(*disk_, one->directory + "/" + file->name, request.offset, request.bytes, piece),
+                 read_piece(*disk_, one->directory + "/" + file->name, call.offset, call.bytes, piece),
                  [this, piece, ticket = request.ticket](const port::Turn& later, const Result<void>& done) {
                      --reads_;
-                     if (!done) return refuse(later, ticket, done.error());
-                     later.effects.checkpoint_read(ticket, *piece);
+                     if (!done) return port::refuse(later, ticket, done.error());
+                     later.effects.answer(ticket, port::CheckpointPiece{*piece});
                  });
 }
 

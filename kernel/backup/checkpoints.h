@@ -43,8 +43,8 @@ public:
                            "last_backup_s")) {}
 
     /// Makes one, tells of one, or removes it, as the request says.
-    void handle(const port::Turn& turn, const port::AdminRequest& request);
-    void read(const port::Turn& turn, const port::AdminRequest& request);
+    void handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call);
+    void read(const port::Turn& turn, const port::AdminRequest& request, const port::ReadCheckpoint& call);
     void pump(const port::Turn& turn, bool disk_nearly_full);
     Instant due() const;
     /// Starts nothing more. What is left is removed at the next start.
@@ -69,7 +69,7 @@ private:
     void end(std::uint64_t number, const Result<void>& outcome);
     void remove(const port::Turn& turn, std::uint64_t number);
     void tell(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const;
-    One* find(const port::Turn& turn, const port::AdminRequest& request);
+    One* find(const port::Turn& turn, port::Ticket ticket, std::uint64_t number);
 
     StorageEngine& engine_;
     Disk* disk_;

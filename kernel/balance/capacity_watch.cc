@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "access/rights.h"
 #include "balance/ring_plan.h"
 #include "kit/text.h"
 
@@ -70,6 +71,8 @@ void CapacityWatch::tell(const port::CapacityAdvice& advice) {
 std::string CapacityWatch::hot_key_of(const wire::RosterEntry& entry) const {
     const auto table = std::ranges::find(agreed().tables, entry.hot_key.table, &port::Table::id);
     if (table == agreed().tables.end()) return {};
+    // The advice goes to the log, and to everybody who may see the status.
+    if (access::is_closed(agreed(), &*table)) return "one of table " + table->name;
     std::string key;
     for (const char letter : entry.hot_key.key)
         key += letter < 0x20 || letter == 0x7f ? std::string("?") : std::string(1, letter);

@@ -12,7 +12,6 @@
 #include "balance/plan_risks.h"
 #include "balance/rack_risk.h"
 #include "kit/text.h"
-#include "ring/table_rules.h"
 
 namespace ashlar::balance {
 namespace {
@@ -24,13 +23,6 @@ constexpr std::uint64_t bytes_a_second = 30'000'000;
 /// Of nodes that do not exist: it shows what they would change, and cannot be begun.
 bool is_imagined(const port::RingRequest& asked) {
     return asked.imagined_join + asked.imagined_leave != 0;
-}
-
-void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error) {
-    port::Failure failure;
-    failure.error = error;
-    failure.retry_safe = error.code != Code::timed_out;
-    turn.effects.refuse(ticket, failure);
 }
 
 }  // namespace
@@ -234,32 +226,34 @@ void RingChanges::change(const port::Turn& turn, const port::AdminRequest& reque
                          std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned) {
     const Planned begun = planned == nullptr ? Planned{} : *planned;
     if (auto able = agreement_.enough_are_up(begun.edit.dead, begun.allow); !able)
-        return refuse(turn, request.ticket, able.error());
-    parts_.propose(
-        turn, std::move(edit), request.deadline,
-        [this, ticket = request.ticket, plan = begun.plan](const port::Turn& later, const Result<void>& outcome) {
-            if (!outcome) return refuse(later, ticket, outcome.error());
-            if (plan != 0) std::erase_if(planned_, [plan](const Planned& one) { return one.plan == plan; });
-            later.effects.ring_told(ticket, status());
-        },
-        begun.edit.dead);
+        return port::refuse(turn, request.ticket, able.error());
+    ledger::Changes::Then then = [this, request, plan = begun.plan](const port::Turn& later,
+                                                                    const Result<void>& outcome) {
+        if (!outcome) return port::refuse(later, request.ticket, outcome.error());
+        if (plan != 0) std::erase_if(planned_, [plan](const Planned& one) { return one.plan == plan; });
+        tell(later, request, status());
+    };
+    guard_.audit().follow(turn, request, edit, then);
+    parts_.propose(turn, std::move(edit), request.deadline, std::move(then), begun.edit.dead);
 }
 
-void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& request) {
-    const std::uint64_t plan = request.ring.plan;
+void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan) {
     const auto find = [this, plan] { return std::ranges::find(planned_, plan, &Planned::plan); };
     if (agreed().move.any() && agreed().move.plan == plan)
-        return refuse(
+        return port::refuse(
             turn, request.ticket,
             fail(Code::conflict, "this plan was committed already: `ashlar cluster status` shows how far it is"));
     const auto known = find();
     if (known == planned_.end())
-        return refuse(turn, request.ticket,
-                      fail(Code::not_found,
-                           "this node has made no such plan: it forgets old ones, and all of them when it restarts. "
-                           "Run `ashlar cluster plan` again"));
-    if (auto able = agreement_.all_can_read(known->edit); !able) return refuse(turn, request.ticket, able.error());
-    if (auto able = check(known->edit, {}, known->allow); !able) return refuse(turn, request.ticket, able.error());
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::not_found,
+                 "this node has made no such plan: it forgets old ones, and all of them when it restarts. "
+                 "Run `ashlar cluster plan` again"));
+    if (auto able = agreement_.all_can_read(known->edit); !able)
+        return port::refuse(turn, request.ticket, able.error());
+    if (auto able = check(known->edit, {}, known->allow); !able)
+        return port::refuse(turn, request.ticket, able.error());
     change(
         turn, request,
         [this, find, plan, may_overtake = agreement_.may_overtake(known->edit)](ledger::Agreed& state) {
@@ -282,26 +276,28 @@ void RingChanges::cancel(const port::Turn& turn, const port::AdminRequest& reque
     });
 }
 
-void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& request) {
-    const port::RingRequest& asked = request.ring;
+void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked) {
     using Action = port::RingRequest::Action;
     switch (asked.action) {
         case Action::status:
-            return turn.effects.ring_told(request.ticket, status());
+            return tell(turn, request, status());
         case Action::plan:
             if (asked.balance && agreed().move.any())
-                return refuse(turn, request.ticket,
-                              fail(Code::conflict,
-                                   "partitions are moving, and their load with them: wait until `ashlar cluster "
-                                   "status` says that nothing moves"));
-            return survey_.ask(turn, [this, ticket = request.ticket, asked](const port::Turn& later,
-                                                                            const std::vector<MeasuredNode>& measured) {
-                auto planned = plan(asked, measured);
-                if (!planned) return refuse(later, ticket, planned.error());
-                later.effects.ring_told(ticket, *planned);
-            });
+                return port::refuse(turn, request.ticket,
+                                    fail(Code::conflict,
+                                         "partitions are moving, and their load with them: wait until `ashlar cluster "
+                                         "status` says that nothing moves"));
+            return survey_.ask(
+                turn, [this, request, asked](const port::Turn& later, const std::vector<MeasuredNode>& measured) {
+                    auto planned = plan(asked, measured);
+                    if (!planned) return port::refuse(later, request.ticket, planned.error());
+                    if (planned->plan != 0)
+                        guard_.audit().asked(request.user, kit::text(port::ChangeRing{asked}.need().what, ", as plan ",
+                                                                     kit::hex16(planned->plan)));
+                    tell(later, request, std::move(*planned));
+                });
         case Action::commit:
-            return commit(turn, request);
+            return commit(turn, request, asked.plan);
         case Action::pause:
         case Action::resume:
             return change(turn, request,
@@ -317,55 +313,24 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
         case Action::advice:
             port::RingReport report = status();
             report.advice = capacity_.advice(asked.rules);
-            return turn.effects.ring_told(request.ticket, report);
+            return tell(turn, request, report);
     }
 }
 
-void RingChanges::alter_table(const port::Turn& turn, const port::AdminRequest& request) {
-    const port::Table& asked = request.table;
-    const bool moves = asked.replication.replicas != 0 || !asked.replication.per_datacentre.empty();
-    if (moves)
-        if (auto able = agreement_.all_can_read({}); !able) return refuse(turn, request.ticket, able.error());
-    auto altered = std::make_shared<port::Table>();
-    parts_.propose(
-        turn,
-        [this, asked, moves, keep_ttl = request.keep_ttl, owners_only = request.owners_only,
-         blind_puts = request.blind_puts, altered](ledger::Agreed& state) -> Result<void> {
-            const auto table = std::ranges::find(state.tables, asked.name, &port::Table::name);
-            if (table == state.tables.end())
-                return fail(Code::not_found, kit::text("there is no table '", asked.name, "'"));
-            port::Table next = *table;
-            if (asked.read.level != Level::table_default) next.read = asked.read;
-            if (asked.write.level != Level::table_default) next.write = asked.write;
-            if (!keep_ttl) next.ttl = asked.ttl;
-            next.owners_only = owners_only.value_or(next.owners_only);
-            next.blind_puts = blind_puts.value_or(next.blind_puts);
-            if (moves) next.replication = asked.replication;
-            if (auto good = ring::check_table(next); !good) return good;
-            const Replicator& replicator = parts_.replicators.of(state.replicator);
-            if (auto good = replicator.check(next.replication); !good) return good;
-            for (const Consistency& level : {next.read, next.write})
-                if (auto needs =
-                        replicator.needs(level, state.ring, next.replication, parts_.members.self().datacentre);
-                    !needs)
-                    return needs.error();
-            const Replication before = table->replication;
-            *table = next;
-            *altered = next;
-            if (!moves || before == next.replication) return {};
-            table->replication = before;
-            RingEdit edit;
-            edit.replication.emplace_back(next.id, next.replication);
-            auto wanted = plan_ring(state, edit, parts_.partitioner, parts_.replicators);
-            if (!wanted) return wanted.error();
-            return begin_move(state, *wanted, agreement_.may_overtake(edit));
-        },
-        request.deadline,
-        [ticket = request.ticket, altered](const port::Turn& later, const Result<void>& outcome) {
-            if (!outcome) return refuse(later, ticket, outcome.error());
-            later.effects.table_done(ticket, *altered);
-        },
-        {});
+Result<void> RingChanges::move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const {
+    if (auto able = agreement_.all_can_read({}); !able) return able;
+    RingEdit edit;
+    edit.replication.emplace_back(table, replication);
+    auto wanted = plan_ring(state, edit, parts_.partitioner, parts_.replicators);
+    if (!wanted) return wanted.error();
+    return begin_move(state, *wanted, agreement_.may_overtake(edit));
+}
+
+void RingChanges::tell(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const {
+    std::erase_if(report.hot_keys, [&](const port::HotKeyReport& hot) {
+        return !guard_.allows(request.user, kit::right::read, access::table_named(agreed(), hot.table));
+    });
+    turn.effects.answer(request.ticket, std::move(report));
 }
 
 port::RingReport RingChanges::status() const {

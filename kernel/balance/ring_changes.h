@@ -1,4 +1,4 @@
-// Answers operators' requests about the ring: plans changes, begins them, pauses and cancels them, and alters tables.
+// Answers operators' requests about the ring: plans changes, begins them, pauses and cancels them.
 //
 // A plan changes nothing. This node remembers the last ones by their number, so that commit names one. It is made again
 // as the members agree on it: if the agreed state has changed since, it is refused as outdated. Loop only.
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "access/guard.h"
 #include "balance/agreement_check.h"
 #include "balance/capacity_watch.h"
 #include "balance/copy_bytes.h"
@@ -25,17 +26,19 @@ namespace ashlar::balance {
 
 class RingChanges {
 public:
-    RingChanges(RingMover::Parts parts, const RingMover& mover, LoadSurvey& survey, const CapacityWatch& capacity)
+    RingChanges(RingMover::Parts parts, const RingMover& mover, LoadSurvey& survey, const CapacityWatch& capacity,
+                access::Guard& guard)
         : parts_(std::move(parts)),
           names_(parts_.changes, parts_.members),
           agreement_(parts_.changes, parts_.members),
           mover_(mover),
           survey_(survey),
-          capacity_(capacity) {}
+          capacity_(capacity),
+          guard_(guard) {}
 
-    void handle(const port::Turn& turn, const port::AdminRequest& request);
-    /// Levels, time to live and replicas of a table; replicas begin a move.
-    void alter_table(const port::Turn& turn, const port::AdminRequest& request);
+    void handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked);
+    /// Begins the move that gives a table of `state` these replicas.
+    Result<void> move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const;
 
 private:
     struct Planned {
@@ -67,13 +70,15 @@ private:
     void estimate_bytes(port::RingReport& report, const CopyBytes& copies) const;
     /// Whether this edit can still be agreed, and loses no data that its operator has not allowed it to.
     Result<void> check(const RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
-    void commit(const port::Turn& turn, const port::AdminRequest& request);
+    void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);
     void cancel(const port::Turn& turn, const port::AdminRequest& request);
     std::vector<std::string> warnings_of(const Draft& draft) const;
     /// Proposes an edit and answers with the status. A plan that it has begun is forgotten.
     void change(const port::Turn& turn, const port::AdminRequest& request,
                 std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned = nullptr);
     port::RingReport status() const;
+    /// Without the hot keys of tables that the user may not read.
+    void tell(const port::Turn& turn, const port::AdminRequest& request, port::RingReport report) const;
 
     RingMover::Parts parts_;
     NamedEdits names_;
@@ -81,6 +86,7 @@ private:
     const RingMover& mover_;
     LoadSurvey& survey_;
     const CapacityWatch& capacity_;
+    access::Guard& guard_;
     std::deque<Planned> planned_;  ///< oldest first
 };
 

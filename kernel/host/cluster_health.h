@@ -1,7 +1,7 @@
 // The health of the cluster as this node sees it: a value for scripts, a sentence and warnings for operators. Pure.
 #pragma once
 
-#include "host/thrift/admin_codec.h"
+#include "host/admin/admin_info.h"
 #include "node/node.h"
 
 namespace ashlar::host {

@@ -223,6 +223,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.node = state.node;
     out.incarnation = state.incarnation;
     out.uptime_s = (at.clock.now().steady - at.started).us / 1'000'000;
+    out.epoch = facts.epoch;
     out.ring = &at.node->ring();
     out.addresses = addresses_of(*at.node);
     out.state = state_of(facts);
@@ -288,6 +289,16 @@ std::vector<PluginStatus> plugins_of(const Setup& setup) {
     return out;
 }
 
+UserFacts user_facts(const ledger::Agreed& state, const port::User& user) {
+    UserFacts out{user.name(), {}, state.settings.named_only, state.settings.tables_named_only};
+    const kit::Rights everywhere = access::granted(state, user, nullptr);
+    if (everywhere != kit::right::none) out.rights.emplace_back("", kit::rights_text(everywhere));
+    for (const port::Table& table : state.tables)
+        if (const kit::Rights more = access::granted(state, user, &table) & ~everywhere; more != kit::right::none)
+            out.rights.emplace_back(table.name, kit::rights_text(more));
+    return out;
+}
+
 }  // namespace
 
 ClientInfo client_info(const NodeInfo& at) {
@@ -308,6 +319,7 @@ ClientInfo client_info(const NodeInfo& at) {
     };
     out.ring = [at]() -> const Ring& { return at.node->ring(); };
     out.addresses = [at] { return reachable_addresses(at); };
+    out.rights = [at](const port::User& user) { return user_facts(at.ledger.state().agreed, user); };
     return out;
 }
 
@@ -324,7 +336,10 @@ AdminInfo admin_info(const NodeInfo& at) {
         }
         return all;
     };
-    out.tables = [at]() -> const std::vector<port::Table>& { return at.node->tables(); };
+    out.admit = [at](const port::User& user, const port::Need& need) {
+        return at.node->guard().admit(at.clock.now(), user, need);
+    };
+    out.state = [at]() -> const ledger::State& { return at.ledger.state(); };
     out.table_sizes = [at] { return at.node->table_sizes(); };
     out.config = [at]() -> const std::vector<Config::Entry>& { return at.setup.config.entries(); };
     out.plugins = [at] { return plugins_of(at.setup); };

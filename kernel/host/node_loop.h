@@ -60,19 +60,10 @@ public:
 
     void reply(port::Ticket ticket, const port::Reply& reply) override { answers_.reply(ticket, reply); }
     void refuse(port::Ticket ticket, const port::Failure& failure) override { answers_.refuse(ticket, failure); }
-    void table_done(port::Ticket ticket, const port::Table& table) override { answers_.table_done(ticket, table); }
-    void job_started(port::Ticket ticket, std::uint64_t errand) override { answers_.job_started(ticket, errand); }
-    void key_explained(port::Ticket ticket, const port::Explanation& explanation) override {
-        answers_.key_explained(ticket, explanation);
-    }
-    void ring_told(port::Ticket ticket, const port::RingReport& report) override { answers_.ring_told(ticket, report); }
-    void checkpoint_told(port::Ticket ticket, const port::Checkpoint& checkpoint) override {
-        answers_.checkpoint_told(ticket, checkpoint);
-    }
-    void checkpoint_read(port::Ticket ticket, View bytes) override { answers_.checkpoint_read(ticket, bytes); }
+    void answer(port::Ticket ticket, const port::AdminAnswer& answer) override { answers_.answer(ticket, answer); }
     bool send(const port::Peer& to, port::Channel channel, const wire::Message& message) override;
-    void run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until) override {
-        workers_.run(lane, id, work, until);
+    void run(port::WorkQueue queue, port::WorkId id, Work& work, Instant until) override {
+        workers_.run(queue, id, work, until);
     }
     void wake_at(Instant when) override;
     void stopped() override { reactor_.stop(); }

@@ -10,6 +10,7 @@
 #include "host/event_loop/clocks.h"
 #include "host/files/last_written.h"
 #include "host/http/monitoring_port.h"
+#include "host/node_access.h"
 #include "host/node_info.h"
 #include "host/node_loop.h"
 #include "host/peer_transports.h"
@@ -131,6 +132,8 @@ private:
     /// Before all that sends: at the end of a turn the node makes its replies and messages first.
     NodeLoop loop_{reactor_, ReplyWriter(calls_),
                    static_cast<std::uint32_t>(config_.section("threads").integer("read"))};
+    /// Before the transports, which must not listen to revoked nodes even then.
+    NodeAccess access_{reactor_, security_, ledger_, config_};
     /// They ask the other members about this node before it is made.
     PeerTransports transports_{{reactor_, loop_, process_.random, meter_, log_}, setup_, security_};
     /// What handlers and pages may tell of the parts above.
@@ -249,6 +252,7 @@ Result<void> RunningNode::make_node() {
     parts.past.duplicate_at = transports_.duplicate_at();
     node_ = std::make_unique<node::Node>(std::move(parts));
     loop_.set_node(*node_);
+    access_.serve(node_->guard(), [this] { transports_.security_changed(); });
     loop_.on_busy([this] { return start_.http.client_times(loop_.now().steady); });
     return {};
 }
@@ -313,7 +317,7 @@ Result<void> RunningNode::tell_ready() {
 
 AdminInfo RunningNode::for_operators() {
     AdminInfo out = admin_info(info_);
-    out.open_console = [this] { return start_.http.open_console(); };
+    out.open_console = [this](const port::User& user) { return start_.http.open_console(user); };
     return out;
 }
 
@@ -348,6 +352,7 @@ std::string RunningNode::use_keys(Keys keys) {
     KeyChange change;
     if (keys && security_.keys()) change = change_of(*security_.keys(), *keys, RenewalAdvice(config_));
     secure(security_, config_, std::move(keys));
+    access_.security_changed();
     transports_.security_changed();
     clients_.security_changed();
     admin_.security_changed();

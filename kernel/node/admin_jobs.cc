@@ -6,15 +6,6 @@
 #include "kit/text.h"
 
 namespace ashlar::node {
-namespace {
-
-void refuse(const port::Turn& turn, port::Ticket ticket, Error error) {
-    port::Failure failure;
-    failure.error = std::move(error);
-    turn.effects.refuse(ticket, failure);
-}
-
-}  // namespace
 
 AdminJobs::Kept* AdminJobs::find(std::uint64_t number) {
     auto found = std::find_if(kept_.begin(), kept_.end(), [&](const Kept& kept) { return kept.job.number == number; });
@@ -24,7 +15,7 @@ AdminJobs::Kept* AdminJobs::find(std::uint64_t number) {
 AdminJobs::Kept* AdminJobs::begin(const port::Turn& turn, port::Ticket ticket, AdminJob::Kind kind) {
     auto running = [](const Kept& kept) { return kept.job.state == AdminJob::State::running; };
     if (static_cast<std::size_t>(std::count_if(kept_.begin(), kept_.end(), running)) >= remembered) {
-        refuse(
+        port::refuse(
             turn, ticket,
             fail(Code::overloaded,
                  kit::text(remembered,
@@ -57,7 +48,7 @@ void AdminJobs::end(const port::Turn& turn, Kept& kept, const Result<void>& outc
 void AdminJobs::scrub(const port::Turn& turn, port::Ticket ticket) {
     for (const Kept& kept : kept_)
         if (kept.job.kind == AdminJob::Kind::scrub && kept.job.state == AdminJob::State::running)
-            return turn.effects.job_started(ticket, kept.job.number);
+            return turn.effects.answer(ticket, port::JobStarted{kept.job.number});
     Kept* kept = begin(turn, ticket, AdminJob::Kind::scrub);
     if (kept == nullptr) return;
     const std::uint64_t number = kept->job.number;
@@ -76,12 +67,12 @@ void AdminJobs::scrub(const port::Turn& turn, port::Ticket ticket) {
         });
     if (!work) {
         kept_.pop_back();
-        return refuse(turn, ticket, work.error());
+        return port::refuse(turn, ticket, work.error());
     }
     kept->work = *work;
     const EngineStats stats = engine_.stats();
     kept->job.scrub.bytes_in_all = stats.disk_bytes + stats.log_bytes;
-    turn.effects.job_started(ticket, number);
+    turn.effects.answer(ticket, port::JobStarted{number});
 }
 
 /// The last part of a scrub, whatever the others found.
@@ -98,16 +89,16 @@ void AdminJobs::check_ledger(const port::Turn& turn, std::uint64_t number, const
     });
 }
 
-Result<repair::RepairRequest> AdminJobs::order_of(const port::AdminRequest& asked) const {
+Result<repair::RepairRequest> AdminJobs::request_of(const port::Repair& asked) const {
     const Ring& ring = *catalogue_.ring();
     repair::RepairRequest out;
     if (ring.claims.empty())
         return fail(Code::unavailable, "there is no ring yet, so there are no replicas to compare");
     if (ring.member(catalogue_.self()) == nullptr)
         return fail(Code::unavailable, "this node is not in the ring and owns nothing that could be compared");
-    if (!asked.table.name.empty()) {
-        const tables::ServedTable* table = catalogue_.find(asked.table.name);
-        if (table == nullptr) return fail(Code::not_found, kit::text("there is no table '", asked.table.name, "'"));
+    if (!asked.table.empty()) {
+        const tables::ServedTable* table = catalogue_.find(asked.table);
+        if (table == nullptr) return fail(Code::not_found, kit::text("there is no table '", asked.table, "'"));
         out.table = table->table->id;
     }
     if (asked.tokens.first > asked.tokens.last)
@@ -140,13 +131,13 @@ std::uint64_t AdminJobs::elsewhere(const repair::RepairRequest& request) const {
     return out;
 }
 
-void AdminJobs::repair(const port::Turn& turn, const port::AdminRequest& asked) {
-    auto request = order_of(asked);
-    if (!request) return refuse(turn, asked.ticket, request.error());
-    Kept* kept = begin(turn, asked.ticket, asked.dry_run ? AdminJob::Kind::verify : AdminJob::Kind::repair);
+void AdminJobs::repair(const port::Turn& turn, port::Ticket ticket, const port::Repair& asked) {
+    auto request = request_of(asked);
+    if (!request) return port::refuse(turn, ticket, request.error());
+    Kept* kept = begin(turn, ticket, asked.dry_run ? AdminJob::Kind::verify : AdminJob::Kind::repair);
     if (kept == nullptr) return;
     AdminJob& job = kept->job;
-    job.table = asked.table.name;
+    job.table = asked.table;
     job.tokens = asked.tokens;
     job.datacentre = asked.datacentre;
     job.partitions_elsewhere = elsewhere(*request);
@@ -160,17 +151,17 @@ void AdminJobs::repair(const port::Turn& turn, const port::AdminRequest& asked) 
         });
     if (!begun) {
         std::erase_if(kept_, [&](const Kept& other) { return other.job.number == number; });
-        return refuse(turn, asked.ticket, begun.error());
+        return port::refuse(turn, ticket, begun.error());
     }
     // Without anything to compare, the job has ended by now.
     if (Kept* going = find(number)) going->request = *begun;
-    turn.effects.job_started(asked.ticket, number);
+    turn.effects.answer(ticket, port::JobStarted{number});
 }
 
-void AdminJobs::cancel(const port::Turn& turn, const port::AdminRequest& asked) {
+void AdminJobs::cancel(const port::Turn& turn, port::Ticket ticket, const port::CancelJob& asked) {
     Kept* kept = find(asked.job);
     if (kept == nullptr)
-        return refuse(turn, asked.ticket, fail(Code::not_found, kit::text("this node has no job ", asked.job)));
+        return port::refuse(turn, ticket, fail(Code::not_found, kit::text("this node has no job ", asked.job)));
     if (kept->job.state == AdminJob::State::running) {
         kept->job.state = AdminJob::State::cancelled;
         kept->job.ended = turn.now.steady;
@@ -180,7 +171,7 @@ void AdminJobs::cancel(const port::Turn& turn, const port::AdminRequest& asked) 
             anti_entropy_.cancel(turn, kept->request);
         }
     }
-    turn.effects.job_started(asked.ticket, asked.job);
+    turn.effects.answer(ticket, port::JobStarted{asked.job});
 }
 
 Healing AdminJobs::fate(const BadBlock& block, const std::set<repair::BadBlockRepair::Name>& to_discard) const {

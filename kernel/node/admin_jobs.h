@@ -34,8 +34,8 @@ public:
           changes_(changes) {}
 
     void scrub(const port::Turn& turn, port::Ticket ticket);
-    void repair(const port::Turn& turn, const port::AdminRequest& request);
-    void cancel(const port::Turn& turn, const port::AdminRequest& request);
+    void repair(const port::Turn& turn, port::Ticket ticket, const port::Repair& asked);
+    void cancel(const port::Turn& turn, port::Ticket ticket, const port::CancelJob& asked);
     /// Running and remembered jobs, by number.
     std::vector<AdminJob> all() const;
 
@@ -45,7 +45,7 @@ private:
         std::uint64_t request = 0;              ///< repair, verify: the number that anti-entropy gave it
         std::shared_ptr<const ScrubWork> work;  ///< scrub: while it runs
     };
-    Result<repair::RepairRequest> order_of(const port::AdminRequest& asked) const;
+    Result<repair::RepairRequest> request_of(const port::Repair& asked) const;
     std::uint64_t elsewhere(const repair::RepairRequest& request) const;
     void check_ledger(const port::Turn& turn, std::uint64_t number, const Result<void>& scrubbed);
     Kept* begin(const port::Turn& turn, port::Ticket ticket, AdminJob::Kind kind);

@@ -16,6 +16,7 @@ Node::Components::Components(Parts given)
       forest(parts.limits.keys_per_bucket * 2),
       engine(*parts.engine, forest),
       changes(*parts.ledger, works),
+      guard(changes, *parts.log, *parts.meter),
       dots(changes, parts.past.epoch),
       missing(changes),
       replicators(loaded_replicators(parts)),
@@ -36,16 +37,18 @@ Node::Components::Components(Parts given)
       entries(catalogue, stamps),
       past_actors(changes, members, parts.limits),
       coordinator(request::AdmissionContext{*parts.partitioner, parts.limits, catalogue, dots, health, stamps, fence,
-                                            replica_requests, past_actors},
+                                            replica_requests, past_actors, guard},
                   engine, works, commits, dots, members, hints, *parts.meter, parts.random->next()),
       replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
                      *parts.meter),
       key_explain(catalogue, *parts.partitioner, engine, works, members, health),
-      table_changes(catalogue, changes, engine, commits, *parts.log,
-                    {parts.default_resolver, parts.engine_name, parts.identity.replication, parts.identity.read,
-                     parts.identity.write},
-                    propose()),
       consensus(consensus_parts()),
+      rights_survey(changes, guard, members, consensus),
+      setting_changes(guard, rights_survey, propose()),
+      table_changes(catalogue, changes, engine, commits, *parts.log, table_defaults(), setting_changes,
+                    [this](ledger::Agreed& state, TableId table, const Replication& replication) {
+                        return ring_changes.move_replicas(state, table, replication);
+                    }),
       maintenance(engine, works, parts.limits, *parts.log, catalogue),
       joiner(parts.resolvers),
       range_hashes(forest, engine, parts.summing != nullptr ? *parts.summing : joiner, works),
@@ -62,7 +65,7 @@ Node::Components::Components(Parts given)
           },
           [this](const TokenRange& partition) { return repair::cuts_within(partition, forest); }),
       capacity_watch(changes, members, replicators, *parts.log),
-      ring_changes(mover_parts(), ring_mover, load_survey, capacity_watch),
+      ring_changes(mover_parts(), ring_mover, load_survey, capacity_watch, guard),
       checkpoints(engine, parts.engine_disk, works, *parts.log, *parts.meter),
       jobs(catalogue, engine, maintenance, anti_entropy, block_repair, missing, changes),
       saved_trees(parts, forest, works, changes),
@@ -76,7 +79,17 @@ Node::Components::Components(Parts given)
         members.use(resolvers_of(changes.state().agreed.tables));
 }
 
-request::TableChanges::Propose Node::Components::propose() {
+kit::TableSettings Node::Components::table_defaults() const {
+    kit::TableSettings out;
+    out.resolver = parts.default_resolver;
+    out.engine = parts.engine_name;
+    out.replication = parts.identity.replication;
+    out.read = parts.identity.read;
+    out.write = parts.identity.write;
+    return out;
+}
+
+request::SettingChanges::Propose Node::Components::propose() {
     return [this](const port::Turn& turn, auto edit, Instant deadline, auto then) {
         consensus.propose(turn, readable(std::move(edit)), deadline, std::move(then));
     };
@@ -121,6 +134,8 @@ consensus::Parts Node::Components::consensus_parts() {
     };
     auto decided = [this](const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) {
         if (!newly_missing.empty()) missing.note_marked(std::exchange(newly_missing, {}));
+        guard.follow();
+        guard.audit().learned(before, now);
         table_changes.decided(turn, before, now);
         members.use(resolvers_of(now.tables));
         missing.ring_changed();

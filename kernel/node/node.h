@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/guard.h"
 #include "ashlar/conflict_resolver.h"
 #include "ashlar/failure_detector.h"
 #include "ashlar/host.h"
@@ -64,7 +65,7 @@ struct Parts {
 
 /// Status for the operator, taken on the loop.
 struct Facts {
-    Epoch epoch;
+    Epoch epoch;  ///< of the agreed state; the ring keeps its own while only settings change
     std::size_t requests_in_flight = 0;
     EngineStats engine;
     std::vector<member::MemberStatus> standings;      ///< sorted by node; with this one
@@ -87,6 +88,9 @@ public:
     Node& operator=(const Node&) = delete;
 
     void step(const Now& now, const port::Event& event, port::Effects& effects);
+
+    /// For what the host answers by itself, and for what it knows of certificates.
+    access::Guard& guard();
 
     // For hello, status and describe. Valid until the next step.
     const Ring& ring() const;

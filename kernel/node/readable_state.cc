@@ -2,13 +2,14 @@
 
 #include <algorithm>
 
+#include "kit/format.h"
 #include "kit/text.h"
 
 namespace ashlar::node {
 namespace {
 
 /// Older formats are checked where a move begins (balance/ring_changes.h).
-constexpr std::uint8_t protocol_least = 5, protocol_of_replicators = 6;
+constexpr std::uint8_t protocol_least = 5;
 
 }  // namespace
 
@@ -32,7 +33,7 @@ Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& 
                                                    : "node " + kit::hex16(member.node.value);
     }
     if (older.empty()) return {};
-    const char* release = needed > protocol_of_replicators ? "0.6.0" : needed > protocol_least ? "0.4.0" : "0.3.0";
+    const std::string release = kit::release_of(ledger::format_of(next));
     return fail(Code::unsupported, kit::text("these nodes run a version before ", release,
                                              ", or were not heard since this node started, and could "
                                              "not read the new cluster state: ",

@@ -8,49 +8,41 @@
 #include <span>
 
 #include "ashlar/storage_engine.h"
-#include "port/checkpoint.h"
+#include "port/admin_calls.h"
 #include "port/event.h"
-#include "port/explanation.h"
 #include "port/request.h"
 
 namespace ashlar::port {
 
-/// Which queue of storage threads a piece of work joins. Works of one lane may run side by side only on `read`.
+/// Which queue of worker threads a piece of work joins. Works of one queue may run side by side only on `read`.
 enum class WorkQueue : std::uint8_t {
     sync,      ///< one at a time: commit log
     read,      ///< several: look-ups and scans that need the disk
     maintain,  ///< one at a time: flush, compaction, scrub, checkpoint
-    ledger,    ///< one at a time: the node's own memory
+    ledger,    ///< one at a time: the ledger's file
 };
 
 /// Whom to say something to. The world keeps connections by address; it knows no roster.
 struct Peer {
     NodeId node;   ///< {0}: whoever is there (a seed); background only
-    View address;  ///< host:port of the road
+    View address;  ///< host:port of the channel
     /// The newest that both speak, as far as this node has heard: what is said may need it.
     std::uint8_t protocol = wire::protocol_min;
 };
 
 class Effects {
 public:
-    /// The answer to an order. Views are valid during the call only.
+    /// The answer to a request. Views are valid during the call only.
     virtual void reply(Ticket ticket, const Reply& reply) = 0;
     virtual void refuse(Ticket ticket, const Failure& failure) = 0;
-    /// The answer to an admin order.
-    virtual void table_done(Ticket ticket, const Table& table) = 0;
-    /// Long work begun (or, with cancel_errand, asked to end); Node::errands tells how far it is.
-    virtual void job_started(Ticket ticket, std::uint64_t job) = 0;
-    virtual void key_explained(Ticket ticket, const Explanation& explanation) = 0;
-    virtual void ring_told(Ticket ticket, const RingReport& report) = 0;
-    virtual void checkpoint_told(Ticket ticket, const Checkpoint& checkpoint) = 0;
-    /// Bytes of one of its files; fewer than were asked for only at the end of the file.
-    virtual void checkpoint_read(Ticket ticket, View bytes) = 0;
-    /// Says something to another node, in order per peer and road; the message may be lost, and late. False: not taken
-    /// (the queue towards it is full), nothing was said. What is said in one turn travels together.
+    /// The answer to an operator's call, unless it is refused.
+    virtual void answer(Ticket ticket, const AdminAnswer& answer) = 0;
+    /// Says something to another node, in order per peer and channel; the message may be lost, and late. False: not
+    /// taken (the queue towards it is full), nothing was said. What is said in one turn travels together.
     virtual bool send(const Peer& to, Channel channel, const wire::Message& message) = 0;
-    /// Run work.run() on a lane, unless its turn there comes after `until`, then step the node with WorkDone. The node
-    /// owns the work until then.
-    virtual void run(WorkQueue lane, WorkId id, Work& work, Instant until) = 0;
+    /// Run work.run() on a worker thread, unless its turn there comes after `until`, then step the node with WorkDone.
+    /// The node owns the work until then.
+    virtual void run(WorkQueue queue, WorkId id, Work& work, Instant until) = 0;
     /// Step with Woken no earlier than this. A later call with an earlier moment wins; a later one adds nothing.
     virtual void wake_at(Instant when) = 0;
     /// Everything is durable and no work is under way: the loop may end.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <variant>
 
+#include "port/admin_calls.h"
 #include "port/request.h"
 #include "wire/message.h"
 
@@ -15,7 +16,8 @@ struct WorkId {
     auto operator<=>(const WorkId&) const = default;
 };
 
-/// The lane has run it; the node will call finish(). Or its time was over before its turn came, and nothing was done.
+/// A worker thread has run it; the node will call finish(). Or its time was over before its turn came, and nothing was
+/// done.
 struct WorkDone {
     WorkId id;
     bool ran = true;
@@ -27,7 +29,7 @@ struct Woken {};
 /// No more events are ready: the moment to sync what was applied and send what was gathered, once for all.
 struct TurnEnded {};
 
-/// The operator asks for a clean stop: take no orders, make everything durable, then Effects::stopped().
+/// The operator asks for a clean stop: take no requests, make everything durable, then Effects::stopped().
 struct StopAsked {};
 
 /// Which way messages between nodes travel.

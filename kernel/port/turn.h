@@ -1,4 +1,4 @@
-// What every room is handed with each event: the clocks as they stand and the door to the world.
+// What every module is handed with each event: the clocks as they stand, and the effects that it may ask for.
 #pragma once
 
 #include "ashlar/types.h"
@@ -10,6 +10,14 @@ struct Turn {
     const Now& now;
     Effects& effects;
 };
+
+/// Refuses a call of an operator.
+inline void refuse(const Turn& turn, Ticket ticket, Error error) {
+    Failure failure;
+    failure.retry_safe = error.code != Code::timed_out;  // after a time-out a change may have been made
+    failure.error = std::move(error);
+    turn.effects.refuse(ticket, failure);
+}
 
 /// "Not at all": later than every moment a node will see.
 inline constexpr Instant never{INT64_MAX};

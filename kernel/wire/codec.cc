@@ -10,11 +10,12 @@ namespace ashlar::wire {
 namespace {
 
 constexpr std::size_t kinds = std::variant_size_v<Message>;
-/// How many a protocol has; what was appended since came with protocol 5.
+/// How many a protocol has; what was appended since came with protocol 10.
 constexpr std::size_t kinds_of(std::uint8_t protocol) {
     if (protocol < 2) return 31;
     if (protocol < 4) return 33;
-    return protocol < 5 ? 35 : kinds;
+    if (protocol < 5) return 35;
+    return protocol < 10 ? 40 : kinds;
 }
 
 template <std::size_t I>
@@ -59,13 +60,15 @@ bool decode(View bytes, Message& message, std::uint8_t protocol) {
 
 const char* name_of(const Message& message) {
     static constexpr std::array<const char*, kinds> names{
-        "greeting",       "read_request",    "read_response",    "write_request",   "write_response",   "scan_request",
-        "scan_response",  "forward_request", "forward_response", "gossip_digest",   "gossip_delta",     "probe",
-        "probe_response", "prepare",         "promise",          "accept",          "accepted",         "state_request",
-        "push_state",     "push_hint",       "hint_ack",         "explain_request", "explain_response", "relay_request",
-        "hash_request",   "hash_response",   "fetch_request",    "fetch_response",  "push_entries",     "entries_ack",
-        "sync_result",    "forward_ready",   "forward_start",    "load_request",    "load_response",    "group_request",
-        "group_response", "group_result",    "hints_request",    "hints_response"};
+        "greeting",       "read_request",    "read_response",    "write_request",    "write_response",
+        "scan_request",   "scan_response",   "forward_request",  "forward_response", "gossip_digest",
+        "gossip_delta",   "probe",           "probe_response",   "prepare",          "promise",
+        "accept",         "accepted",        "state_request",    "push_state",       "push_hint",
+        "hint_ack",       "explain_request", "explain_response", "relay_request",    "hash_request",
+        "hash_response",  "fetch_request",   "fetch_response",   "push_entries",     "entries_ack",
+        "sync_result",    "forward_ready",   "forward_start",    "load_request",     "load_response",
+        "group_request",  "group_response",  "group_result",     "hints_request",    "hints_response",
+        "rights_request", "rights_response"};
     return names[message.index()];
 }
 

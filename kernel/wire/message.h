@@ -380,6 +380,34 @@ struct LoadResponse {
     std::vector<std::string> replicators;  ///< since protocol 6: all that it has loaded (ring/replicators.h)
 };
 
+// ---- rights (link); since protocol 10 ----
+
+/// Asks who uses the receiver, or only which state it obeys.
+struct RightsRequest {
+    Ref ref;
+    Epoch epoch;  ///< of the sender: a receiver that is behind catches up
+    bool with_users = false;
+};
+/// What a user has done at one node without having been granted it.
+struct CountedUse {
+    std::string user;
+    TableId table;           ///< 0: the cluster
+    std::uint8_t right = 0;  ///< kit::Rights
+    std::uint64_t times = 0;
+    Duration ago{0};      ///< the last time,
+    std::string address;  ///< and from where
+};
+/// Most uses, and most users, that a node remembers.
+inline constexpr std::size_t counted_uses_max = 1024;
+struct RightsResponse {
+    Ref ref;
+    Epoch epoch;  ///< whose rights and revocations it obeys
+    bool requires_tls = false;
+    std::string name, serial, issuer;  ///< of its certificate
+    std::vector<CountedUse> uses;
+    std::vector<std::string> users;  ///< who have connected since it started
+};
+
 // ---- a node that has returned (background); since protocol 5 ----
 
 /// Asks whether the receiver still holds hints for the sender.
@@ -441,7 +469,7 @@ using Message =
                  Accept, Accepted, StateRequest, PushState, PushHint, HintAck, ExplainRequest, ExplainResponse,
                  RelayRequest, HashRequest, HashResponse, FetchRequest, FetchResponse, PushEntries, EntriesAck,
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
-                 GroupResult, HintsRequest, HintsResponse>;
+                 GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse>;
 
 /// Whose words a frame carries.
 struct Sender {

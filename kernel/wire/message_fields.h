@@ -370,6 +370,31 @@ void fields(Io& io, M& m, const LoadRequest*) {
     io.number(m.ref.value);
 }
 template <class Io, class M>
+void fields(Io& io, M& m, const RightsRequest*) {
+    io.number(m.ref.value);
+    io.number(m.epoch.value);
+    io.flag(m.with_users);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const RightsResponse*) {
+    constexpr std::size_t use_least = 6;
+    io.number(m.ref.value);
+    io.number(m.epoch.value);
+    io.flag(m.requires_tls);
+    io.text(m.name);
+    io.text(m.serial);
+    io.text(m.issuer);
+    io.list(m.uses, use_least, counted_uses_max, [](Io& one, auto& use) {
+        one.text(use.user);
+        one.u32(use.table.value);
+        one.u8(use.right);
+        one.number(use.times);
+        one.span(use.ago);
+        one.text(use.address);
+    });
+    io.list(m.users, 1, counted_uses_max, [](Io& one, auto& user) { one.text(user); });
+}
+template <class Io, class M>
 void fields(Io& io, M& m, const HintsRequest*) {
     io.number(m.ref.value);
 }

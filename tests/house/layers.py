@@ -20,6 +20,7 @@ LAYERS = {
     "ledger": 4,
     "ring": 4,
     "member": 5,
+    "access": 5,
     "tables": 6,
     "consensus": 7,
     "request": 7,

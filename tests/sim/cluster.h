@@ -85,7 +85,7 @@ private:
     // cluster_tables.cc
     void change_table();
     void change_rival_table();
-    void name_terms(port::AdminRequest& order, const Terms& terms) const;
+    void name_terms(port::CreateTable& order, const Terms& terms) const;
     Machine* anybody_listening();
     void table_answered(bool make, const OwnedAnswer& answer);
     /// A machine serves another epoch: it is a later one, and the same to all.

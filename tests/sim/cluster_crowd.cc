@@ -25,12 +25,10 @@ void Cluster::make_crowd() {
     Machine* machine = anybody_listening();
     const auto later = [this] { agenda_.in(milliseconds(50), [this] { make_crowd(); }); };
     if (machine == nullptr) return later();
-    port::AdminRequest order;
-    order.call = port::AdminRequest::Call::create_table;
-    order.table.name = next.name;
+    port::CreateTable order{{{}, {}, next.name}};
     name_terms(order, next.terms);
     tables_[next.name] = TableFate::asked;
-    machine->administer(std::move(order), [this, later](const OwnedAnswer& answer) {
+    machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
         const SteadyTable& asked = crowd_[town_->tables.size()];
         // A try before may have made it.
         const bool is_made =

@@ -115,12 +115,11 @@ void Cluster::alter() {
     Machine& machine = *posts_[place]->machine;
     if (ring_busy_ || !machine.up() || machine.stopping() || machine.paused_until() > agenda_.now()) return;
     compare_altered();
-    port::AdminRequest order;
-    order.call = is_altered_made_ ? port::AdminRequest::Call::alter_table : port::AdminRequest::Call::create_table;
-    order.table.name = altered_table;
     const auto replicas = static_cast<std::uint32_t>(1 + operator_.below(storm_.nodes));
-    order.table.replication.replicas = replicas;
-    order.keep_ttl = true;
+    port::CreateTable make{{{}, {}, altered_table}};
+    make.table.replication.replicas = replicas;
+    port::AdminRequest order{make};
+    if (is_altered_made_) order.call = port::AlterTable{altered_table, {{"replicas", kit::text(replicas)}}};
     ring_busy_ = true;
     const std::optional<std::uint32_t> before = std::exchange(replicas_, std::nullopt);
     machine.administer(std::move(order), [this, replicas, before](const OwnedAnswer& answer) {

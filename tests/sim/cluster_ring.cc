@@ -44,16 +44,14 @@ std::vector<Cluster::Post*> Cluster::serving() const {
 
 void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
                                 std::function<void(const OwnedAnswer&)> answered) {
-    port::AdminRequest order;
-    order.call = port::AdminRequest::Call::change_ring;
-    order.ring = std::move(request);
+    port::ChangeRing order{std::move(request)};
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
     if (allows_loss_) order.ring.allow.push_back("data-loss");
     if (order.ring.action == port::RingRequest::Action::cancel) note_cancel();
     ring_busy_ = true;
     const std::string what = text_of(order.ring);
     posts_[place]->machine->administer(
-        std::move(order), [this, what, answered = std::move(answered)](const OwnedAnswer& answer) {
+        {std::move(order)}, [this, what, answered = std::move(answered)](const OwnedAnswer& answer) {
             ring_busy_ = false;
             trace_.note(agenda_.now(), "ring request, ", what, ": ",
                         answer.kind == OwnedAnswer::Kind::reply ? "done" : "not done ", answer.failure.error.detail);

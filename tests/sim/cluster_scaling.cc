@@ -165,11 +165,10 @@ void Cluster::look_at_load() {
         if (scaling_->operators[i].is_busy || !machine.up() || machine.stopping() ||
             machine.paused_until() > agenda_.now())
             continue;
-        port::AdminRequest order;
-        order.call = port::AdminRequest::Call::change_ring;
+        port::ChangeRing order;
         order.ring.action = port::RingRequest::Action::advice;
         order.ring.rules = scaling_->rules;
-        machine.administer(std::move(order), [this, place, i](const OwnedAnswer& answer) {
+        machine.administer({std::move(order)}, [this, place, i](const OwnedAnswer& answer) {
             if (answer.ring && posts_[place]->machine->up()) advised(i, place, *answer.ring);
         });
     }

@@ -50,11 +50,10 @@ bool nothing_done(const OwnedAnswer& answer) {
 }
 
 port::AdminRequest order_for(const std::string& table, bool make) {
-    port::AdminRequest order;
-    order.call = make ? port::AdminRequest::Call::create_table : port::AdminRequest::Call::drop_table;
-    order.table.name = table;
+    if (!make) return {port::DropTable{table}};
+    port::CreateTable order{{{}, {}, table}};
     order.table.replication.replicas = 0;
-    return order;
+    return {order};
 }
 
 }  // namespace
@@ -75,11 +74,11 @@ void Cluster::change_table() {
     }
     watch_.state = TableWatch::State::changing;
     port::AdminRequest order = order_for(watch_.name, make);
-    if (make && storm_.own_terms) name_terms(order, watch_.terms);
+    if (make && storm_.own_terms) name_terms(std::get<port::CreateTable>(order.call), watch_.terms);
     machine->administer(std::move(order), [this, make](const OwnedAnswer& answer) { table_answered(make, answer); });
 }
 
-void Cluster::name_terms(port::AdminRequest& order, const Terms& terms) const {
+void Cluster::name_terms(port::CreateTable& order, const Terms& terms) const {
     if (terms.owners.by_site.empty()) order.table.replication.replicas = terms.owners.owners;
     for (std::size_t site = 0; site < terms.owners.by_site.size(); ++site)
         order.table.replication.per_datacentre.emplace_back(posts_[site]->machine->datacentre(),

@@ -223,12 +223,7 @@ private:
     // Effects.
     void reply(port::Ticket ticket, const port::Reply& reply) override;
     void refuse(port::Ticket ticket, const port::Failure& failure) override;
-    void table_done(port::Ticket ticket, const port::Table& table) override;
-    void job_started(port::Ticket ticket, std::uint64_t job) override;
-    void key_explained(port::Ticket ticket, const port::Explanation&) override { answer(ticket, OwnedAnswer{}); }
-    void ring_told(port::Ticket ticket, const port::RingReport& report) override;
-    void checkpoint_told(port::Ticket ticket, const port::Checkpoint&) override { answer(ticket, OwnedAnswer{}); }
-    void checkpoint_read(port::Ticket ticket, View) override { answer(ticket, OwnedAnswer{}); }
+    void answer(port::Ticket ticket, const port::AdminAnswer& given) override;
     bool send(const port::Peer& to, port::Channel channel, const wire::Message& message) override;
     void run(port::WorkQueue lane, port::WorkId id, Work& work, Instant until) override;
     void wake_at(Instant when) override;

@@ -93,8 +93,8 @@ void Machine::administer(port::AdminRequest order, Answered answered) {
     order.ticket = port::Ticket{++tickets_};
     open_[order.ticket] = Open{std::move(answered), true};
     expect_answer(order.ticket, agenda_.now() + admin_max + answer_slack);
-    trace_.note(agenda_.now(), seat_.name, " administers ", order.ticket.value, " call ", static_cast<int>(order.call),
-                " ", order.table.name);
+    trace_.note(agenda_.now(), seat_.name, " administers ", order.ticket.value, ": ",
+                std::visit([](const auto& call) { return call.need().what; }, order.call));
     step(&order);
 }
 
@@ -128,19 +128,10 @@ void Machine::refuse(port::Ticket ticket, const port::Failure& failure) {
     answer(ticket, std::move(out));
 }
 
-void Machine::table_done(port::Ticket ticket, const port::Table& table) {
+void Machine::answer(port::Ticket ticket, const port::AdminAnswer& given) {
     OwnedAnswer out;
-    out.table = table;
-    answer(ticket, std::move(out));
-}
-
-void Machine::job_started(port::Ticket ticket, std::uint64_t) {
-    answer(ticket, OwnedAnswer{});
-}
-
-void Machine::ring_told(port::Ticket ticket, const port::RingReport& report) {
-    OwnedAnswer out;
-    out.ring = report;
+    if (const auto* changed = std::get_if<port::TableChanged>(&given)) out.table = changed->table;
+    if (const auto* report = std::get_if<port::RingReport>(&given)) out.ring = *report;
     answer(ticket, std::move(out));
 }
 

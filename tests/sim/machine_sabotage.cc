@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "kit/setting_text.h"
 #include "machine.h"
 
 namespace ashlar::sim {
@@ -119,21 +120,19 @@ void Machine::drop_early() {
 
 /// What an operator asks comes to something else.
 void Machine::bend(port::AdminRequest& order) {
-    port::RingRequest& asked = order.ring;
+    auto* change = std::get_if<port::ChangeRing>(&order.call);
+    if (change == nullptr) return;
+    port::RingRequest& asked = change->ring;
     if (recipe_.sabotage == Sabotage::wait_for_dead)
         for (std::string& name : std::exchange(asked.dead, {})) asked.leave.push_back(std::move(name));
     if (recipe_.sabotage == Sabotage::lose_silently) asked.allow.emplace_back("data-loss");
-    const bool cancels = order.call == port::AdminRequest::Call::change_ring &&
-                         asked.action == port::RingRequest::Action::cancel && moves();
+    const bool cancels = asked.action == port::RingRequest::Action::cancel && moves();
     if (recipe_.sabotage != Sabotage::cancel_tables || !cancels) return;
     for (const auto& [id, replication] : move().former.front().replication) {
         const auto table = std::ranges::find(agreed().tables, id, &port::Table::id);
         if (table == agreed().tables.end()) continue;
-        port::AdminRequest back;
-        back.call = port::AdminRequest::Call::alter_table;
-        back.table.name = table->name;
-        back.table.replication = replication;
-        back.keep_ttl = true;
+        const port::AdminRequest back{
+            port::AlterTable{table->name, {{"replicas", kit::Form<Replication>::write(replication)}}}};
         later(seconds(1), [this, back] { administer(back, [](const OwnedAnswer&) {}); });
     }
 }

@@ -127,9 +127,8 @@ void World::change_table() {
     bool make = watch_.state == TableWatch::State::absent;
     if (make && watch_.in_flight != 0) return;
     watch_.state = TableWatch::State::changing;
-    port::AdminRequest order;
-    order.call = make ? port::AdminRequest::Call::create_table : port::AdminRequest::Call::drop_table;
-    order.table.name = watch_.name;
+    port::AdminRequest order{port::DropTable{watch_.name}};
+    if (make) order.call = port::CreateTable{{{}, {}, watch_.name}};
     order.deadline = agenda_.now() + seconds(5);
     machine_->administer(order, [this](const OwnedAnswer& answer) {
         if (answer.kind != OwnedAnswer::Kind::lost) table_settled();

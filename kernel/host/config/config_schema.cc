@@ -116,6 +116,9 @@ constexpr std::array security{
     SettingSpec{"key", text, "", 0, 0, nullptr, "With security.certificate: its private key."},
     SettingSpec{"authority", text, "", 0, 0, nullptr,
                 "With security.certificate: the authorities whose certificates clients may show."},
+    SettingSpec{"revoked", text, "", 0, 0, nullptr,
+                "Certificates that this node refuses beside those of `ashlar keys revoke`, also while it is cut off: "
+                "serial:HEX or name:USER, with commas between them."},
     SettingSpec{
         "core_dumps", text, "no", 0, 0, "no|yes",
         "Whether a crash may leave the memory of the process in a file, with keys and values. Asked only if mode "

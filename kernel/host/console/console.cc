@@ -50,6 +50,7 @@ HttpResponse error_response(unsigned status, View why) {
 HttpResponse error_response(const port::Failure& failure) {
     const Code code = failure.error.code;
     const unsigned status = code == Code::invalid_request || code == Code::unsupported ? 400
+                            : code == Code::not_authorized                             ? 403
                             : code == Code::not_found                                  ? 404
                             : code == Code::conflict                                   ? 409
                                                                                        : 503;
@@ -94,23 +95,34 @@ Console::Console(const NodeInfo& node, PendingCalls& calls)
       node_calls_(calls, node.clock),
       names_(names_of(node.setup.http_names, node.ledger.state().name)) {}
 
-std::string Console::new_ticket() {
+std::string Console::new_ticket(const port::User& user) {
     const Instant now = node_.clock.now().steady;
-    std::erase_if(tickets_, [&](const auto& ticket) { return ticket.second <= now; });
+    std::erase_if(tickets_, [&](const auto& ticket) { return ticket.second.until <= now; });
     if (tickets_.size() >= tickets_max)
-        tickets_.erase(std::ranges::min_element(tickets_, {}, [](auto& t) { return t.second; }));
+        tickets_.erase(std::ranges::min_element(tickets_, {}, [](auto& t) { return t.second.until; }));
     std::random_device random;  // the system's, not to be guessed
     const auto half = [&] { return kit::hex16(std::uint64_t{random()} << 32 | random()); };
     const std::string out = half() + half();
-    tickets_[out] = now + ticket_time;
+    tickets_[out] = {user, now + ticket_time};
     return out;
 }
 
-bool Console::has_ticket(const HttpRequest& request) const {
+std::optional<port::User> Console::ticket_of(const HttpRequest& request) const {
     constexpr View begin = "Bearer ";
-    if (!request.authorization.starts_with(begin)) return false;
+    if (!request.authorization.starts_with(begin)) return std::nullopt;
     const auto found = tickets_.find(std::string(request.authorization.substr(begin.size())));
-    return found != tickets_.end() && node_.clock.now().steady < found->second;
+    if (found == tickets_.end() || found->second.until <= node_.clock.now().steady) return std::nullopt;
+    port::User out = found->second.user;
+    out.address = request.user->address;
+    return out;
+}
+
+/// What the page offers: "read" to look up keys, "admin" to change the ring.
+json::object Console::login_json(const port::User& user, bool has_ticket) const {
+    json::array rights{"status"};
+    if (has_ticket) rights.emplace_back("read");
+    if (has_ticket && node_.node->guard().allows(user, kit::right::operate, nullptr)) rights.emplace_back("admin");
+    return {{"rights", std::move(rights)}};
 }
 
 bool Console::serve(const HttpRequest& request, const HttpServer::Answer& answer) {
@@ -134,9 +146,13 @@ bool Console::serve(const HttpRequest& request, const HttpServer::Answer& answer
 
 void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& answer) {
     const Instant now = node_.clock.now().steady;
-    const bool may_change = has_ticket(request);
+    const std::optional<port::User> ticket = ticket_of(request);
+    const port::User& user = ticket ? *ticket : *request.user;
+    if (auto allowed = info_.admit(user, {kit::right::status, "see the console"}); !allowed)
+        return answer(error_response(403, allowed.error().detail));
     const std::string wanted =
-        kit::text(request.path.substr(api.size()), "?", request.query, may_change ? "&ticket" : "", " ", request.host);
+        kit::text(request.path.substr(api.size()), "?", request.query, ticket ? "&ticket" : "", " ", request.host, "\n",
+                  user.is_node, user.name(), "\n", node_.node->guard().obeys().value);
     if (const auto known = made_.find(wanted); known == made_.end() || known->second.until <= now) {
         if (now.us / 1'000'000 != second_) {
             second_ = now.us / 1'000'000;
@@ -148,13 +164,9 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             return answer(later);
         }
         const View route = request.path.substr(api.size());
-        auto body = made(route, parse_query(request.query), request.host);
+        auto body = made(route, parse_query(request.query), request.host, user);
         if (!body) return answer(error_response(404, "there is no such route"));
-        if (route == "overview") {
-            json::array rights{"status"};
-            if (may_change) rights.insert(rights.end(), {"read", "admin"});
-            (*body)["login"] = {{"rights", std::move(rights)}};
-        }
+        if (route == "overview") (*body)["login"] = login_json(user, ticket.has_value());
         std::erase_if(made_, [&](const auto& one) { return one.second.until <= now; });
         if (made_.size() >= made_max) made_.clear();
         made_[wanted] = {json::serialize(*body) + "\n", now + answer_age};
@@ -164,20 +176,18 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
     answer(out);
 }
 
-port::RingReport Console::ring_status() {
+port::RingReport Console::ring_status(const port::User& user) {
     port::RingReport out;
-    port::AdminRequest status;
-    status.call = port::AdminRequest::Call::change_ring;
-    status.deadline = node_.clock.now().steady + call_time;
     // Answered before this returns.
-    node_calls_.ask(std::move(status), [&out](const NodeCalls::Told& told) {
-        if (const auto* report = std::get_if<const port::RingReport*>(&told)) out = **report;
-    });
+    node_calls_.ask(port::AdminRequest{port::ChangeRing{}, node_.clock.now().steady + call_time, {}, user},
+                    [&out](const NodeCalls::Told& told) {
+                        if (const auto* report = NodeCalls::answer_in<port::RingReport>(told)) out = *report;
+                    });
     return out;
 }
 
-std::optional<json::object> Console::made(View route, const Query& query, View asked_at) {
-    const port::RingReport change = ring_status();
+std::optional<json::object> Console::made(View route, const Query& query, View asked_at, const port::User& user) {
+    const port::RingReport change = ring_status(user);
     const StatusFacts status = info_.status(false);
     const std::optional<TableSizes> sizes = route == "tables" ? info_.table_sizes() : std::nullopt;
     const std::vector<TrafficPoint> traffic = route == "overview"
@@ -201,13 +211,14 @@ void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& 
     if (node_calls_.under_way() >= calls_max)
         return answer(error_response(429, "the node looks up other things just now: ask again in a second"));
     if (route != "key" && route != "change") return answer(error_response(404, "there is no such route"));
-    if (!has_ticket(request)) return answer(no_ticket());
-    if (route == "key") return look_up_key(*asked, answer);
-    change_ring(*asked, answer);
+    const std::optional<port::User> user = ticket_of(request);
+    if (!user) return answer(no_ticket());
+    if (route == "key") return look_up_key(*user, *asked, answer);
+    change_ring(*user, *asked, answer);
 }
 
 /// Asks for the value and for who holds it at the same time, and answers when both are there.
-void Console::look_up_key(const json::object& asked, const HttpServer::Answer& answer) {
+void Console::look_up_key(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
     const auto text = [&](const char* name) {
         const json::value* found = asked.if_contains(name);
         return found != nullptr && found->is_string() ? std::string(found->get_string()) : std::string();
@@ -231,7 +242,7 @@ void Console::look_up_key(const json::object& asked, const HttpServer::Answer& a
             for (const port::ReplyVersion& version : (*reply)->item.values)
                 found->values.push_back(
                     {kit::hash64(version.value), std::string(version.value.substr(0, value_shown_max))});
-        if (const auto* explanation = std::get_if<const port::Explanation*>(&told)) found->explanation = **explanation;
+        if (const auto* explanation = NodeCalls::answer_in<port::Explanation>(told)) found->explanation = *explanation;
         if (--found->awaited != 0) return;
         // What cannot be read may still be explained.
         if (found->explanation)
@@ -240,30 +251,23 @@ void Console::look_up_key(const json::object& asked, const HttpServer::Answer& a
             answer(*found->refusal);
     };
     const Instant until = node_.clock.now().steady + call_time;
-    port::AdminRequest explain;
-    explain.call = port::AdminRequest::Call::explain_key;
-    explain.table.name = table;
-    explain.key = *key;
-    explain.deadline = until;
-    node_calls_.ask(std::move(explain), come);
+    node_calls_.ask(port::AdminRequest{port::ExplainKey{table, *key}, until, {}, user}, come);
     port::Request read;
     read.table = table;
     read.item.key = *key;
     read.deadline = until;
+    read.user = &user;
     node_calls_.ask(read, come);
 }
 
-void Console::change_ring(const json::object& asked, const HttpServer::Answer& answer) {
+void Console::change_ring(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
     auto wanted = parse_change(asked);
     if (!wanted) return answer(error_response(400, wanted.error().detail));
-    port::AdminRequest order;
-    order.call = port::AdminRequest::Call::change_ring;
-    order.ring = std::move(*wanted);
-    order.deadline = node_.clock.now().steady + plan_time;
-    node_calls_.ask(std::move(order), [answer](const NodeCalls::Told& told) {
+    port::AdminRequest request{port::ChangeRing{std::move(*wanted)}, node_.clock.now().steady + plan_time, {}, user};
+    node_calls_.ask(std::move(request), [answer](const NodeCalls::Told& told) {
         if (const auto* failure = std::get_if<const port::Failure*>(&told)) return answer(error_response(**failure));
-        if (const auto* report = std::get_if<const port::RingReport*>(&told))
-            answer(json_response(200, plan_json(**report)));
+        if (const auto* report = NodeCalls::answer_in<port::RingReport>(told))
+            answer(json_response(200, plan_json(*report)));
     });
 }
 

@@ -3,8 +3,8 @@
 // Every figure comes from what this node knows by gossip: no other node is asked. An answer is made once a second, and
 // otherwise served as it was, so that no number of pages slows down clients; while nobody looks, nothing is made.
 //
-// Whoever reaches the port may see the figures. Keys, values, plans and changes are for who shows a ticket, which the
-// admin port gives (`ashlar console`).
+// The figures need the right `status`. Keys, values, plans and changes also need a ticket, which the admin port gives
+// (`ashlar console`): at each use it has the rights that the user who asked for it has then.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -31,21 +31,27 @@ public:
     void note_traffic(Instant now) { traffic_.note(now, calls_.requests()); }
     const wire::ClientTimes& client_times(Instant now) { return traffic_.since_last(now, calls_.requests()); }
     /// Lets in whoever sends it as `Authorization: Bearer`, for 12 hours.
-    std::string new_ticket();
+    std::string new_ticket(const port::User& user);
 
 private:
     struct Made {
         std::string body;
         Instant until{0};
     };
-    bool has_ticket(const HttpRequest& request) const;
+    struct Ticket {
+        port::User user;
+        Instant until;
+    };
+    /// Whose ticket the request has, from where it comes now.
+    std::optional<port::User> ticket_of(const HttpRequest& request) const;
+    boost::json::object login_json(const port::User& user, bool has_ticket) const;
     void answer_get(const HttpRequest& request, const HttpServer::Answer& answer);
     void answer_post(const HttpRequest& request, const HttpServer::Answer& answer);
     /// Nothing: there is no such route.
-    std::optional<boost::json::object> made(View route, const Query& query, View asked_at);
-    void look_up_key(const boost::json::object& asked, const HttpServer::Answer& answer);
-    void change_ring(const boost::json::object& asked, const HttpServer::Answer& answer);
-    port::RingReport ring_status();
+    std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user);
+    void look_up_key(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
+    void change_ring(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
+    port::RingReport ring_status(const port::User& user);
 
     const NodeInfo node_;
     AdminInfo info_;
@@ -53,10 +59,10 @@ private:
     NodeCalls node_calls_;
     TrafficHistory traffic_;
     std::vector<std::string> names_;                 ///< by which the node may be called
-    std::map<std::string, Made, std::less<>> made_;  ///< by route, query and host
+    std::map<std::string, Made, std::less<>> made_;  ///< by route, query, host and user
     std::int64_t second_ = 0;                        ///< the present one, and how many answers were made in it
     std::size_t made_now_ = 0;
-    std::map<std::string, Instant> tickets_;  ///< until when each holds
+    std::map<std::string, Ticket> tickets_;
 };
 
 }  // namespace ashlar::host

@@ -9,7 +9,7 @@
 #include "host/console/request_guard.h"
 #include "host/names.h"
 #include "host/net/listen_address.h"
-#include "kit/text.h"
+#include "kit/setting_text.h"
 #include "member/down_verdict.h"
 
 namespace ashlar::host {
@@ -162,10 +162,6 @@ void sort_by(std::vector<const Item*>& items, const std::vector<Column<Item>>& c
         return number(left) < number(right);
     };
     std::ranges::stable_sort(items, [&](const Item* a, const Item* b) { return down ? before(b, a) : before(a, b); });
-}
-
-std::string level_text(const Consistency& level) {
-    return level.level == Level::count ? std::to_string(level.count) : std::string(host::name_of(level.level));
 }
 
 std::uint32_t replicas_of(const Replication& replication) {
@@ -407,8 +403,8 @@ json::object tables_json(const ConsoleFacts& facts, const Query& query) {
     const std::vector<Column<Table>> columns{
         {"name", [](const Table& table) { return json::value(table.name); }},
         {"replicas", [](const Table& table) { return json::value(replicas_of(table.replication)); }},
-        {"read", [](const Table& table) { return json::value(level_text(table.read)); }},
-        {"write", [](const Table& table) { return json::value(level_text(table.write)); }},
+        {"read", [](const Table& table) { return json::value(kit::Form<Consistency>::write(table.read)); }},
+        {"write", [](const Table& table) { return json::value(kit::Form<Consistency>::write(table.write)); }},
         {"resolver", [](const Table& table) { return json::value(table.resolver); }},
         {"ttl_s", [](const Table& table) { return json::value(table.ttl.us / 1'000'000); }},
         {"keys", [&](const Table& table) { return whole(table, &TableSize::keys); }},
@@ -417,6 +413,9 @@ json::object tables_json(const ConsoleFacts& facts, const Query& query) {
         {"never_proven", [&](const Table& table) { return json::value(proof(table).never_proven); }},
         {"convergence_age_ms", [&](const Table& table) { return json::value(proof(table).oldest.us / 1000); }},
         {"tombstones_waiting", [&](const Table& table) { return json::value(proof(table).waiting_tombstones); }},
+        // Those without a column of their own.
+        {"settings",
+         [](const Table& table) { return json::value_from(kit::texts_of(kit::table_settings, table, 100)); }},
     };
     const std::string find = lowered(find_text(query, "find"));
     std::vector<const Table*> fits;

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "balance/ring_view.h"
+#include "host/admin/admin_info.h"
 #include "host/console/traffic_history.h"
-#include "host/thrift/admin_codec.h"
 
 namespace ashlar::host {
 

@@ -13,8 +13,7 @@ namespace ashlar::host {
 class NodeCalls final : public Asker {
 public:
     /// What the node said; valid during the call.
-    using Told =
-        std::variant<const port::Failure*, const port::Reply*, const port::RingReport*, const port::Explanation*>;
+    using Told = std::variant<const port::Failure*, const port::Reply*, const port::AdminAnswer*>;
     using Then = std::function<void(const Told&)>;
 
     NodeCalls(PendingCalls& calls, EventSink& node) : calls_(calls), node_(node) {}
@@ -26,8 +25,13 @@ public:
 
     void told(port::Ticket ticket, const port::Reply& reply) override { pass(ticket, &reply); }
     void told(port::Ticket ticket, const port::Failure& failure) override { pass(ticket, &failure); }
-    void told(port::Ticket ticket, const port::RingReport& report) override { pass(ticket, &report); }
-    void told(port::Ticket ticket, const port::Explanation& explanation) override { pass(ticket, &explanation); }
+    void told(port::Ticket ticket, const port::AdminAnswer& answer) override { pass(ticket, &answer); }
+    /// nullptr: the node said something else.
+    template <class Answer>
+    static const Answer* answer_in(const Told& told) {
+        const auto* answer = std::get_if<const port::AdminAnswer*>(&told);
+        return answer == nullptr ? nullptr : std::get_if<Answer>(*answer);
+    }
 
 private:
     void pass(port::Ticket ticket, const Told& told);

@@ -35,6 +35,7 @@ HttpConnection::HttpConnection(HttpServer& server, boost::asio::ip::tcp::socket 
     error_code ignored;
     socket_.set_option(boost::asio::ip::tcp::no_delay(true), ignored);
     from_ = remote_address(socket_, ignored);
+    user_.address = from_.to_string();
 }
 
 void HttpConnection::enter(Stage stage) {
@@ -68,7 +69,7 @@ void HttpConnection::find_protocol() {
 
 void HttpConnection::shaken(std::unique_ptr<TlsSession> session) {
     tls_ = std::move(session);
-    server_.security()->encrypted(tls_->peer());
+    user_ = server_.security()->encrypted(tls_->peer(), from_);
     take_records({});
 }
 
@@ -195,7 +196,8 @@ void HttpConnection::answer() {
                             header(http::field::origin),
                             header("Sec-Fetch-Site"),
                             header(http::field::content_type),
-                            header(http::field::authorization)};
+                            header(http::field::authorization),
+                            &user_};
     enter(Stage::reply);
     server_.answer(asked, [self = shared_from_this(), keep](const HttpResponse& response) {
         if (!self->closed_) self->send(response, keep && !response.is_last);

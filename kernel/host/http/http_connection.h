@@ -16,6 +16,7 @@
 #include "ashlar/types.h"
 #include "host/http/http_message.h"
 #include "host/security/handshakes.h"
+#include "port/user.h"
 
 namespace ashlar::host {
 
@@ -60,6 +61,7 @@ private:
     HttpServer& server_;
     boost::asio::ip::tcp::socket socket_;
     boost::asio::ip::address from_;         ///< the socket no longer knows it once the other side has gone
+    port::User user_;
     std::shared_ptr<Handshake> handshake_;  ///< under way: the socket is its own
     std::unique_ptr<TlsSession> tls_;       ///< nullptr: plain
     std::optional<Parser> parser_;

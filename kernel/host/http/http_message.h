@@ -6,6 +6,10 @@
 
 #include "ashlar/types.h"
 
+namespace ashlar::port {
+struct User;
+}
+
 namespace ashlar::host {
 
 /// Browsers send the cookies of every program on `localhost` to every port: of some dozens, with 4 KB each at most. A
@@ -24,6 +28,7 @@ struct HttpRequest {
     View fetch_site;  ///< Sec-Fetch-Site
     View content_type;
     View authorization;
+    const port::User* user = nullptr;  ///< a node's server always says
 };
 
 struct HttpResponse {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "host/admin/admin_info.h"
 #include "host/http/process_figures.h"
 #include "host/server/request_metrics.h"
-#include "host/thrift/admin_codec.h"
 
 namespace ashlar::host {
 

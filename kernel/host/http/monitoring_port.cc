@@ -25,7 +25,9 @@ Result<void> MonitoringPort::serve(const NodeInfo& node, PendingCalls& calls, st
     pages_.emplace(node, calls.requests(), std::move(stopping));
     console_.emplace(node, calls);
     server_.also_serve([this](const HttpRequest& request, const HttpServer::Answer& answer) {
-        return console_->serve(request, answer);
+        const auto refused = pages_->refusal(request);
+        if (refused) answer(*refused);
+        return refused || console_->serve(request, answer);
     });
     if (auto served = server_.take(starting_->hand_over()); !served) return without(served.error());
     return {};
@@ -44,11 +46,11 @@ std::string MonitoringPort::reached_at(const std::string& clients_at) const {
     return clients_at.substr(0, clients_at.rfind(':')) + at_.substr(at_.rfind(':'));
 }
 
-Result<ConsoleLink> MonitoringPort::open_console() {
+Result<ConsoleLink> MonitoringPort::open_console(const port::User& user) {
     if (!console_)
         return fail(Code::unavailable,
                     "this node has no console: listen.http is empty, or its port was taken at the start");
-    return ConsoleLink{at_, console_->new_ticket(), server_.security_mode() == SecurityMode::required};
+    return ConsoleLink{at_, console_->new_ticket(user), server_.security_mode() == SecurityMode::required};
 }
 
 std::string MonitoringPort::told() const {

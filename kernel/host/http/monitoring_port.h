@@ -36,7 +36,7 @@ public:
     /// everywhere.
     std::string reached_at(const std::string& clients_at) const;
     /// Where the console is, with a ticket that lets in. Fails with unavailable if the port is off.
-    Result<ConsoleLink> open_console();
+    Result<ConsoleLink> open_console(const port::User& user);
     /// For the ready line: " http HOST:PORT"; empty if there is none.
     std::string told() const;
 

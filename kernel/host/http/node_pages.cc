@@ -48,6 +48,13 @@ const HttpResponse& NodePages::recent(Made& made, Make make) {
     return made.page;
 }
 
+std::optional<HttpResponse> NodePages::refusal(const HttpRequest& request) const {
+    if (request.path != "/metrics") return std::nullopt;
+    const auto allowed = info_.admit(*request.user, {kit::right::status, "see /metrics"});
+    if (allowed) return std::nullopt;
+    return HttpResponse{403, allowed.error().detail + "\n"};
+}
+
 HttpResponse NodePages::page(View path) {
     if (path == "/metrics") return recent(metrics_, [this] { return metrics(); });
     if (path == "/ready") return recent(ready_, [this] { return ready(); });

@@ -28,6 +28,8 @@ public:
     /// What `node` refers to must outlive the pages. `stopping`: whether the node was asked to stop.
     NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping);
 
+    /// Nothing: who asks may see it.
+    std::optional<HttpResponse> refusal(const HttpRequest& request) const;
     HttpResponse page(View path);
 
 private:

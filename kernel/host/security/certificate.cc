@@ -13,6 +13,8 @@
 #include <ctime>
 #include <memory>
 
+#include "kit/setting_text.h"
+
 namespace ashlar::host {
 namespace {
 
@@ -46,6 +48,30 @@ std::string kind_of(const X509_NAME* name) {
     for (int at = -1; (at = X509_NAME_get_index_by_NID(name, NID_organizationalUnitName, at)) >= 0;)
         if (text_at(name, at) == "node") return "node";
     return part_of(name, NID_organizationalUnitName);
+}
+
+/// Whole and as it is, unlike what is told in messages.
+std::string user_in(const X509& from) {
+    const X509_NAME* subject = X509_get_subject_name(&from);
+    std::string out;
+    if (const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1); at >= 0) {
+        unsigned char* text = nullptr;
+        const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+        if (size > 0) out.assign(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
+        OPENSSL_free(text);
+    } else {
+        auto* names = static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&from, NID_subject_alt_name, nullptr, nullptr));
+        for (int i = 0; i < sk_GENERAL_NAME_num(names) && out.empty(); ++i) {
+            int type = 0;
+            const void* value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names, i), &type);
+            if (type != GEN_URI) continue;
+            const auto* uri = static_cast<const ASN1_STRING*>(value);
+            out.assign(reinterpret_cast<const char*>(ASN1_STRING_get0_data(uri)),
+                       static_cast<std::size_t>(ASN1_STRING_length(uri)));
+        }
+        GENERAL_NAMES_free(names);
+    }
+    return kit::is_name(out) ? out : std::string();
 }
 
 std::string serial_of(const X509& from) {
@@ -88,6 +114,7 @@ Certificate read_certificate(const X509& from) {
     out.cluster = part_of(subject, NID_organizationName);
     out.kind = kind_of(subject);
     out.name = part_of(subject, NID_commonName);
+    out.user = user_in(from);
     out.issuer = part_of(issuer, NID_commonName);
     if (out.issuer.empty()) out.issuer = part_of(issuer, NID_organizationName);
     out.serial = serial_of(from);

@@ -17,6 +17,9 @@ struct Certificate {
     std::string cluster;
     std::string kind;  ///< "node", "client"; of several units "node" if it is among them
     std::string name;
+    /// Whom rights are granted to: the common name, or without one the first URI. Empty if it could be taken for
+    /// another one, or cannot stand in a list.
+    std::string user;
     std::string issuer;
     std::string serial;  ///< hex
     std::string digest;  ///< SHA-256 of all of it, which no other has

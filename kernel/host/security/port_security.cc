@@ -24,6 +24,10 @@ bool is_client(const ProvenPeer& peer) {
 
 }  // namespace
 
+kit::CertificateId id_of(const Certificate& certificate) {
+    return {certificate.user, certificate.serial, certificate.issuer};
+}
+
 SecurityMode security_mode_of(View text) {
     return text == "required" ? SecurityMode::required : text == "both" ? SecurityMode::both : SecurityMode::off;
 }
@@ -78,8 +82,23 @@ Error PortSecurity::without_proof(const ProvenPeer& peer) const {
         kit::text("this node serves only clients with a certificate of its authority: ", peer.why_not, ". ", advice));
 }
 
+bool PortSecurity::use_revocations(kit::Revocations revocations) {
+    if (revocations == revocations_) return false;
+    revocations_ = std::move(revocations);
+    ++revocations_changed_;
+    return true;
+}
+
+std::optional<Error> PortSecurity::listed(const Certificate& certificate) const {
+    if (revocations_.empty()) return std::nullopt;
+    const kit::CertificateId id = id_of(certificate);
+    if (!revocations_.has(id)) return std::nullopt;
+    return fail(Code::not_authorized, revocations_.sentence(id));
+}
+
 std::optional<Error> PortSecurity::revoked(const TlsSession& session) {
     const Certificate& it = session.peer().certificate;
+    if (auto why = listed(it)) return why;
     if (accepted_.size() >= clients_most) accepted_.clear();
     const auto [verdict, is_new] = accepted_.try_emplace(it.digest, true);
     if (is_new) verdict->second = session.is_issued_by(*keys_);
@@ -106,6 +125,7 @@ bool PortSecurity::is_due(Told& told, const std::string& name, Duration pause) c
 }
 
 Result<std::string> PortSecurity::node_of(const ProvenPeer& peer) {
+    if (auto why = listed(peer.certificate)) return std::move(*why);
     auto name = proven_node(peer, keys_->own(), reactor_.now().wall);
     if (name && !peer.is_proven() && is_due(told_ending_, kit::text("node ", *name), told_each))
         log_.write(LogLevel::warn, kit::text("node ", *name, ": ", peer.why_not, ". Other nodes refuse it from ",
@@ -125,11 +145,20 @@ std::vector<PortSecurity::Client> PortSecurity::clients() const {
     return out;
 }
 
-void PortSecurity::encrypted(const ProvenPeer& peer) {
+port::User PortSecurity::encrypted(const ProvenPeer& peer, const boost::asio::ip::address& from) {
     --open_.plain;
     ++open_.tls;
-    if (!is_client(peer)) return;
-    const Certificate& it = peer.certificate;
+    port::User user{{}, from.to_string()};
+    if (!peer.is_proven()) return user;
+    const Certificate &it = peer.certificate, &own = keys_->own();
+    user.certificate = id_of(it);
+    user.is_node = it.digest == own.digest || (it.kind == "node" && it.cluster == own.cluster);
+    if (connected_) connected_(user);
+    if (is_client(peer)) remember(it);
+    return user;
+}
+
+void PortSecurity::remember(const Certificate& it) {
     // Whoever left first makes room, and who is connected comes last.
     if (clients_.size() >= clients_most && !clients_.contains(it.digest))
         clients_.erase(std::ranges::min_element(

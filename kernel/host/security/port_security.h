@@ -5,6 +5,7 @@
 
 #include <boost/asio/ip/address.hpp>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "ashlar/result.h"
 #include "host/security/handshakes.h"
 #include "host/security/renewal.h"
+#include "port/user.h"
 
 namespace ashlar::host {
 
@@ -44,6 +46,9 @@ inline constexpr View no_tls_alert{"\x15\x03\x01\x00\x02\x02\x46", 7};
 /// Tells the client that nothing more is sent.
 void say_end(TlsSession& session, int socket);
 
+/// By what it can be revoked.
+kit::CertificateId id_of(const Certificate& certificate);
+
 /// Of connections on the ports for clients, operators and monitoring.
 struct OpenConnections {
     std::size_t plain = 0;  ///< or not known yet
@@ -69,9 +74,17 @@ public:
     static Error tls_only();
     /// Why somebody with this certificate is not served.
     Error without_proof(const ProvenPeer& peer) const;
-    /// Why somebody who had proven who it is is not served any more: the node was given other authorities. Nothing: it
-    /// is.
+    /// Why somebody who had proven who it is is not served any more: the certificate was revoked, or the node was given
+    /// other authorities. Nothing: it is.
     std::optional<Error> revoked(const TlsSession& session);
+    /// Why this certificate is refused whoever has issued it. Nothing: it was not revoked.
+    std::optional<Error> listed(const Certificate& certificate) const;
+    /// False: they are the same as before.
+    bool use_revocations(kit::Revocations revocations);
+    /// How often they were others.
+    std::uint32_t revocations_changed() const { return revocations_changed_; }
+    /// `connected` hears of each user that proves a name from now on.
+    void on_user(std::function<void(const port::User&)> connected) { connected_ = std::move(connected); }
     /// Logs what became of a connection, at most once a minute for each address.
     void tell(const boost::asio::ip::address& address, View port, View what);
     /// The name of the node at the other end (proven_node). Logs a certificate that has ended.
@@ -81,8 +94,8 @@ public:
 
     // Of each connection of a client, an operator or monitoring.
     void accepted() { ++open_.plain; }
-    /// Remembers the client, and logs once a day that its certificate ends soon.
-    void encrypted(const ProvenPeer& peer);
+    /// Remembers the client, and logs once a day that its certificate ends soon. Gives who it is.
+    port::User encrypted(const ProvenPeer& peer, const boost::asio::ip::address& from);
     /// `peer`: nullptr if it was not encrypted.
     void closed(const ProvenPeer* peer);
     struct Client {
@@ -96,6 +109,7 @@ public:
 
 private:
     using Told = std::map<std::string, Instant>;
+    void remember(const Certificate& client);
     /// Whether the log may name it again.
     bool is_due(Told& told, const std::string& name, Duration pause) const;
 
@@ -106,6 +120,9 @@ private:
     std::shared_ptr<const TlsKeys> keys_;
     RenewalAdvice advice_;
     OpenConnections open_;
+    kit::Revocations revocations_;
+    std::uint32_t revocations_changed_ = 0;
+    std::function<void(const port::User&)> connected_;
     Told told_;                              ///< by address: when it may be named again
     Told told_ending_;                       ///< the same of certificates, by name
     std::map<std::string, Instant> proven_;  ///< nodes by name: when they last did

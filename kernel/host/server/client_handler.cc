@@ -6,18 +6,10 @@
 namespace ashlar::host {
 namespace {
 
-/// Sends a whole reply that does not need the node.
-template <class Write>
-void answer_now(Connection& from, Write write) {
-    std::uint64_t slot = from.open_slot(port::Ticket{});
-    write(from.slot_buffer(slot));
-    from.finish_slot(slot);
-}
-
 void refuse_now(Connection& from, const ReplyTo& to, Error error) {
     port::Failure failure;
     failure.error = std::move(error);
-    answer_now(from, [&](Bytes& out) { encode_refusal(to, failure, out); });
+    from.answer_now([&](Bytes& out) { encode_refusal(to, failure, out); });
 }
 
 Error too_many_items() {
@@ -60,7 +52,7 @@ bool ClientHandler::take(Connection& from, View payload) {
         case ClientMethod::ring:
             return take_ring(from, payload, to);
         case ClientMethod::unknown:
-            answer_now(from, [&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
+            from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
             return true;
         default:
             break;
@@ -94,6 +86,7 @@ void ClientHandler::hand_over(Connection& from, const ReplyTo& to, const Request
                                    now);
         return refuse_now(from, to, verdict.error());
     }
+    node_request.user = &from.user();
     node_request.ticket = calls_.open(from, to, node_request, now);
     sink_.step(&node_request);
 }
@@ -118,16 +111,17 @@ void ClientHandler::forget(port::Ticket ticket) {
 bool ClientHandler::take_hello(Connection& from, View payload, const ReplyTo& to) {
     ParsedHello hello;
     if (parse_hello(to.format, payload, hello) != ReadOutcome::fine) return false;
-    answer_now(from, [&](Bytes& out) { encode_hello(to, info_.hello(), out); });
+    HelloFacts facts = info_.hello();
+    facts.user = info_.rights(from.user());
+    from.answer_now([&](Bytes& out) { encode_hello(to, facts, out); });
     return true;
 }
 
 bool ClientHandler::take_ring(Connection& from, View payload, const ReplyTo& to) {
     KnownRing known;
     if (parse_ring(to.format, payload, known) != ReadOutcome::fine) return false;
-    answer_now(from, [&](Bytes& out) {
-        encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, known, out);
-    });
+    from.answer_now(
+        [&](Bytes& out) { encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, known, out); });
     return true;
 }
 

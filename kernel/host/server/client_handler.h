@@ -20,6 +20,7 @@ struct ClientInfo {
     std::function<HelloFacts()> hello;
     std::function<const Ring&()> ring;
     std::function<std::vector<std::string>()> addresses;
+    std::function<UserFacts(const port::User&)> rights;
 };
 
 class ClientHandler final : public FrameHandler {

@@ -20,9 +20,9 @@ port::Ticket PendingCalls::open(Asker& asker) {
     return port::Ticket{std::uint64_t{id.generation} << 32 | id.index};
 }
 
-port::Ticket PendingCalls::open(Connection& connection, const ReplyTo& to) {
+port::Ticket PendingCalls::open(Connection& connection, const ReplyTo& to, const AdminMethod& method) {
     port::Ticket ticket;
-    add(connection, to, ticket);
+    add(connection, to, ticket).method = &method;
     return ticket;
 }
 

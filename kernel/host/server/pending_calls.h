@@ -7,11 +7,12 @@
 #include "base/slab.h"
 #include "host/server/request_metrics.h"
 #include "host/thrift/reply_to.h"
-#include "port/explanation.h"
+#include "port/admin_calls.h"
 #include "port/request.h"
 
 namespace ashlar::host {
 
+class AdminMethod;
 class Connection;
 
 /// Who asks the node and is no connection of Thrift: the console. Called once for each call. Views are valid during it.
@@ -19,8 +20,7 @@ class Asker {
 public:
     virtual void told(port::Ticket ticket, const port::Reply& reply) = 0;
     virtual void told(port::Ticket ticket, const port::Failure& failure) = 0;
-    virtual void told(port::Ticket ticket, const port::RingReport& report) = 0;
-    virtual void told(port::Ticket ticket, const port::Explanation& explanation) = 0;
+    virtual void told(port::Ticket ticket, const port::AdminAnswer& answer) = 0;
 
 protected:
     ~Asker() = default;
@@ -31,6 +31,7 @@ struct PendingCall {
     Asker* asker = nullptr;  ///< instead of a connection
     std::uint64_t slot = 0;
     ReplyTo to;
+    const AdminMethod* method = nullptr;  ///< of an operator's call
     // Of a client's request:
     bool is_request = false;
     port::Call call = port::Call::get;
@@ -41,7 +42,7 @@ struct PendingCall {
 
 class PendingCalls {
 public:
-    port::Ticket open(Connection& connection, const ReplyTo& to);
+    port::Ticket open(Connection& connection, const ReplyTo& to, const AdminMethod& method);
     /// A client's request, which is counted with its result.
     port::Ticket open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant now);
     port::Ticket open(Asker& asker);

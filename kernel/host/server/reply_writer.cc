@@ -3,8 +3,8 @@
 #include <span>
 #include <vector>
 
+#include "host/admin/admin_method.h"
 #include "host/server/connection.h"
-#include "host/thrift/admin_codec.h"
 #include "host/thrift/client_codec.h"
 #include "host/thrift/hot_codec.h"
 #include "kit/text.h"
@@ -75,7 +75,7 @@ bool ReplyWriter::tell_asker(port::Ticket ticket, const Told& told) {
 }
 
 template <class Write>
-void ReplyWriter::answer(port::Ticket ticket, RequestResult result, Write write) {
+void ReplyWriter::send(port::Ticket ticket, RequestResult result, Write write) {
     PendingCall* call = calls_.find(ticket);
     if (call == nullptr) return;
     PendingCall open = *call;
@@ -87,7 +87,7 @@ void ReplyWriter::answer(port::Ticket ticket, RequestResult result, Write write)
 
 void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
     if (tell_asker(ticket, reply)) return;
-    answer(ticket, result_of_all(reply), [&](const ReplyTo& to, Bytes& out) {
+    send(ticket, result_of_all(reply), [&](const ReplyTo& to, Bytes& out) {
         const std::size_t before = out.size();
         const auto fits = [&] { return out.size() - before <= client_frame_max + length_bytes; };
         encode_either(to, reply, out);
@@ -113,7 +113,7 @@ void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
 
 void ReplyWriter::refuse(port::Ticket ticket, const port::Failure& failure) {
     if (tell_asker(ticket, failure)) return;
-    answer(ticket, result_of(failure.error.code), [&](const ReplyTo& to, Bytes& out) {
+    send(ticket, result_of(failure.error.code), [&](const ReplyTo& to, Bytes& out) {
         if (to.format == WireFormat::binary)
             encode_hot_refusal(to, failure, out);
         else
@@ -121,30 +121,12 @@ void ReplyWriter::refuse(port::Ticket ticket, const port::Failure& failure) {
     });
 }
 
-void ReplyWriter::table_done(port::Ticket ticket, const port::Table& table) {
-    answer(ticket, result_ok, [&](const ReplyTo& to, Bytes& out) { encode_table_done(to, table, out); });
-}
-
-void ReplyWriter::job_started(port::Ticket ticket, std::uint64_t errand) {
-    answer(ticket, result_ok, [&](const ReplyTo& to, Bytes& out) { encode_job_started(to, errand, out); });
-}
-
-void ReplyWriter::checkpoint_told(port::Ticket ticket, const port::Checkpoint& checkpoint) {
-    answer(ticket, result_ok, [&](const ReplyTo& to, Bytes& out) { encode_checkpoint(to, checkpoint, out); });
-}
-
-void ReplyWriter::checkpoint_read(port::Ticket ticket, View bytes) {
-    answer(ticket, result_ok, [&](const ReplyTo& to, Bytes& out) { encode_checkpoint_piece(to, bytes, out); });
-}
-
-void ReplyWriter::key_explained(port::Ticket ticket, const port::Explanation& explanation) {
-    if (tell_asker(ticket, explanation)) return;
-    answer(ticket, result_ok, [&](const ReplyTo& to, Bytes& out) { encode_explanation(to, explanation, out); });
-}
-
-void ReplyWriter::ring_told(port::Ticket ticket, const port::RingReport& report) {
-    if (tell_asker(ticket, report)) return;
-    answer(ticket, result_ok, [&](const ReplyTo& to, Bytes& out) { encode_ring_report(to, report, out); });
+void ReplyWriter::answer(port::Ticket ticket, const port::AdminAnswer& answer) {
+    if (tell_asker(ticket, answer)) return;
+    const PendingCall* call = calls_.find(ticket);
+    if (call == nullptr) return;
+    send(ticket, result_ok,
+         [&, method = call->method](const ReplyTo& to, Bytes& out) { method->tell(to, answer, out); });
 }
 
 }  // namespace ashlar::host

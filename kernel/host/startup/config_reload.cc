@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::milliseconds look_every{20};
 
 /// Settings that take effect without a restart.
-constexpr std::array<std::string_view, 15> may_change{
+constexpr std::array<std::string_view, 16> may_change{
     "log.level",
     "limits.connections",
     "limits.connections_per_address",
@@ -29,6 +29,7 @@ constexpr std::array<std::string_view, 15> may_change{
     "security.certificate",
     "security.key",
     "security.authority",
+    "security.revoked",
 };
 
 std::string joined(std::string list, std::string_view item) {

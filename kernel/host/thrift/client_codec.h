@@ -45,6 +45,14 @@ struct ParsedRequest {
 /// All methods except hello and ring.
 ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, ParsedRequest& out);
 
+/// Who asks, and what they were granted.
+struct UserFacts {
+    std::string name;
+    std::vector<std::pair<std::string, std::string>> rights;  ///< by table, which is empty for the cluster
+    bool named_only = false;
+    bool tables_named_only = false;
+};
+
 struct HelloFacts {
     std::string server_version;
     std::string cluster;
@@ -56,6 +64,7 @@ struct HelloFacts {
     std::uint32_t page_max = 0;
     std::uint32_t frame_bytes_max = 0;
     std::string partitioner;
+    UserFacts user{};
 };
 
 struct ParsedHello {

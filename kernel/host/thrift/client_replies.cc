@@ -178,6 +178,14 @@ void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out) {
     hello.page_max = small(facts.page_max);
     hello.partitioner = facts.partitioner;
     hello.__set_frame_bytes_max(small(facts.frame_bytes_max));
+    hello.__set_user(facts.user.name);
+    hello.__isset.rights = true;
+    for (const auto& [table, rights] : facts.user.rights) {
+        hello.rights.emplace_back().table = table;
+        hello.rights.back().rights = rights;
+    }
+    hello.__set_named_only(facts.user.named_only);
+    hello.__set_tables_named_only(facts.user.tables_named_only);
     write_message(to, message_reply, outcome, out);
 }
 

@@ -14,12 +14,6 @@ namespace {
 constexpr std::size_t questions_max = 16;
 constexpr std::size_t serving_max = 64;
 
-void turn_down(const port::Turn& turn, port::Ticket ticket, Error error) {
-    port::Failure failure;
-    failure.error = std::move(error);
-    turn.effects.refuse(ticket, failure);
-}
-
 bool has(const port::ExplainedEntry& entry, const Dot& dot) {
     return std::any_of(entry.versions.begin(), entry.versions.end(),
                        [&dot](const port::ExplainedVersion& version) { return version.dot == dot; });
@@ -34,33 +28,33 @@ std::uint32_t missing_in(const port::ExplainedEntry& other, const port::Explaine
 
 }  // namespace
 
-void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& request) {
-    tables::ServedTable* table = catalogue_.find(View(request.table.name));
-    if (closed_) return turn_down(turn, request.ticket, fail(Code::closed, "this node is stopping; ask another"));
+void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& request, const port::ExplainKey& call) {
+    tables::ServedTable* table = catalogue_.find(View(call.table));
+    if (closed_) return port::refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; ask another"));
     if (catalogue_.ring()->claims.empty())
-        return turn_down(turn, request.ticket, fail(Code::unavailable, "this node is in no ring yet"));
+        return port::refuse(turn, request.ticket, fail(Code::unavailable, "this node is in no ring yet"));
     if (table == nullptr)
-        return turn_down(
+        return port::refuse(
             turn, request.ticket,
-            fail(Code::not_found, kit::text("there is no table '", View(request.table.name).substr(0, 64), "'")));
-    if (request.key.empty())
-        return turn_down(turn, request.ticket,
-                         fail(Code::invalid_request, "the key is empty; a key has at least 1 byte"));
+            fail(Code::not_found, kit::text("there is no table '", View(call.table).substr(0, 64), "'")));
+    if (call.key.empty())
+        return port::refuse(turn, request.ticket,
+                            fail(Code::invalid_request, "the key is empty; a key has at least 1 byte"));
     if (questions_.size() >= questions_max)
-        return turn_down(turn, request.ticket,
-                         fail(Code::overloaded, kit::text(questions_.size(), " explain requests are running")));
+        return port::refuse(turn, request.ticket,
+                            fail(Code::overloaded, kit::text(questions_.size(), " explain requests are running")));
     Question& question = questions_.emplace_back();
     // Start with the time, so that no response to a question from before a restart matches.
     if (refs_ == 0) refs_ = static_cast<std::uint64_t>(turn.now.wall.us);
     question.ref = ++refs_;
     question.ticket = request.ticket;
-    question.key.assign(request.key);
+    question.key.assign(call.key);
     question.deadline = request.deadline;
     port::Explanation& out = question.explanation;
     out.table = table->table->id;
     out.table_name = table->table->name;
     out.resolver = table->table->resolver;
-    out.token = partitioner_.token(request.key);
+    out.token = partitioner_.token(call.key);
     const Ring& ring = table->placement->ring();
     out.partition = ring.range_of(ring.partition_of(out.token));
     out.epoch = ring.epoch;
@@ -183,7 +177,7 @@ Instant KeyExplain::due() const {
 void KeyExplain::close(const port::Turn& turn) {
     closed_ = true;
     for (const Question& question : questions_)
-        turn_down(turn, question.ticket, fail(Code::closed, "this node is stopping; ask another"));
+        port::refuse(turn, question.ticket, fail(Code::closed, "this node is stopping; ask another"));
     questions_.clear();
 }
 
@@ -203,14 +197,14 @@ void KeyExplain::end(const port::Turn& turn) {
 void KeyExplain::conclude(const port::Turn& turn, Question& question) {
     const tables::ServedTable* table = catalogue_.find(question.explanation.table);
     if (table == nullptr)
-        return turn_down(turn, question.ticket, fail(Code::not_found, "the table was dropped meanwhile"));
+        return port::refuse(turn, question.ticket, fail(Code::not_found, "the table was dropped meanwhile"));
     // A message to a node that is down was not received.
     for (port::ExplainedReplica& replica : question.explanation.replicas) {
         replica.state = health_.state(replica.node);
         if (replica.said == Said::silent && replica.state == PeerState::down) replica.said = Said::unreachable;
     }
     compare(*table->resolver.resolver, turn.now.wall, question);
-    turn.effects.key_explained(question.ticket, question.explanation);
+    turn.effects.answer(question.ticket, question.explanation);
 }
 
 void KeyExplain::compare(const ConflictResolver& resolver, WallTime now, Question& question) {

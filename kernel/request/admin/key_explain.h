@@ -30,8 +30,8 @@ public:
           members_(members),
           health_(health) {}
 
-    /// Calls Effects::key_explained or Effects::refuse, now or later.
-    void explain(const port::Turn& turn, const port::AdminRequest& request);
+    /// Calls Effects::answer or Effects::refuse, now or later.
+    void explain(const port::Turn& turn, const port::AdminRequest& request, const port::ExplainKey& call);
     void hear(const port::Turn& turn, NodeId from, const wire::ExplainRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::ExplainResponse& answer);
     /// The connection to a node broke: it will not respond.

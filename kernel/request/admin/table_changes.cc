@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kit/text.h"
+#include "kit/setting_text.h"
 #include "ring/table_rules.h"
 
 namespace ashlar::request {
@@ -37,27 +37,22 @@ Result<void> take_table(ledger::Agreed& state, port::Table& table) {
     return {};
 }
 
-void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error) {
-    port::Failure failure;
-    failure.error = error;
-    failure.retry_safe = error.code != Code::timed_out;  // after a time-out the change may have been made
-    turn.effects.refuse(ticket, failure);
+/// What kit::unsaid_table() leaves open.
+void fill_unsaid(kit::TableSettings& table, const kit::TableSettings& model) {
+    if (table.replication.per_datacentre.empty() && table.replication.replicas == 0)
+        table.replication = model.replication;
+    if (table.read.level == Level::table_default) table.read = model.read;
+    if (table.write.level == Level::table_default) table.write = model.write;
 }
 
 }  // namespace
 
 Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     port::Table table = asked;
-    const port::Table* model = nullptr;
-    for (const port::Table& known : catalogue_.tables()) {
-        if (known.name == "default") model = &known;
-    }
+    const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
     if (table.engine.empty()) table.engine = defaults_.engine;
-    if (table.replication.per_datacentre.empty() && table.replication.replicas == 0)
-        table.replication = model != nullptr ? model->replication : defaults_.replication;
-    if (table.read.level == Level::table_default) table.read = model != nullptr ? model->read : defaults_.read;
-    if (table.write.level == Level::table_default) table.write = model != nullptr ? model->write : defaults_.write;
+    fill_unsaid(table, model != nullptr ? *model->table : defaults_);
     std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
     if (auto good = ring::check_table(table); !good) return good.error();
     if (catalogue_.resolver(table.resolver) == nullptr) {
@@ -91,36 +86,76 @@ Result<void> TableChanges::check_against_ring(const port::Table& table) const {
     return {};
 }
 
-void TableChanges::create(const port::Turn& turn, const port::AdminRequest& request) {
-    auto completed = complete(request.table);
-    if (!completed) return refuse(turn, request.ticket, completed.error());
-    auto table = std::make_shared<port::Table>(std::move(*completed));
-    table->owners_only = request.owners_only.value_or(false);
-    table->blind_puts = request.blind_puts.value_or(true);
-    propose_(
-        turn,
-        [this, table](ledger::Agreed& state) -> Result<void> {
-            if (auto placed = catalogue_.check_placed(state, table->replication); !placed) return placed;
-            return add_table(state, *table);
-        },
-        request.deadline,
-        [this, table, ticket = request.ticket](const port::Turn& later, const Result<void>& outcome) {
-            if (!outcome) return refuse(later, ticket, outcome.error());
-            log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' made, id ", table->id.value),
-                              {{"table", table->name}});
-            later.effects.table_done(ticket, *table);
-        });
+void TableChanges::create(const port::Turn& turn, const port::AdminRequest& request, const port::CreateTable& call) {
+    auto completed = complete(call.table);
+    if (!completed) return port::refuse(turn, request.ticket, completed.error());
+    const auto table = std::make_shared<port::Table>(std::move(*completed));
+    const auto edit = [this, table](ledger::Agreed& state) -> Result<void> {
+        if (auto placed = catalogue_.check_placed(state, table->replication); !placed) return placed;
+        return add_table(state, *table);
+    };
+    const auto done = [this, table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+        log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' made, id ", table->id.value),
+                          {{"table", table->name}});
+        const ledger::Agreed& state = changes_.state().agreed;
+        if (access::is_closed(state, table.get()) && table->readers.empty() && table->writers.empty() &&
+            state.settings.readers.empty() && state.settings.writers.empty())
+            known.notes.push_back(kit::text("nobody may use '", table->name, "' yet: ashlar table grant ", table->name,
+                                            " USER read,write"));
+        later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
+    };
+    if (kit::newest_setting(kit::table_settings, *table) > kit::last_with_fields)
+        return settings_.change_rights(turn, request, false, edit, done);
+    settings_.change(turn, request, edit, done);
 }
 
-void TableChanges::drop(const port::Turn& turn, const port::AdminRequest& request) {
-    auto table = std::make_shared<port::Table>(request.table);
-    propose_(
-        turn, [table](ledger::Agreed& state) { return take_table(state, *table); }, request.deadline,
-        [this, table, ticket = request.ticket](const port::Turn& later, const Result<void>& outcome) {
-            if (!outcome) return refuse(later, ticket, outcome.error());
+Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered) const {
+    const auto table = position_of(state.tables, call.name);
+    if (table == state.tables.end() || table->name != call.name)
+        return fail(Code::not_found, kit::text("there is no table '", View(call.name).substr(0, 64), "'"));
+    altered = *table;
+    if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
+    fill_unsaid(altered, *table);
+    if (auto good = ring::check_table(altered); !good) return good;
+    const Replicator& replicator = catalogue_.replicators().of(state.replicator);
+    if (auto good = replicator.check(altered.replication); !good) return good;
+    for (const Consistency& level : {altered.read, altered.write})
+        if (auto needs = replicator.needs(level, state.ring, altered.replication, catalogue_.seat().datacentre); !needs)
+            return needs.error();
+    const Replication before = table->replication;
+    *table = altered;
+    if (before == altered.replication) return {};
+    table->replication = before;
+    return move_replicas_(state, altered.id, altered.replication);
+}
+
+void TableChanges::alter(const port::Turn& turn, const port::AdminRequest& request, const port::AlterTable& call) {
+    bool is_later = false;
+    for (const auto& [name, text] : call.settings) {
+        const auto* row = kit::setting_named(kit::table_settings, name);
+        if (row != nullptr && row->is_fixed())
+            return port::refuse(turn, request.ticket,
+                                fail(Code::invalid_request, kit::text(name, " is chosen when a table is made")));
+        is_later = is_later || (row != nullptr && row->since > kit::last_with_fields);
+    }
+    const auto table = std::make_shared<port::Table>();
+    const auto edit = [this, call, table](ledger::Agreed& state) { return apply(call, state, *table); };
+    const auto done = [table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+        later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
+    };
+    if (is_later) return settings_.change_rights(turn, request, call.anyway, edit, done);
+    settings_.change(turn, request, edit, done);
+}
+
+void TableChanges::drop(const port::Turn& turn, const port::AdminRequest& request, const port::DropTable& call) {
+    const auto table = std::make_shared<port::Table>();
+    table->name = call.name;
+    settings_.change(
+        turn, request, [table](ledger::Agreed& state) { return take_table(state, *table); },
+        [this, table, ticket = request.ticket](const port::Turn& later, const port::Confirmation&) {
             log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' dropped, id ", table->id.value),
                               {{"table", table->name}});
-            later.effects.table_done(ticket, *table);
+            later.effects.answer(ticket, port::TableChanged{*table});
         });
 }
 

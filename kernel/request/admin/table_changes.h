@@ -1,5 +1,5 @@
-// Creates and drops tables for operators. The members agree on a change (kernel/consensus), and it is durable here
-// before it is used.
+// Creates, alters and drops tables for operators. The members agree on a change (setting_changes.h), and it is durable
+// here before it is used.
 //
 // A table's id is used once. The same store of the ledger removes a dropped table's name and adds it to `dropped`. Then
 // the engine drops its entries. When that is durable, the table leaves the ledger. After a crash in between, the next
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "ledger/changes.h"
+#include "request/admin/setting_changes.h"
 #include "tables/catalogue.h"
 #include "tables/group_commit.h"
 
@@ -17,28 +18,24 @@ namespace ashlar::request {
 
 class TableChanges {
 public:
-    struct Defaults {
-        std::string resolver;
-        std::string engine;
-        Replication replication;
-        Consistency read;
-        Consistency write;
-    };
-    /// Proposes an edit of the agreed state. `deadline` {0}: the usual one.
-    using Propose = std::function<void(const port::Turn&, std::function<Result<void>(ledger::Agreed&)>,
-                                       Instant deadline, ledger::Changes::Then)>;
+    /// Gives a table of the state other replicas, which begins a move.
+    using MoveReplicas = std::function<Result<void>(ledger::Agreed&, TableId, const Replication&)>;
+    /// `defaults`: of a cluster without a table called default.
     TableChanges(tables::Catalogue& catalogue, ledger::Changes& changes, StorageEngine& engine,
-                 tables::GroupCommit& syncs, Log& log, Defaults defaults, Propose propose)
+                 tables::GroupCommit& syncs, Log& log, kit::TableSettings defaults, SettingChanges& settings,
+                 MoveReplicas move_replicas)
         : catalogue_(catalogue),
           changes_(changes),
           engine_(engine),
           syncs_(syncs),
           log_(log),
           defaults_(std::move(defaults)),
-          propose_(std::move(propose)) {}
+          settings_(settings),
+          move_replicas_(std::move(move_replicas)) {}
 
-    void create(const port::Turn& turn, const port::AdminRequest& request);
-    void drop(const port::Turn& turn, const port::AdminRequest& request);
+    void create(const port::Turn& turn, const port::AdminRequest& request, const port::CreateTable& call);
+    void alter(const port::Turn& turn, const port::AdminRequest& request, const port::AlterTable& call);
+    void drop(const port::Turn& turn, const port::AdminRequest& request, const port::DropTable& call);
     /// A newer state is durable here, whoever proposed it. From now on it is used.
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now);
     /// Continues drops that a crash interrupted. Call once, with the first event.
@@ -47,6 +44,7 @@ public:
 private:
     Result<void> check_against_ring(const port::Table& table) const;
     Result<port::Table> complete(const port::Table& asked) const;
+    Result<void> apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered) const;
     void retire(const port::Turn& turn, TableId table);
 
     tables::Catalogue& catalogue_;
@@ -54,8 +52,9 @@ private:
     StorageEngine& engine_;
     tables::GroupCommit& syncs_;
     Log& log_;
-    Defaults defaults_;
-    Propose propose_;
+    kit::TableSettings defaults_;
+    SettingChanges& settings_;
+    MoveReplicas move_replicas_;
 };
 
 }  // namespace ashlar::request

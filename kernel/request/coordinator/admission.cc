@@ -184,6 +184,9 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         op.write_needs = std::move(*needs);
         op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
         op.value.assign(item.value);
+        // The sum of a counter is for those who may read it.
+        if (table.resolver.has_operations() && request.user != nullptr)
+            op.without_values = !access::allows(gate.guard.agreed(), *request.user, kit::right::read, table.table);
         op.ttl = item.has_ttl ? item.ttl : table.table->ttl;
         op.expires = item.expires.value_or(WallTime{0});
         if (item.expires) {

@@ -4,6 +4,7 @@
 // replicas could never agree. Every refusal names the numbers. Loop only.
 #pragma once
 
+#include "access/guard.h"
 #include "ashlar/partitioner.h"
 #include "port/limits.h"
 #include "port/turn.h"
@@ -30,6 +31,7 @@ struct AdmissionContext {
     const tables::EpochFence& fence;
     const RecentRequests& taken;  ///< writes that this node stored as a replica
     tables::PastActors& past;
+    access::Guard& guard;
 };
 
 /// Checks the request as a whole: deadline, table, level, number of items.

@@ -62,6 +62,9 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
         return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)));
     auto table = admit_request(context_, turn, request);
     if (!table) return replies_.refuse(turn, request.ticket, table.error());
+    if (!context_.guard.lets(request, (*table)->position))
+        if (const auto refusal = context_.guard.judge(turn.now, request, (*table)->position))
+            return turn.effects.refuse(request.ticket, *refusal);
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
     if (auto room = ops_.check_room(batch ? request.items.size() : 1); !room) {
         return replies_.refuse(turn, request.ticket, room.error());

@@ -83,7 +83,7 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
                     Given{op.written, op.stamp}, reply_context_);
     reply.item.context = reply_context_;
     reply.found = op.found;
-    reply.sum = op.sum;
+    if (!op.without_values) reply.sum = op.sum;
     reply.stored = true;
     send(turn, op, reply);
 }

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "host/thrift/admin_codec.h"
+#include "host/admin/admin_method.h"
 #include "host/thrift/client_codec.h"
 #include "host/thrift/hot_codec.h"
 
@@ -58,10 +58,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)parse_hello(head->format, payload, hello);
     KnownRing known;
     (void)parse_ring(head->format, payload, known);
-    for (std::size_t i = 0; i < admin_methods; ++i) {
-        AdminRequest request;
-        (void)parse_admin(static_cast<AdminMethod>(i), head->format, payload, request);
-    }
+    // There is no node here: whoever has no right gets no further than the request.
+    AdminInfo no_node;
+    no_node.admit = [](const port::User&, const port::Need&) -> Result<void> { return fail(Code::not_authorized, ""); };
+    for (const AdminMethods& some : admin_methods())
+        for (const AdminMethod* method : some) {
+            const Taken taken = method->take({head->format, head->number, method->name}, payload, {no_node, {}});
+            if (taken.for_node) std::visit([](const auto& call) { must(call.need().rights != 0); }, *taken.for_node);
+        }
     Bytes reply;
     encode_unknown_method(head->format, head->number, head->method, reply);
     must(reply.size() < 300);

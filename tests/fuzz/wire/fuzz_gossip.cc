@@ -40,12 +40,7 @@ class Ears final : public port::Effects {
 public:
     void reply(port::Ticket, const port::Reply&) override { std::abort(); }
     void refuse(port::Ticket, const port::Failure&) override { std::abort(); }
-    void table_done(port::Ticket, const port::Table&) override { std::abort(); }
-    void job_started(port::Ticket, std::uint64_t) override { std::abort(); }
-    void ring_told(port::Ticket, const port::RingReport&) override { std::abort(); }
-    void key_explained(port::Ticket, const port::Explanation&) override { std::abort(); }
-    void checkpoint_told(port::Ticket, const port::Checkpoint&) override { std::abort(); }
-    void checkpoint_read(port::Ticket, View) override { std::abort(); }
+    void answer(port::Ticket, const port::AdminAnswer&) override { std::abort(); }
     bool send(const port::Peer& to, port::Channel, const wire::Message& message) override {
         if (to.address.empty()) std::abort();
         bytes_.clear();

@@ -11,8 +11,6 @@
 namespace ashlar::test {
 namespace {
 
-using Call = port::AdminRequest::Call;
-
 class CheckpointsTest : public testing::Test {
 protected:
     CheckpointsTest() {
@@ -22,22 +20,11 @@ protected:
     }
 
     Answer ask(std::uint64_t number, View after = {}, bool remove = false) {
-        port::AdminRequest request;
-        request.call = Call::checkpoint;
-        request.job = number;
-        request.key = after;
-        request.remove = remove;
-        return node_.administer(request);
+        return node_.administer({port::AskCheckpoint{number, std::string(after), remove}});
     }
     Answer read(std::uint64_t number, View file, std::uint64_t offset, std::uint32_t bytes) {
-        port::AdminRequest request;
-        request.call = Call::read_checkpoint;
-        request.job = number;
-        request.key = file;
-        request.offset = offset;
-        request.bytes = bytes;
-        request.deadline = node_.now.steady + seconds(10);
-        return node_.administer(request);
+        return node_.administer(
+            {port::ReadCheckpoint{number, std::string(file), offset, bytes}, node_.now.steady + seconds(10)});
     }
     std::uint64_t made() {
         const Answer begun = ask(0);

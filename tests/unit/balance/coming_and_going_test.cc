@@ -34,9 +34,7 @@ protected:
     bool counts() const { return View(GetParam()) == "crdt"; }
 
     port::RingReport change(port::RingRequest request) {
-        port::AdminRequest order;
-        order.call = port::AdminRequest::Call::change_ring;
-        order.ring = std::move(request);
+        port::AdminRequest order{port::ChangeRing{std::move(request)}};
         order.deadline = cluster_.at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster_.at(1).ask(order);
         for (int i = 0; i < 500; ++i) {

@@ -19,9 +19,7 @@ protected:
         cluster_->run(seconds(5));
     }
     Answer ask(port::RingRequest request) {
-        port::AdminRequest order;
-        order.call = port::AdminRequest::Call::change_ring;
-        order.ring = std::move(request);
+        port::AdminRequest order{port::ChangeRing{std::move(request)}};
         order.deadline = cluster_->at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster_->at(1).ask(order);
         for (int i = 0; i < 600; ++i) {

@@ -21,9 +21,7 @@ protected:
         return options;
     }
     Answer ask(port::RingRequest request, std::uint32_t node = 1) {
-        port::AdminRequest order;
-        order.call = port::AdminRequest::Call::change_ring;
-        order.ring = std::move(request);
+        port::AdminRequest order{port::ChangeRing{std::move(request)}};
         return administer(order, node);
     }
     Answer administer(port::AdminRequest order, std::uint32_t node = 1) {
@@ -112,15 +110,15 @@ protected:
         return out;
     }
     Leaving() {
-        port::AdminRequest order;
-        order.call = port::AdminRequest::Call::change_ring;
-        order.ring.action = Action::plan;
-        order.ring.leave = {"node 4"};
+        port::AdminRequest order{port::ChangeRing{}};
+        port::RingRequest& ring = std::get<port::ChangeRing>(order.call).ring;
+        ring.action = Action::plan;
+        ring.leave = {"node 4"};
         order.deadline = cluster.at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster.at(1).ask(order);
         cluster.run(milliseconds(100));
-        order.ring.action = Action::commit;
-        order.ring.plan = cluster.at(1).take(ticket).value().ring.value().plan;
+        ring.action = Action::commit;
+        ring.plan = cluster.at(1).take(ticket).value().ring.value().plan;
         (void)cluster.at(1).ask(order);
         cluster.run(milliseconds(50));
         for (int i = 0; i < 100 && !is_joint(); ++i) cluster.run(milliseconds(20));
@@ -259,19 +257,12 @@ TEST_F(RingChangesTest, NothingSetsOutWhileItIsPausedAndCancelGoesBack) {
 }
 
 TEST_F(RingChangesTest, ATableGetsMoreReplicasAndFewer) {
-    port::AdminRequest alter;
-    alter.call = port::AdminRequest::Call::alter_table;
-    alter.table.name = "default";
-    alter.table.replication.replicas = 4;
-    alter.table.read = alter.table.write = Consistency{};
-    alter.keep_ttl = true;
-    const Answer altered = administer(alter);
+    const Answer altered = administer({port::AlterTable{"default", {{"replicas", "4"}}}});
     ASSERT_TRUE(altered.table) << altered.value();
     EXPECT_EQ(altered.table->replication.replicas, 4u);
     settle();
     for (std::uint32_t node = 1; node <= 4; ++node) EXPECT_EQ(held_by(node), 60u) << node;
-    alter.table.replication.replicas = 2;
-    ASSERT_TRUE(administer(alter).table);
+    ASSERT_TRUE(administer({port::AlterTable{"default", {{"replicas", "2"}}}}).table);
     settle();
     cluster_.run(seconds(10));
     std::size_t copies = 0;

@@ -140,10 +140,7 @@ Answer TestCluster::call(std::uint32_t node, port::Request request) {
 }
 
 port::Explanation TestCluster::explain(std::uint32_t node, View key, Duration patience) {
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::explain_key;
-    request.table.name = "default";
-    request.key = key;
+    port::AdminRequest request{port::ExplainKey{"default", Bytes(key)}};
     request.deadline = at(node).now.steady + patience;
     port::Ticket ticket = at(node).ask(request);
     for (int i = 0; i < 1000; ++i) {

@@ -171,6 +171,24 @@ Answer TestNode::call(port::Request request) {
     return *answer;
 }
 
+void TestNode::answer(port::Ticket ticket, const port::AdminAnswer& answer) {
+    Answer& out = answers_[ticket];
+    if (const auto* changed = std::get_if<port::TableChanged>(&answer)) {
+        out.table = changed->table;
+        out.confirmation = changed->confirmation;
+    }
+    if (const auto* changed = std::get_if<port::ClusterChanged>(&answer)) out.confirmation = changed->confirmation;
+    if (const auto* uses = std::get_if<port::UnnamedUses>(&answer)) out.unnamed = *uses;
+    if (const auto* job = std::get_if<port::JobStarted>(&answer)) out.job = job->number;
+    if (const auto* explanation = std::get_if<port::Explanation>(&answer)) out.explanation = *explanation;
+    if (const auto* report = std::get_if<port::RingReport>(&answer)) out.ring = *report;
+    if (const auto* piece = std::get_if<port::CheckpointPiece>(&answer)) out.piece = Bytes(piece->bytes);
+    if (const auto* checkpoint = std::get_if<port::Checkpoint>(&answer)) {
+        out.checkpoint = *checkpoint;
+        out.files.assign(checkpoint->files.begin(), checkpoint->files.end());
+    }
+}
+
 port::Ticket TestNode::ask(port::AdminRequest request) {
     request.ticket = port::Ticket{++tickets_};
     step(&request);

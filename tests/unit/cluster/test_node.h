@@ -43,6 +43,8 @@ struct Answer {
     Bytes page;
     bool has_page = false;
     std::optional<port::Failure> failure;
+    std::optional<port::Confirmation> confirmation;
+    std::optional<port::UnnamedUses> unnamed;
     std::optional<port::Table> table;
     std::optional<port::Explanation> explanation;
     std::optional<port::RingReport> ring;
@@ -72,6 +74,11 @@ struct Casting {
     std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks
     wire::JoinMode join = wire::JoinMode::unset;
 };
+
+/// A new table of this name, as kit::TableSettings has it: three replicas, and quorums.
+inline port::CreateTable new_table(std::string name) {
+    return {{{}, {}, std::move(name)}};
+}
 
 class TestNode final : public port::Effects {
 public:
@@ -138,17 +145,7 @@ public:
     // Effects.
     void reply(port::Ticket ticket, const port::Reply& reply) override;
     void refuse(port::Ticket ticket, const port::Failure& failure) override { answers_[ticket].failure = failure; }
-    void table_done(port::Ticket ticket, const port::Table& table) override { answers_[ticket].table = table; }
-    void job_started(port::Ticket ticket, std::uint64_t job) override { answers_[ticket].job = job; }
-    void key_explained(port::Ticket ticket, const port::Explanation& explanation) override {
-        answers_[ticket].explanation = explanation;
-    }
-    void ring_told(port::Ticket ticket, const port::RingReport& report) override { answers_[ticket].ring = report; }
-    void checkpoint_told(port::Ticket ticket, const port::Checkpoint& checkpoint) override {
-        answers_[ticket].checkpoint = checkpoint;
-        answers_[ticket].files.assign(checkpoint.files.begin(), checkpoint.files.end());
-    }
-    void checkpoint_read(port::Ticket ticket, View bytes) override { answers_[ticket].piece = Bytes(bytes); }
+    void answer(port::Ticket ticket, const port::AdminAnswer& answer) override;
     bool send(const port::Peer& to, port::Channel channel, const wire::Message& message) override;
     struct Said {
         std::string to;

@@ -14,12 +14,7 @@ public:
     TestEffects(GossipCluster& cluster, wire::Sender sender) : cluster_(cluster), sender_(sender) {}
     void reply(port::Ticket, const port::Reply&) override { FAIL(); }
     void refuse(port::Ticket, const port::Failure&) override { FAIL(); }
-    void table_done(port::Ticket, const port::Table&) override { FAIL(); }
-    void job_started(port::Ticket, std::uint64_t) override { FAIL(); }
-    void key_explained(port::Ticket, const port::Explanation&) override { FAIL(); }
-    void ring_told(port::Ticket, const port::RingReport&) override { FAIL(); }
-    void checkpoint_told(port::Ticket, const port::Checkpoint&) override { FAIL(); }
-    void checkpoint_read(port::Ticket, View) override { FAIL(); }
+    void answer(port::Ticket, const port::AdminAnswer&) override { FAIL(); }
     bool send(const port::Peer& to, port::Channel channel, const wire::Message& message) override {
         EXPECT_EQ(channel, port::Channel::background);
         EXPECT_FALSE(to.address.empty());

@@ -316,9 +316,7 @@ TEST(NodeCluster, ATableThatCouldNotBeUsedIsNotMade) {
     cast.datacentres = 2;
     TestCluster cluster(cast);
     auto refused = [&cluster](const port::Table& table) {
-        port::AdminRequest request;
-        request.call = port::AdminRequest::Call::create_table;
-        request.table = table;
+        port::AdminRequest request{port::CreateTable{table}};
         request.deadline = cluster.at(1).now.steady + seconds(5);
         port::Ticket ticket = cluster.at(1).ask(request);
         cluster.run(seconds(1));
@@ -341,9 +339,7 @@ TEST(NodeCluster, ATableThatCouldNotBeUsedIsNotMade) {
 
 TEST(NodeCluster, ATableMadeAtOneNodeIsServedByAll) {
     TestCluster cluster(3);
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::create_table;
-    request.table.name = "extra";
+    port::AdminRequest request{new_table("extra")};
     request.deadline = cluster.at(2).now.steady + seconds(10);
     port::Ticket ticket = cluster.at(2).ask(request);
     cluster.run(seconds(3));

@@ -7,9 +7,7 @@ namespace ashlar::test {
 namespace {
 
 port::Ticket ask_for_table(TestCluster& cluster, const std::string& name) {
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::create_table;
-    request.table.name = name;
+    port::AdminRequest request{new_table(name)};
     request.deadline = cluster.at(1).now.steady + seconds(10);
     return cluster.at(1).ask(request);
 }

@@ -12,19 +12,11 @@
 namespace ashlar::test {
 namespace {
 
-port::AdminRequest table_request(port::AdminRequest::Call call, const char* name) {
-    port::AdminRequest request;
-    request.call = call;
-    request.table.name = name;
-    request.table.replication.replicas = 0;
-    request.table.read = request.table.write = Consistency{};
-    return request;
-}
 Answer create(TestNode& stage, const char* name) {
-    return stage.administer(table_request(port::AdminRequest::Call::create_table, name));
+    return stage.administer({port::CreateTable{{kit::unsaid_table(), {}, name}}});
 }
 Answer drop(TestNode& stage, const char* name) {
-    return stage.administer(table_request(port::AdminRequest::Call::drop_table, name));
+    return stage.administer({port::DropTable{name}});
 }
 Answer put_in(TestNode& stage, View table, View key, View value) {
     port::Request request = TestNode::put_request(key, value);
@@ -37,17 +29,11 @@ Answer get_in(TestNode& stage, View table, View key) {
     return stage.call(request);
 }
 
-port::AdminRequest alter_request(const char* name) {
-    port::AdminRequest request = table_request(port::AdminRequest::Call::alter_table, name);
-    request.keep_ttl = true;
-    return request;
-}
-
 TEST(NodeTables, ATableCanRefuseBlindPuts) {
     TestNode stage;
-    port::AdminRequest make = table_request(port::AdminRequest::Call::create_table, "carts");
-    make.blind_puts = false;
-    const Answer made = stage.administer(make);
+    port::CreateTable make{{kit::unsaid_table(), {}, "carts"}};
+    make.table.blind_puts = false;
+    const Answer made = stage.administer({make});
     ASSERT_TRUE(made.table) << made.value();
     EXPECT_FALSE(made.table->blind_puts);
     const auto put = [&](View key, View context, bool overwrite) {
@@ -85,12 +71,9 @@ TEST(NodeTables, ATableCanRefuseBlindPuts) {
     EXPECT_TRUE(answers.items[0].error);
     EXPECT_FALSE(answers.items[1].error);
     // Other changes keep it, and it can be taken back.
-    port::AdminRequest alter = alter_request("carts");
-    alter.table.read = Consistency{Level::one, 0};
-    ASSERT_TRUE(stage.administer(alter).table);
+    ASSERT_TRUE(stage.administer({port::AlterTable{"carts", {{"read", "one"}}}}).table);
     EXPECT_FALSE(put("cart", {}, false).ok());
-    alter.blind_puts = true;
-    EXPECT_TRUE(stage.administer(alter).table->blind_puts);
+    EXPECT_TRUE(stage.administer({port::AlterTable{"carts", {{"blind-puts", "true"}}}}).table->blind_puts);
     EXPECT_TRUE(put("cart", {}, false).ok());
     EXPECT_TRUE(put_in(stage, "default", "cart", "value").ok());
 }
@@ -260,7 +243,7 @@ TEST(NodeTables, ADropThatACrashInterruptedIsFinishedByTheNextStart) {
     TestNode stage;
     create(stage, "t");
     put_in(stage, "t", "k", "v");
-    port::AdminRequest request = table_request(port::AdminRequest::Call::drop_table, "t");
+    port::AdminRequest request{port::DropTable{"t"}};
     stage.step(&request);
     ASSERT_TRUE(stage.run_one(port::WorkQueue::ledger));
     EXPECT_EQ(stage.ledger->state().dropped.size(), 1u);
@@ -287,7 +270,7 @@ TEST(NodeTables, AStoreInDoubtIsTriedAgainUntilItHolds) {
     create(stage, "t");
     // The second sync of a store is that of the directory: the new file has its name, but a crash may undo that.
     stage.disk.fail_nth_sync(2);
-    port::AdminRequest request = table_request(port::AdminRequest::Call::drop_table, "t");
+    port::AdminRequest request{port::DropTable{"t"}};
     request.ticket = port::Ticket{1'000};
     stage.step(&request);
     ASSERT_TRUE(stage.run_one(port::WorkQueue::ledger));
@@ -362,8 +345,7 @@ TEST(NodeUpkeep, TombstonesMayGoAfterTheGraceAndNotBefore) {
 
 TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
     TestNode stage;
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::scrub;
+    port::AdminRequest request{port::Scrub{}};
     Answer answer = stage.administer(request);
     ASSERT_TRUE(answer.ok());
     ASSERT_NE(answer.job, 0u);
@@ -377,12 +359,10 @@ TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
 
 TEST(NodeErrands, AScrubIsCancelledBetweenItsSlices) {
     TestNode stage;
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::scrub;
+    port::AdminRequest request{port::Scrub{}};
     auto begun = stage.take(stage.ask(request));
     ASSERT_TRUE(begun && begun->job != 0);
-    request.call = port::AdminRequest::Call::cancel_errand;
-    request.job = begun->job;
+    request.call = port::CancelJob{begun->job};
     EXPECT_TRUE(stage.administer(request).ok());
     ASSERT_EQ(stage.node->jobs().size(), 1u);
     EXPECT_EQ(stage.node->jobs()[0].state, node::AdminJob::State::cancelled);
@@ -390,8 +370,7 @@ TEST(NodeErrands, AScrubIsCancelledBetweenItsSlices) {
 
 TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
     TestNode stage;
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::scrub;
+    port::AdminRequest request{port::Scrub{}};
     auto scrub = [&] {
         stage.administer(request);
         stage.settle();
@@ -421,8 +400,7 @@ TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
     stage.disk.judge([](const sim::Call& call) -> std::optional<Code> {
         return call.kind == sim::CallKind::create ? std::optional(Code::no_space) : std::nullopt;
     });
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::scrub;
+    port::AdminRequest request{port::Scrub{}};
     stage.administer(request);
     stage.settle();
     auto healing = [&] { return stage.node->jobs().front().scrub.bad.at(0).healing; };
@@ -437,22 +415,17 @@ TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
 
 TEST(NodeErrands, RefuseWhatCannotBegin) {
     TestNode stage;
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::repair;
-    request.table.name = "nosuch";
+    port::AdminRequest request{port::Repair{"nosuch"}};
     auto why = [&] { return stage.administer(request).failure; };
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::not_found);
-    request.table.name = "default";
-    request.tokens = TokenRange{9, 8};
+    request.call = port::Repair{"default", TokenRange{9, 8}};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::invalid_request);
-    request.tokens = TokenRange{};
-    request.datacentre = "elsewhere";
+    request.call = port::Repair{"default", {}, "elsewhere"};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::invalid_request);
-    request.call = port::AdminRequest::Call::cancel_errand;
-    request.job = 7;
+    request.call = port::CancelJob{7};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::not_found);
     EXPECT_TRUE(stage.node->jobs().empty());

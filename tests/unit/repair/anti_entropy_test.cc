@@ -138,10 +138,7 @@ TEST(AntiEntropy, EqualReplicasExchangeSumsAndWriteNothing) {
 
 /// Another table with the same owners.
 TableId add_table(TestCluster& cluster, const std::string& name) {
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::create_table;
-    request.table.name = name;
-    request.table.replication.replicas = 3;
+    port::AdminRequest request{new_table(name)};
     request.deadline = cluster.at(1).now.steady + seconds(10);
     const port::Ticket ticket = cluster.at(1).ask(request);
     cluster.run(seconds(2));

@@ -27,12 +27,7 @@ class Lanes final : public port::Effects {
 public:
     void reply(port::Ticket, const port::Reply&) override {}
     void refuse(port::Ticket, const port::Failure&) override {}
-    void table_done(port::Ticket, const port::Table&) override {}
-    void job_started(port::Ticket, std::uint64_t) override {}
-    void key_explained(port::Ticket, const port::Explanation&) override {}
-    void ring_told(port::Ticket, const port::RingReport&) override {}
-    void checkpoint_told(port::Ticket, const port::Checkpoint&) override {}
-    void checkpoint_read(port::Ticket, View) override {}
+    void answer(port::Ticket, const port::AdminAnswer&) override {}
     bool send(const port::Peer&, port::Channel, const wire::Message&) override { return false; }
     void run(port::WorkQueue, port::WorkId id, Work& work, Instant) override { queue.emplace_back(id, &work); }
     void wake_at(Instant) override {}

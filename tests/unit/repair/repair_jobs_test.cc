@@ -6,23 +6,18 @@
 namespace ashlar::test {
 namespace {
 
-port::AdminRequest table_request(TestNode& stage, port::AdminRequest::Call call, const std::string& name) {
-    port::AdminRequest request;
-    request.call = call;
-    request.table.name = name;
-    request.deadline = stage.now.steady + seconds(10);
-    return request;
+port::AdminRequest in_time(TestNode& stage, port::AdminCall call) {
+    return {std::move(call), stage.now.steady + seconds(10)};
 }
 
 TEST(ExchangeOrders, AnOrderGoesOnThoughTheEpochChangesMeanwhile) {
     TestCluster cluster(3);
     TestNode& stage = cluster.at(1);
     for (int i = 0; i < 20; ++i) ASSERT_TRUE(cluster.put(1, "key " + std::to_string(i), "value", all).ok());
-    port::AdminRequest repair = table_request(stage, port::AdminRequest::Call::repair, "default");
-    repair.tokens = TokenRange{};
+    port::AdminRequest repair = in_time(stage, port::Repair{"default"});
     const port::Ticket begun = stage.ask(repair);
     cluster.run(milliseconds(1));
-    const port::Ticket made = stage.ask(table_request(stage, port::AdminRequest::Call::create_table, "extra"));
+    const port::Ticket made = stage.ask(in_time(stage, new_table("extra")));
     cluster.run(seconds(30));
     ASSERT_TRUE(stage.take(made)->table);
     const std::uint64_t number = stage.take(begun)->job;
@@ -35,19 +30,18 @@ TEST(ExchangeOrders, AnOrderGoesOnThoughTheEpochChangesMeanwhile) {
 }
 
 /// Compares a table, and sends `end` while the first partition is in progress, so that the job ends early.
-node::AdminJob ended_by(TestCluster& cluster, port::AdminRequest end) {
+node::AdminJob ended_by(TestCluster& cluster, port::AdminCall end) {
     TestNode& stage = cluster.at(1);
-    const port::Ticket made = stage.ask(table_request(stage, port::AdminRequest::Call::create_table, "extra"));
+    const port::Ticket made = stage.ask(in_time(stage, new_table("extra")));
     cluster.run(seconds(2));
     EXPECT_TRUE(stage.take(made)->table);
     cluster.hold_back("hash_response");
-    port::AdminRequest verify = table_request(stage, port::AdminRequest::Call::repair, "extra");
-    verify.dry_run = true;
+    port::AdminRequest verify = in_time(stage, port::Repair{"extra", {}, {}, false, true});
     const port::Ticket begun = stage.ask(verify);
     cluster.run(milliseconds(100));
-    const std::uint64_t number = end.job = stage.take(begun)->job;
-    end.deadline = stage.now.steady + seconds(10);
-    stage.ask(end);
+    const std::uint64_t number = stage.take(begun)->job;
+    if (auto* cancel = std::get_if<port::CancelJob>(&end)) cancel->job = number;
+    stage.ask(in_time(stage, end));
     cluster.run(seconds(1));
     cluster.let_go();
     cluster.run(seconds(10));
@@ -58,8 +52,7 @@ node::AdminJob ended_by(TestCluster& cluster, port::AdminRequest end) {
 
 TEST(ExchangeOrders, ACancelledOrderTellsWhatItLeft) {
     TestCluster cluster(3);
-    const node::AdminJob job =
-        ended_by(cluster, table_request(cluster.at(1), port::AdminRequest::Call::cancel_errand, ""));
+    const node::AdminJob job = ended_by(cluster, port::CancelJob{});
     EXPECT_EQ(job.state, node::AdminJob::State::cancelled);
     EXPECT_EQ(job.repair.partitions_done, 1u);
     EXPECT_GT(job.repair.partitions, 1u);
@@ -67,8 +60,7 @@ TEST(ExchangeOrders, ACancelledOrderTellsWhatItLeft) {
 
 TEST(ExchangeOrders, AnOrderOfATableThatIsDroppedSaysSo) {
     TestCluster cluster(3);
-    const node::AdminJob job =
-        ended_by(cluster, table_request(cluster.at(1), port::AdminRequest::Call::drop_table, "extra"));
+    const node::AdminJob job = ended_by(cluster, port::DropTable{"extra"});
     EXPECT_NE(job.repair.problem.find("the table was dropped"), std::string::npos) << job.repair.problem;
 }
 
@@ -79,7 +71,7 @@ TEST(ExchangeOrders, AVerifyOfManyTablesAsksLittleAndCountsEachPartition) {
     constexpr int tables = 40;
     for (int i = 0; i < tables; ++i) {
         const std::string name = "table" + std::to_string(i);
-        const port::Ticket made = stage.ask(table_request(stage, port::AdminRequest::Call::create_table, name));
+        const port::Ticket made = stage.ask(in_time(stage, new_table(name)));
         cluster.run(seconds(1));
         ASSERT_TRUE(stage.take(made)->table);
         port::Request put = TestNode::put_request("key", "value");
@@ -94,8 +86,7 @@ TEST(ExchangeOrders, AVerifyOfManyTablesAsksLittleAndCountsEachPartition) {
     cluster.call(1, put);
     cluster.isolate(1, false);
     const std::uint64_t before = cluster.said("hash_request");
-    port::AdminRequest verify = table_request(stage, port::AdminRequest::Call::repair, "");
-    verify.dry_run = true;
+    port::AdminRequest verify = in_time(stage, port::Repair{"", {}, {}, false, true});
     const port::Ticket begun = stage.ask(verify);
     cluster.run(seconds(5));
     const std::uint64_t number = stage.take(begun)->job;

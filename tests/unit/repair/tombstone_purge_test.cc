@@ -64,9 +64,7 @@ TEST(SafeDeletes, TablesThatComeMeanwhileKeepNoneOfThem) {
     ASSERT_TRUE(remove(cluster, 1, "key").ok());
     const WallTime written = cluster.at(1).now.wall;
     for (int i = 0; i < 12; ++i) {
-        port::AdminRequest request;
-        request.call = port::AdminRequest::Call::create_table;
-        request.table.name = "extra-" + std::to_string(i);
+        port::AdminRequest request{new_table("extra-" + std::to_string(i))};
         request.deadline = cluster.at(1).now.steady + seconds(10);
         const port::Ticket ticket = cluster.at(1).ask(request);
         cluster.run(milliseconds(1'500));  // more often than a proof needs to become valid

@@ -143,19 +143,15 @@ TEST(KeyExplain, ATombstoneIsShownAsOne) {
 
 TEST(KeyExplain, AMissingTableAnEmptyKeyAndAStoppingNodeAreRefused) {
     TestNode stage;
-    port::AdminRequest request;
-    request.call = port::AdminRequest::Call::explain_key;
-    request.table.name = "nosuch";
-    request.key = "key";
+    port::AdminRequest request{port::ExplainKey{"nosuch", "key"}};
     Answer answer = stage.administer(request);
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.failure->error.code, Code::not_found);
-    request.table.name = "default";
-    request.key = "";
+    request.call = port::ExplainKey{"default", ""};
     answer = stage.administer(request);
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.failure->error.code, Code::invalid_request);
-    request.key = "key";
+    request.call = port::ExplainKey{"default", "key"};
     request.deadline = stage.now.steady + seconds(1);
     port::Ticket open = stage.ask(request);
     stage.step(port::StopAsked{});

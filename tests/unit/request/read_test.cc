@@ -84,12 +84,10 @@ TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
 
 TEST(Reading, ATableHasItsOwnLevels) {
     TestCluster cluster(3);
-    port::AdminRequest create;
-    create.call = port::AdminRequest::Call::create_table;
-    create.table.name = "fast";
-    create.table.replication.replicas = 3;
-    create.table.read = Consistency{Level::one, 0};
-    create.table.write = Consistency{Level::all, 0};
+    port::CreateTable wanted = new_table("fast");
+    wanted.table.read = Consistency{Level::one, 0};
+    wanted.table.write = Consistency{Level::all, 0};
+    port::AdminRequest create{wanted};
     create.deadline = cluster.at(1).now.steady + seconds(10);
     port::Ticket ticket = cluster.at(1).ask(create);
     cluster.run(seconds(3));
@@ -117,13 +115,10 @@ TEST(Reading, ATableHasItsOwnLevels) {
 
 /// Makes a table at node 1; `owners_only` as the setting says.
 Answer create_table(TestCluster& cluster, const char* name, bool owners_only) {
-    port::AdminRequest make;
-    make.deadline = cluster.at(1).now.steady + seconds(10);
-    make.table.name = name;
-    make.table.replication.replicas = 3;
+    port::CreateTable make = new_table(name);
     make.table.read = make.table.write = Consistency{};
-    make.owners_only = owners_only;
-    const port::Ticket ticket = cluster.at(1).ask(make);
+    make.table.owners_only = owners_only;
+    const port::Ticket ticket = cluster.at(1).ask({make, cluster.at(1).now.steady + seconds(10)});
     cluster.run(seconds(3));
     return cluster.at(1).take(ticket).value();
 }
@@ -237,9 +232,7 @@ TEST(Reading, NobodyStandsInWhereTheTableWasDropped) {
     for (std::uint32_t other : {2u, 3u}) cluster.silence(1, other);
     port::Ticket ticket = cluster.at(1).send(TestNode::order_of(port::Call::get, "key"));
     cluster.run(milliseconds(200));  // by now all owners were asked
-    port::AdminRequest drop;
-    drop.call = port::AdminRequest::Call::drop_table;
-    drop.table.name = "default";
+    port::AdminRequest drop{port::DropTable{"default"}};
     drop.deadline = cluster.at(4).now.steady + seconds(5);
     (void)cluster.at(4).ask(drop);
     cluster.run(seconds(1));
@@ -269,17 +262,14 @@ TEST(Reading, LevelAnyIsForWrites) {
         EXPECT_EQ(answer.failure->error.code, Code::invalid_request);
         EXPECT_NE(answer.value().find("quorum"), std::string::npos) << "it says what is possible: " << answer.value();
     }
-    port::AdminRequest create;
-    create.call = port::AdminRequest::Call::create_table;
-    create.table.name = "extra";
+    port::CreateTable create = new_table("extra");
     create.table.read = any;
-    create.deadline = stage.now.steady + seconds(5);
-    Answer made = stage.administer(create);
+    Answer made = stage.administer({create, stage.now.steady + seconds(5)});
     ASSERT_FALSE(made.ok());
     EXPECT_EQ(made.failure->error.code, Code::invalid_request);
     create.table.read = {};
     create.table.write = any;
-    EXPECT_TRUE(stage.administer(create).ok());
+    EXPECT_TRUE(stage.administer({create, stage.now.steady + seconds(5)}).ok());
 }
 
 TEST(Reading, EachSlowReplicaIsCoveredByOneOther) {
@@ -309,9 +299,7 @@ TEST(Reading, ItEndsWhenItsTableIsDroppedUnderIt) {
     get.table = "short";
     get.deadline = cluster.at(1).now.steady + seconds(30);
     const port::Ticket ticket = cluster.at(1).send(get);
-    port::AdminRequest drop;
-    drop.call = port::AdminRequest::Call::drop_table;
-    drop.table.name = "short";
+    port::AdminRequest drop{port::DropTable{"short"}};
     drop.deadline = cluster.at(1).now.steady + seconds(10);
     cluster.at(1).ask(drop);
     cluster.run(seconds(5));

@@ -142,11 +142,10 @@ TEST(Writing, WhatLooksFirstMakesDoWithThoseThatAnswer) {
 
 TEST(Writing, WhatLooksFirstDoesNotWaitOutTheSilent) {
     TestCluster cluster(3);
-    port::AdminRequest create;
-    create.call = port::AdminRequest::Call::create_table;
-    create.table.name = "eager";
-    create.table.read = all;
-    create.table.write = one;
+    port::CreateTable wanted = new_table("eager");
+    wanted.table.read = all;
+    wanted.table.write = one;
+    port::AdminRequest create{wanted};
     create.deadline = cluster.at(1).now.steady + seconds(10);
     port::Ticket made = cluster.at(1).ask(create);
     cluster.run(seconds(3));

@@ -371,10 +371,9 @@ TEST(Healing, ATableWithOneReplicaIsInTheWayOnlyIfItHasEntriesHere) {
     for (const bool is_used : {false, true}) {
         TestCluster cluster(3);
         TestNode& ill = cluster.at(1);
-        port::AdminRequest request;
-        request.call = port::AdminRequest::Call::create_table;
-        request.table.name = "scratch";
-        request.table.replication.replicas = 1;
+        port::CreateTable wanted = new_table("scratch");
+        wanted.table.replication.replicas = 1;
+        port::AdminRequest request{wanted};
         request.deadline = ill.now.steady + seconds(10);
         const port::Ticket ticket = ill.ask(request);
         cluster.run(seconds(2));

@@ -32,18 +32,21 @@ public:
         if (const auto* node_request = std::get_if<const port::Request*>(&event)) return serve(**node_request);
         if (const auto* node_request = std::get_if<const port::AdminRequest*>(&event)) administer(**node_request);
     }
-    port::AdminRequest heard;  ///< the last request; its views are no longer valid
+    port::AdminRequest heard;  ///< the last request
     Duration left{0};          ///< time until its deadline
 
 private:
     void administer(const port::AdminRequest& node_request) {
-        using Call = port::AdminRequest::Call;
         heard = node_request;
         left = node_request.deadline - now().steady;
-        if (node_request.call != Call::scrub && node_request.call != Call::repair &&
-            node_request.call != Call::cancel_errand)
-            return answers_.table_done(node_request.ticket, node_request.table);
-        answers_.job_started(node_request.ticket, 41 + node_request.job);
+        const port::Ticket ticket = node_request.ticket;
+        const port::AdminCall& call = node_request.call;
+        if (const auto* create = std::get_if<port::CreateTable>(&call))
+            return answers_.answer(ticket, port::TableChanged{create->table});
+        if (std::holds_alternative<port::DropTable>(call) || std::holds_alternative<port::AlterTable>(call))
+            return answers_.answer(ticket, port::TableChanged{});
+        const auto* cancel = std::get_if<port::CancelJob>(&call);
+        answers_.answer(ticket, port::JobStarted{41 + (cancel != nullptr ? cancel->job : 0)});
     }
     void serve(const port::Request& node_request) {
         if (node_request.call == port::Call::put) {
@@ -79,11 +82,14 @@ protected:
           client_handler_(calls_, node_,
                           ClientInfo{[] { return HelloFacts{"v", "c", 0, "n", Epoch{7}, 1, 2, 3, 4, "p"}; },
                                      [this]() -> const Ring& { return ring_; },
-                                     [this]() -> const std::vector<std::string>& { return addresses_; }},
+                                     [this]() -> const std::vector<std::string>& { return addresses_; },
+                                     [](const port::User&) { return UserFacts{}; }},
                           {}),
           admin_handler_(
               calls_, node_,
               AdminInfo{
+                  [](const port::User&, const port::Need&) { return Result<void>{}; },
+                  [this]() -> const ledger::State& { return state_; },
                   [this](bool) {
                       StatusFacts f;
                       f.ring = &ring_;
@@ -92,7 +98,6 @@ protected:
                                     {"never_renamed", 6}};
                       return f;
                   },
-                  [this]() -> const std::vector<port::Table>& { return tables_; },
                   [this]() -> const std::vector<Config::Entry>& { return entries_; },
                   [] { return std::vector<PluginStatus>{}; }, [this] { return errands_; },
                   [this](const std::string& table) -> Result<OwnershipFacts> {
@@ -104,7 +109,7 @@ protected:
                   }}),
           clients_(ListenerContext{reactor_, client_handler_, budget_, meter_, log_}, "clients", {}),
           admin_(ListenerContext{reactor_, admin_handler_, budget_, meter_, log_}, "admin", {}) {
-        ring_.epoch = Epoch{7};
+        ring_.epoch = state_.agreed.ring.epoch = Epoch{7};
         ring_.members = {Member{NodeId{1}, "dc", "r", 1}};
         ring_.claims = {Claim{0, NodeId{1}}, Claim{1, NodeId{1}}};
         addresses_ = {"here:1"};
@@ -147,7 +152,8 @@ protected:
     AnsweringNode node_;
     Ring ring_;
     std::vector<std::string> addresses_;
-    std::vector<port::Table> tables_;
+    ledger::State state_;
+    std::vector<port::Table>& tables_ = state_.agreed.tables;
     JobFacts errands_;
     std::vector<Config::Entry> entries_{{"a.b", "1", "default"}};
     Metrics meter_;
@@ -311,6 +317,29 @@ TEST_F(HandlerTest, ATableIsMadeInTheTimeThatItsClientWaits) {
     EXPECT_THROW(admin->create_table(created, create), thrift::StoreError);
 }
 
+TEST_F(HandlerTest, TheFieldsOfAlterTableBecomeTheTextsOfSetTable) {
+    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TBinaryProtocol>(admin_port_);
+    thrift::CreateTableRequest alter;
+    thrift::CreateTableResponse altered;
+    alter.name = "t";
+    alter.replicas = 2;
+    alter.__set_ttl_s(0);
+    alter.__set_blind_puts(true);
+    admin->alter_table(altered, alter);
+    EXPECT_EQ(std::get<port::AlterTable>(node_.heard.call).settings,
+              (kit::SettingTexts{{"replicas", "2"}, {"ttl", "0s"}, {"blind-puts", "true"}}));
+    thrift::SetTableRequest set;
+    set.create = true;
+    set.settings.resize(1);
+    set.settings[0].name = "readers";
+    set.settings[0].text = "bob,ann";
+    admin->set_table(altered, set);
+    ASSERT_EQ(altered.table.settings.size(), 1u);
+    EXPECT_EQ(altered.table.settings[0].text, "ann,bob");
+    set.settings[0].name = "compression";
+    EXPECT_THROW(admin->set_table(altered, set), thrift::StoreError) << "no table is made without a setting";
+}
+
 TEST_F(HandlerTest, TakesOrdersForLongWorkAndTellsHowFarItIs) {
     auto admin = client<thrift::AshlarAdminClient, wire::protocol::TCompactProtocol>(admin_port_);
     thrift::ErrandResponse begun;
@@ -321,14 +350,15 @@ TEST_F(HandlerTest, TakesOrdersForLongWorkAndTellsHowFarItIs) {
     repair.__set_dry_run(true);
     admin->repair(begun, repair);
     EXPECT_EQ(begun.errand, 41);
-    EXPECT_EQ(node_.heard.table.name, "t");
-    EXPECT_EQ(node_.heard.tokens, (TokenRange{0, 255}));
-    EXPECT_EQ(node_.heard.datacentre, "east");
-    EXPECT_TRUE(node_.heard.dry_run && !node_.heard.as_first);
+    const auto heard = std::get<port::Repair>(node_.heard.call);
+    EXPECT_EQ(heard.table, "t");
+    EXPECT_EQ(heard.tokens, (TokenRange{0, 255}));
+    EXPECT_EQ(heard.datacentre, "east");
+    EXPECT_TRUE(heard.dry_run && !heard.as_first);
     repair.__set_first("0x00000000000001");
     EXPECT_THROW(admin->repair(begun, repair), thrift::StoreError);
     admin->scrub(begun, {});
-    EXPECT_EQ(node_.heard.call, port::AdminRequest::Call::scrub);
+    EXPECT_TRUE(std::holds_alternative<port::Scrub>(node_.heard.call));
     thrift::CancelErrandRequest cancel;
     cancel.errand = 1;
     admin->cancel_errand(begun, cancel);

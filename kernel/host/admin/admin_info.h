@@ -1,7 +1,7 @@
-// Encodes and decodes every call of the admin API, in both protocols, with Thrift's generated code. Pure. Only this
-// codec uses the generated admin structs.
+// What operators can read of this node without a step of it: for the admin API, the console and monitoring.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,57 +13,13 @@
 #include "host/config/config.h"
 #include "host/metrics.h"
 #include "host/plugins/plugin_registry.h"
-#include "host/thrift/read_outcome.h"
-#include "host/thrift/reply_to.h"
+#include "ledger/ledger.h"
 #include "node/admin_job.h"
-#include "port/checkpoint.h"
-#include "port/explanation.h"
-#include "port/request.h"
+#include "port/admin_calls.h"
 #include "ring/shares.h"
 #include "wire/message.h"
 
 namespace ashlar::host {
-
-enum class AdminMethod : std::uint8_t {
-    unknown,
-    status,
-    create_table,
-    describe_tables,
-    drop_table,
-    config,
-    plugins,
-    scrub,
-    explain_key,
-    repair,
-    errands,
-    cancel_errand,
-    ownership,
-    checkpoint,
-    read_checkpoint,
-    alter_table,
-    change_ring,
-    open_console
-};
-inline constexpr std::size_t admin_methods = 18;  ///< including unknown
-
-AdminMethod admin_method(View name);
-View method_name(AdminMethod method);
-
-/// The fields of all admin requests; each method uses some of them.
-struct AdminRequest {
-    bool counters = false;  ///< status
-    bool clients = false;   ///< status
-    std::string name;       ///< describe_tables, drop_table, ownership
-    port::Table table;      ///< create_table, alter_table
-    std::string key;        ///< explain_key, with its table in `name`; read_checkpoint; checkpoint
-    Duration timeout{0};    ///< explain_key, create_table, drop_table; 0: the default
-    /// repair, with its table in `name`, cancel_errand, checkpoint, read_checkpoint, alter_table, change_ring
-    port::AdminRequest node_request;
-    std::uint64_t errand = 0;  ///< errands; 0: all
-    Result<void> verdict;      ///< why a field was refused
-};
-
-ReadOutcome parse_admin(AdminMethod method, WireFormat format, View payload, AdminRequest& out);
 
 /// Another node, or this one, as this node sees it.
 struct NodeStatus {
@@ -122,6 +78,7 @@ struct StatusFacts {
     std::uint32_t incarnation = 0;
     std::int64_t uptime_s = 0;
     std::string state;
+    Epoch epoch;  ///< of the agreed state
     const Ring* ring = nullptr;
     std::vector<std::string> addresses;
     EngineStats engine;
@@ -170,22 +127,21 @@ struct PluginStatus {
     bool used = false;
 };
 
-void encode_status(const ReplyTo& to, const StatusFacts& facts, Bytes& out);
-/// `table_sizes`: how much data this node has of each table, if its engine reports it.
-void encode_tables(const ReplyTo& to, const std::vector<const port::Table*>& tables,
-                   const std::optional<TableSizes>& table_sizes, Bytes& out);
-/// The reply to create_table, alter_table or drop_table, as to.method says.
-void encode_table_done(const ReplyTo& to, const port::Table& table, Bytes& out);
-void encode_ownership(const ReplyTo& to, const OwnershipFacts& facts, Bytes& out);
-void encode_config(const ReplyTo& to, const std::vector<Config::Entry>& entries, Bytes& out);
-void encode_console_link(const ReplyTo& to, const ConsoleLink& link, Bytes& out);
-void encode_plugins(const ReplyTo& to, const std::vector<PluginStatus>& plugins, Bytes& out);
-/// The reply to scrub, repair or cancel_errand, as to.method says.
-void encode_job_started(const ReplyTo& to, std::uint64_t errand, Bytes& out);
-void encode_jobs(const ReplyTo& to, const JobFacts& facts, Bytes& out);
-void encode_ring_report(const ReplyTo& to, const port::RingReport& report, Bytes& out);
-void encode_checkpoint(const ReplyTo& to, const port::Checkpoint& checkpoint, Bytes& out);
-void encode_checkpoint_piece(const ReplyTo& to, View bytes, Bytes& out);
-void encode_explanation(const ReplyTo& to, const port::Explanation& explanation, Bytes& out);
+/// Called on the loop; references are valid until the node's next step.
+struct AdminInfo {
+    /// access::Guard::admit
+    std::function<Result<void>(const port::User&, const port::Need&)> admit;
+    std::function<const ledger::State&()> state;
+    std::function<StatusFacts(bool counters)> status;
+    std::function<const std::vector<Config::Entry>&()> config;
+    std::function<std::vector<PluginStatus>()> plugins;
+    std::function<JobFacts()> errands;
+    std::function<Result<OwnershipFacts>(const std::string& table)> ownership;
+    std::function<std::optional<TableSizes>()> table_sizes;
+    std::function<Result<ConsoleLink>(const port::User&)> open_console{};
+    std::function<std::vector<ClientCertificate>()> clients{};
+
+    const std::vector<port::Table>& tables() const { return state().agreed.tables; }
+};
 
 }  // namespace ashlar::host

@@ -1,11 +1,7 @@
-// Encodes the reply to explain_key.
-#include "AshlarAdmin.h"
-#include "ashlar_constants.h"
-#include "host/thrift/admin_codec.h"
+// The method explain_key: who holds what of one key.
+#include "host/admin/method_kinds.h"
 #include "host/thrift/request_options.h"
-#include "host/thrift/struct_codec.h"
 #include "kit/context.h"
-#include "kit/text.h"
 #include "member/down_verdict.h"
 
 namespace ashlar::host {
@@ -111,13 +107,11 @@ thrift::ExplainedReplica described(const port::ExplainedReplica& from, const Nam
     return out;
 }
 
-}  // namespace
+Result<port::AdminCall> explain_call(const thrift::ExplainKeyRequest& asked) {
+    return port::AdminCall(port::ExplainKey{asked.table, asked.key});
+}
 
-void encode_explanation(const ReplyTo& to, const port::Explanation& explanation, Bytes& out) {
-    thrift::AshlarAdmin_explain_key_result outcome;
-    outcome.__isset.success = true;
-    thrift::ExplainKeyResponse& answer = outcome.success;
-    answer.status = thrift::g_ashlar_constants.STATUS_OK;
+void tell_explained(const port::Explanation& explanation, thrift::ExplainKeyResponse& answer) {
     answer.table = explanation.table_name;
     answer.resolver = explanation.resolver;
     answer.token = kit::hex16(explanation.token);
@@ -129,7 +123,14 @@ void encode_explanation(const ReplyTo& to, const port::Explanation& explanation,
     for (const port::ExplainedReplica& replica : explanation.replicas)
         answer.replicas.push_back(described(replica, names));
     answer.joined = described(explanation.joined, names);
-    write_message(to, message_reply, outcome, out);
 }
+
+/// A node that takes more than two seconds to report its copy of one key is not healthy.
+constexpr AskedOfNode explain_method{"explain_key", &Api::explain_key, &explain_call, &tell_explained, seconds(2)};
+constexpr const AdminMethod* explain_list[] = {&explain_method};
+
+}  // namespace
+
+const AdminMethods explain_methods = explain_list;
 
 }  // namespace ashlar::host

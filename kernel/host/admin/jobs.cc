@@ -1,9 +1,7 @@
-// Encodes the replies about admin jobs.
-#include "AshlarAdmin.h"
-#include "ashlar_constants.h"
-#include "host/thrift/admin_codec.h"
-#include "host/thrift/struct_codec.h"
-#include "kit/text.h"
+// The methods about long work: scrub, repair, errands, cancel_errand.
+#include <charconv>
+
+#include "host/admin/method_kinds.h"
 
 namespace ashlar::host {
 namespace {
@@ -120,32 +118,52 @@ thrift::ErrandReport described(const AdminJob& from, const JobFacts& facts) {
     return out;
 }
 
-template <class Outcome>
-void encode_begun(const ReplyTo& to, std::uint64_t errand, Bytes& out) {
-    Outcome outcome;
-    outcome.__isset.success = true;
-    outcome.success.status = thrift::g_ashlar_constants.STATUS_OK;
-    outcome.success.errand = number(errand);
-    write_message(to, message_reply, outcome, out);
+/// A token, as 16 hex digits.
+Result<void> take_token(std::string_view what, const std::string& from, Token& into) {
+    auto [end, error] = std::from_chars(from.data(), from.data() + from.size(), into, 16);
+    if (from.size() == 16 && error == std::errc{} && end == from.data() + from.size()) return {};
+    return fail(Code::invalid_request, kit::text(what, " '", from, "' is not a token of 16 hex digits"));
 }
+
+Result<port::AdminCall> repair_call(const thrift::RepairRequest& asked) {
+    port::Repair out{asked.table, {}, asked.datacentre, asked.as_first, asked.dry_run};
+    if (asked.__isset.first)
+        if (auto taken = take_token("first", asked.first, out.tokens.first); !taken) return taken.error();
+    if (asked.__isset.last)
+        if (auto taken = take_token("last", asked.last, out.tokens.last); !taken) return taken.error();
+    return port::AdminCall(std::move(out));
+}
+
+Result<port::AdminCall> scrub_call(const thrift::ScrubRequest&) {
+    return port::AdminCall(port::Scrub{});
+}
+
+Result<port::AdminCall> cancel_call(const thrift::CancelErrandRequest& asked) {
+    return port::AdminCall(port::CancelJob{static_cast<std::uint64_t>(asked.errand)});
+}
+
+void tell_job(const port::JobStarted& job, thrift::ErrandResponse& answer) {
+    answer.errand = number(job.number);
+}
+
+Result<void> tell_jobs(const Asking& asking, const thrift::ErrandsRequest& asked, thrift::ErrandsResponse& answer) {
+    const auto wanted = static_cast<std::uint64_t>(asked.errand);
+    const JobFacts facts = asking.node.errands();
+    for (const AdminJob& job : facts.errands)
+        if (wanted == 0 || job.number == wanted) answer.errands.push_back(described(job, facts));
+    if (wanted == 0 || !answer.errands.empty()) return {};
+    return fail(Code::not_found, kit::text("this node has no job ", wanted,
+                                           ": a node forgets old jobs, and all of them when it restarts"));
+}
+
+constexpr AskedOfNode scrub_method{"scrub", &Api::scrub, &scrub_call, &tell_job};
+constexpr AskedOfNode repair_method{"repair", &Api::repair, &repair_call, &tell_job};
+constexpr AskedOfNode cancel_method{"cancel_errand", &Api::cancel_errand, &cancel_call, &tell_job};
+constexpr AnsweredHere jobs_method{"errands", &Api::errands, kit::right::status, "see jobs", &tell_jobs};
+constexpr const AdminMethod* job_list[] = {&scrub_method, &repair_method, &cancel_method, &jobs_method};
 
 }  // namespace
 
-void encode_job_started(const ReplyTo& to, std::uint64_t errand, Bytes& out) {
-    if (to.method == method_name(AdminMethod::repair))
-        encode_begun<thrift::AshlarAdmin_repair_result>(to, errand, out);
-    else if (to.method == method_name(AdminMethod::cancel_errand))
-        encode_begun<thrift::AshlarAdmin_cancel_errand_result>(to, errand, out);
-    else
-        encode_begun<thrift::AshlarAdmin_scrub_result>(to, errand, out);
-}
-
-void encode_jobs(const ReplyTo& to, const JobFacts& facts, Bytes& out) {
-    thrift::AshlarAdmin_errands_result outcome;
-    outcome.__isset.success = true;
-    outcome.success.status = thrift::g_ashlar_constants.STATUS_OK;
-    for (const AdminJob& errand : facts.errands) outcome.success.errands.push_back(described(errand, facts));
-    write_message(to, message_reply, outcome, out);
-}
+const AdminMethods job_methods = job_list;
 
 }  // namespace ashlar::host

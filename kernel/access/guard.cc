@@ -1,0 +1,175 @@
+#include "access/guard.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace ashlar::access {
+namespace {
+
+constexpr std::int64_t second_ns = 1'000'000'000;
+
+port::Failure failure_of(Error error) {
+    port::Failure out;
+    out.error = std::move(error);
+    return out;
+}
+
+}  // namespace
+
+Guard::Guard(const ledger::Changes& changes, Log& log, Meter& meter)
+    : changes_(changes),
+      audit_(changes, log),
+      refused_(meter.metric("ashlar_not_authorized_total",
+                            "Requests and calls that were refused for want of a right, or for a revoked certificate.")),
+      counted_(meter.metric("ashlar_unnamed_uses_total",
+                            "Requests and calls that would be refused if the table or the cluster were closed.")),
+      limited_(
+          meter.metric("ashlar_over_table_limit_total", "Requests that were refused by the limit of their table.")) {
+    follow();
+}
+
+void Guard::set_own(OwnSecurity own) {
+    own_ = std::move(own);
+    follow();
+}
+
+void Guard::follow() {
+    const ledger::Agreed& state = agreed();
+    obeys_ = state.epoch();
+    ++generation_;
+    lacks_.clear();
+    revoked_ = kit::Revocations(state.settings.revoked);
+    revoked_.add(own_.revoked);
+    named_ = named_users(state);
+    has_rules_ = has_rules(state);
+    std::map<TableId, const port::Table*> tables;
+    std::set<TableId> with_limit;
+    for (const port::Table& table : state.tables) {
+        tables[table.id] = &table;
+        if (table.requests_a_second != 0) with_limit.insert(table.id);
+    }
+    is_idle_ = !has_rules_ && revoked_.empty() && with_limit.empty();
+    std::erase_if(used_until_ns_, [&](const auto& one) { return !with_limit.contains(one.first); });
+    unnamed_.forget([&](const std::string& name, TableId id, kit::Rights right) {
+        const auto found = tables.find(id);
+        const port::Table* table = found == tables.end() ? nullptr : found->second;
+        const bool is_dropped = id.value != 0 && table == nullptr;
+        return !has_rules_ || is_dropped || (granted(state, port::User{{name, {}, {}}}, table) & right) != 0;
+    });
+}
+
+void Guard::connected(const Now& now, const port::User& user) {
+    if (!check_certificate(now, user) || user.name().empty()) return;
+    if (!user.is_node) unnamed_.connected(now.steady, user.name());
+    audit_.daily(now.steady, "connection", user, "has connected with certificate " + user.certificate.serial);
+}
+
+Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
+    if (!revoked_.has(user.certificate)) return {};
+    refused_.add();
+    audit_.refused(now.steady, user, kit::text("certificate ", user.certificate.serial, " was revoked"));
+    return fail(Code::not_authorized, revoked_.sentence(user.certificate));
+}
+
+void Guard::work_out(const port::User& user) {
+    // No user has a comma in its name.
+    const bool is_named = std::ranges::binary_search(named_, user.name());
+    const auto [known, is_new] = lacks_.try_emplace(user.is_node ? "," : is_named ? user.name() : "");
+    std::vector<kit::Rights>& lacks = known->second;
+    if (is_new) {
+        lacks.reserve(agreed().tables.size());
+        for (const port::Table& table : agreed().tables) {
+            const kit::Rights has = has_rules_ ? granted(agreed(), user, &table) : kit::right::all;
+            lacks.push_back((kit::right::all & ~has) | (table.requests_a_second != 0 ? limited : 0));
+        }
+    }
+    user.by_table = lacks.data();
+    user.known_in = generation_;
+}
+
+template <class What>
+Result<void> Guard::lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
+                            What what) {
+    if (lacks == kit::right::none || !has_rules_) return {};
+    const View name = table != nullptr ? View(table->name) : View();
+    if (!is_closed(agreed(), table)) {
+        counted_.add();
+        for (const kit::NamedRight& right : kit::named_rights) {
+            if ((lacks & right.bit) == 0) continue;
+            if (!unnamed_.count(now.steady, user, table != nullptr ? table->id : TableId{}, right.bit)) continue;
+            audit_.daily(now.steady, "unnamed", user,
+                         kit::text("uses the right ", right.name, " to ", name.empty() ? "the cluster" : "table ", name,
+                                   " without having been granted it"));
+        }
+        return {};
+    }
+    refused_.add();
+    const std::string words = what();
+    audit_.refused(now.steady, user, "may not " + words);
+    const std::string help =
+        user.name().empty()
+            ? kit::text("That needs the right ", kit::rights_text(lacks),
+                        ": connect with TLS, and with a certificate that has a name (ashlar keys client NAME)")
+            : "An administrator allows it: " + kit::grant_command(user.name(), lacks, name);
+    return fail(Code::not_authorized, kit::text(name_words(user), " may not ", View(words).substr(0, 200), ". ", help));
+}
+
+std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& request, std::size_t position) {
+    const port::Table& table = agreed().tables[position];
+    if (request.user != nullptr) {
+        const port::User& user = *request.user;
+        if (user.known_in != generation_) {
+            if (auto good = check_certificate(now, user); !good) return failure_of(good.error());
+            work_out(user);
+        }
+        const kit::Rights lacks =
+            user.by_table[position] & needs[static_cast<std::size_t>(request.call)] & kit::right::all;
+        const auto what = [&] {
+            const char* verb = lacks == kit::right::read    ? "read"
+                               : lacks == kit::right::write ? "write to"
+                                                            : "read and write";
+            return kit::text(verb, " '", table.name, "'");
+        };
+        if (auto good = lacking(now, user, lacks, &table, what); !good) return failure_of(good.error());
+    }
+    return over_limit(now.steady, table, std::max<std::size_t>(request.items.size(), 1));
+}
+
+/// Each request uses up its part of a second, and what was not used in the last second is left. A batch is let in as
+/// long as anything is left, so that none is too large for the limit; those that follow it wait longer.
+std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& table, std::size_t requests) {
+    if (table.requests_a_second == 0) return std::nullopt;
+    const std::int64_t now_ns = now.us * 1000, each_ns = second_ns / table.requests_a_second;
+    const auto count = static_cast<std::int64_t>(requests);
+    std::int64_t& used = used_until_ns_.try_emplace(table.id, now_ns - second_ns).first->second;
+    used = std::max(used, now_ns - second_ns);
+    if (used + each_ns <= now_ns) {
+        used += each_ns * count;
+        return std::nullopt;
+    }
+    limited_.add();
+    port::Failure out = failure_of(
+        fail(Code::overloaded, kit::text("table '", table.name, "' takes ", table.requests_a_second,
+                                         " requests a second at each node, and gets more here. Ask less often, or: "
+                                         "ashlar table alter ",
+                                         table.name, " --requests-a-second NUMBER")));
+    // Not sooner than in 10 ms, or a client that obeys would cost as much as if it were served.
+    out.retry_after = milliseconds(std::max<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10));
+    return out;
+}
+
+Result<void> Guard::admit(const Now& now, const port::User& user, const port::Need& need) {
+    if (auto good = check_certificate(now, user); !good) return good;
+    const bool is_of_table = (need.rights & (kit::right::read | kit::right::write)) != 0;
+    const port::Table* table = is_of_table ? table_named(agreed(), need.table) : nullptr;
+    if (is_of_table && table == nullptr) return {};  // the call says that there is none
+    const kit::Rights lacks = need.rights & ~granted(agreed(), user, table);
+    return lacking(now, user, lacks, table, [&] { return need.what; });
+}
+
+bool Guard::allows(const port::User& user, kit::Rights rights, const port::Table* table) const {
+    return !revoked_.has(user.certificate) && access::allows(agreed(), user, rights, table);
+}
+
+}  // namespace ashlar::access

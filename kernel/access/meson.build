@@ -1,0 +1,1 @@
+kernel_sources += files('audit.cc', 'guard.cc', 'rights.cc', 'unnamed_uses.cc')

@@ -1,0 +1,29 @@
+// Who may do what by the agreed state (docs/security.md). Pure.
+//
+// A right that a user was not granted is refused only where the table or the cluster is closed: `named-only`.
+#pragma once
+
+#include "ledger/agreed.h"
+#include "port/user.h"
+
+namespace ashlar::access {
+
+/// All names and revocations together: the agreed state travels in one message.
+inline constexpr std::size_t names_bytes_max = 256 * 1024;
+
+/// What was granted for the cluster and all tables, and for `table` unless that is nullptr.
+kit::Rights granted(const ledger::Agreed& state, const port::User& user, const port::Table* table);
+/// `table`: nullptr for the rights to the cluster.
+bool is_closed(const ledger::Agreed& state, const port::Table* table);
+bool allows(const ledger::Agreed& state, const port::User& user, kit::Rights rights, const port::Table* table);
+/// Who was granted anything, sorted.
+kit::Names named_users(const ledger::Agreed& state);
+/// Whether uses by others are counted or refused.
+bool has_rules(const ledger::Agreed& state);
+/// nullptr: there is none.
+const port::Table* table_named(const ledger::Agreed& state, View name);
+/// Leaves out revocations of certificates that have long ended. Fails with invalid_request on an entry that is none,
+/// and if all names together are too many.
+Result<void> tidy_names(ledger::Agreed& state, WallTime now);
+
+}  // namespace ashlar::access

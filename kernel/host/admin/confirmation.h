@@ -1,0 +1,17 @@
+// What the methods that change tables and rights answer with alike.
+#pragma once
+
+#include "ashlar_admin_types.h"
+#include "port/admin_calls.h"
+
+namespace ashlar::host {
+
+template <class Response>
+void tell_confirmation(const port::Confirmation& from, Response& answer) {
+    answer.__isset.confirmation = from.members != 0 || !from.notes.empty();
+    answer.confirmation.members = static_cast<std::int32_t>(from.members);
+    answer.confirmation.unconfirmed = from.unconfirmed;
+    answer.confirmation.notes = from.notes;
+}
+
+}  // namespace ashlar::host

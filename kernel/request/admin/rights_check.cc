@@ -1,0 +1,140 @@
+#include "request/admin/rights_check.h"
+
+#include <algorithm>
+
+#include "kit/quantity.h"
+
+namespace ashlar::request {
+namespace {
+
+/// "a, b, c, and 7 more"
+std::string some_of(const std::vector<std::string>& items) {
+    constexpr std::size_t most = 10;
+    std::string out;
+    for (std::size_t i = 0; i < std::min(items.size(), most); ++i) out += (i == 0 ? "" : ", ") + items[i];
+    return items.size() > most ? kit::text(out, ", and ", items.size() - most, " more") : out;
+}
+
+Error would_harm(std::string why) {
+    return fail(Code::conflict, std::move(why));
+}
+
+port::User user_called(const std::string& name) {
+    return port::User{{name, {}, {}}};
+}
+
+/// Whether the change closes what is in use now.
+bool closes_any(const RightsChange& change) {
+    if (change.next.settings.named_only && !change.before.settings.named_only) return true;
+    if (change.next.settings.tables_named_only && !change.before.settings.tables_named_only) return true;
+    return std::ranges::any_of(change.before.tables, [&](const port::Table& table) {
+        const port::Table* next = access::table_named(change.next, table.name);
+        return next != nullptr && access::is_closed(change.next, next) && !access::is_closed(change.before, &table);
+    });
+}
+
+/// Tables that say so themselves from now on, new ones too.
+std::vector<const port::Table*> newly_named_only(const RightsChange& change) {
+    std::vector<const port::Table*> out;
+    for (const port::Table& table : change.next.tables) {
+        const port::Table* before = access::table_named(change.before, table.name);
+        if (table.named_only && (before == nullptr || !before->named_only)) out.push_back(&table);
+    }
+    return out;
+}
+
+std::vector<std::string> open_members(const Survey& members) {
+    std::vector<std::string> out;
+    for (const auto& [name, answer] : members.answers)
+        if (!answer.requires_tls) out.push_back(name);
+    return out;
+}
+
+Result<void> check_users(const RightsChange& change) {
+    if (!change.members.silent.empty())
+        return would_harm(kit::text(some_of(change.members.silent),
+                                    " did not say who would be refused there. Try again when all nodes are up, or "
+                                    "add --anyway"));
+    std::vector<std::string> refused;
+    std::string grant;
+    for (const port::UnnamedUse& use : change.members.uses(change.next)) {
+        const port::Table* table = access::table_named(change.next, use.table);
+        const port::User user = user_called(use.user);
+        if (access::allows(change.next, user, use.right, table)) continue;
+        if (!access::allows(change.before, user, use.right, access::table_named(change.before, use.table))) continue;
+        refused.push_back(kit::text(use.user.empty() ? "somebody without a name at " + use.address : use.user, " (",
+                                    kit::rights_text(use.right), use.table.empty() ? "" : " ", use.table, ", ",
+                                    kit::written_seconds(use.ago.us / 1'000'000), " ago)"));
+        if (grant.empty() && !use.user.empty()) grant = " (" + kit::grant_command(use.user, use.right, use.table) + ")";
+    }
+    if (!refused.empty())
+        return would_harm(kit::text("this would refuse ", some_of(refused), ". Grant it", grant, ", or add --anyway"));
+    if (access::has_rules(change.before)) return {};
+    const kit::Names named = access::named_users(change.next);
+    for (const std::string& user : change.members.users())
+        if (user != change.by.name() && !std::ranges::binary_search(named, user)) refused.push_back(user);
+    if (refused.empty()) return {};
+    return would_harm(kit::text("this might refuse ", some_of(refused),
+                                ": uses are counted from the first grant on. Grant first, see `ashlar rights "
+                                "--unnamed`, then close; or add --anyway"));
+}
+
+Result<void> check_revoked_members(const RightsChange& change) {
+    const kit::Revocations before(change.before.settings.revoked), next(change.next.settings.revoked);
+    std::vector<std::string> leaving;
+    for (const auto& [name, answer] : change.members.answers) {
+        const kit::CertificateId certificate{answer.name, answer.serial, answer.issuer};
+        if (next.has(certificate) && !before.has(certificate)) leaving.push_back(name);
+    }
+    std::size_t lost = leaving.size();
+    for (const std::string& name : change.members.silent) {
+        const kit::CertificateId by_name{name, {}, {}};
+        if (next.has(by_name) && !before.has(by_name)) leaving.push_back(name);
+        ++lost;
+    }
+    if (leaving.empty()) return {};
+    const bool has_majority = 2 * (change.members.members() - lost) > change.members.members();
+    if (has_majority && change.anyway) return {};
+    return would_harm(kit::text(some_of(leaving), " would leave the cluster",
+                                has_majority ? "" : ", and too few nodes would be left to agree on anything",
+                                ". Only its file was stolen? First: ashlar keys renew ", leaving.front(),
+                                ", give it the new file, and revoke again", has_majority ? ". Else add --anyway" : ""));
+}
+
+std::vector<std::string> notes_on(const RightsChange& change) {
+    std::vector<std::string> out;
+    const kit::Names before = access::named_users(change.before);
+    const std::set<std::string> known = change.members.users();
+    for (const std::string& user : access::named_users(change.next))
+        if (!std::ranges::binary_search(before, user) && !known.contains(user) && out.size() < 10)
+            out.push_back(kit::text("granted, but no '", user, "' has connected lately",
+                                    known.empty() ? "" : ". Known: ", some_of({known.begin(), known.end()})));
+    if (!newly_named_only(change).empty() && !change.next.settings.named_only)
+        out.push_back(
+            "everybody may still alter, drop and back up tables: `ashlar cluster alter --named-only` ends that");
+    const std::vector<std::string> open = open_members(change.members);
+    if (!open.empty() && !std::ranges::includes(change.before.settings.revoked, change.next.settings.revoked))
+        out.push_back(some_of(open) + " lets in everybody who comes without TLS: set security.mode to required there");
+    return out;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> check_rights(const RightsChange& change) {
+    const bool closes = closes_any(change);
+    const std::vector<std::string> open = open_members(change.members);
+    if (!open.empty() && (closes || !newly_named_only(change).empty()))
+        return would_harm(some_of(open) +
+                          " has security.mode off or both, so whoever comes without TLS could act as a node: set it to "
+                          "required there first");
+    if (!change.anyway && access::allows(change.before, change.by, kit::right::admin, nullptr) &&
+        !access::allows(change.next, change.by, kit::right::admin, nullptr))
+        return would_harm(kit::text("you (", change.by.name(), ") would be no administrator: ",
+                                    kit::grant_command(change.by.name(), kit::right::admin, {}), ", or add --anyway"));
+    if (closes && !change.anyway)
+        if (auto known = check_users(change); !known) return known.error();
+    if (auto stay = check_revoked_members(change); !stay) return stay.error();
+    return notes_on(change);
+}
+
+}  // namespace ashlar::request

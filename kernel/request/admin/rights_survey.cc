@@ -1,0 +1,137 @@
+#include "request/admin/rights_survey.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "wire/codec.h"
+
+namespace ashlar::request {
+namespace {
+
+constexpr Duration survey_patience = seconds(2);
+/// Before a member is asked again; it doubles each time.
+constexpr Duration survey_pause = milliseconds(25);
+
+}  // namespace
+
+std::vector<port::UnnamedUse> Survey::uses(const ledger::Agreed& state) const {
+    std::map<TableId, std::string> tables{{TableId{}, ""}};
+    for (const port::Table& table : state.tables) tables[table.id] = table.name;
+    std::map<std::tuple<std::string, std::string, kit::Rights>, port::UnnamedUse> sums;
+    for (const auto& [member, answer] : answers)
+        for (const wire::CountedUse& use : answer.uses) {
+            const auto table = tables.find(use.table);
+            if (table == tables.end()) continue;
+            const port::UnnamedUse one{use.user, table->second, use.right, use.times, use.ago, use.address};
+            const auto [sum, is_new] = sums.try_emplace({one.user, one.table, one.right}, one);
+            if (is_new) continue;
+            const std::uint64_t times = sum->second.times + one.times;
+            if (one.ago < sum->second.ago) sum->second = one;
+            sum->second.times = times;
+        }
+    std::vector<port::UnnamedUse> out;
+    for (auto& [what, sum] : sums) out.push_back(std::move(sum));
+    return out;
+}
+
+std::set<std::string> Survey::users() const {
+    std::set<std::string> out;
+    for (const auto& [member, answer] : answers) out.insert(answer.users.begin(), answer.users.end());
+    return out;
+}
+
+std::string RightsSurvey::name_of(NodeId node) const {
+    if (const wire::RosterEntry* entry = members_.entry(node)) return entry->name;
+    const std::vector<ledger::Address>& noted = changes_.state().addresses;
+    const auto note = std::ranges::find(noted, node, &ledger::Address::node);
+    return note != noted.end() && !note->name.empty() ? note->name : kit::hex16(node.value);
+}
+
+wire::RightsResponse RightsSurvey::own(Instant now, const wire::RightsRequest& asked) const {
+    const access::OwnSecurity& own = guard_.own();
+    const kit::CertificateId& certificate = own.certificate;
+    wire::RightsResponse out{
+        asked.ref, guard_.obeys(), own.requires_tls, certificate.name, certificate.serial, certificate.issuer, {}, {}};
+    if (!asked.with_users) return out;
+    out.uses = guard_.unnamed().uses(now);
+    out.users = guard_.unnamed().users();
+    return out;
+}
+
+void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline, Then then) {
+    const Instant now = turn.now.steady;
+    // Start with the time, so that no answer to a question from before a restart matches.
+    ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
+    const ledger::State& state = changes_.state();
+    // Half of the time is left for what follows.
+    const Duration half{deadline.us == 0 ? survey_patience.us : (deadline - now).us / 2};
+    Question& question = questions_.emplace_back(Question{{wire::Ref{ref_}, state.agreed.epoch(), with_users},
+                                                          now + std::min(survey_patience, half),
+                                                          now,
+                                                          survey_pause,
+                                                          {},
+                                                          {},
+                                                          std::move(then)});
+    question.found.answers[state.name] = own(now, question.request);
+    for (const Member& member : state.agreed.members()) {
+        if (member.node == state.node || std::ranges::binary_search(state.agreed.move.dead, member.node)) continue;
+        const wire::RosterEntry* entry = members_.entry(member.node);
+        if (entry != nullptr && !wire::is_known(question.request, entry->protocol_max))
+            question.found.older.push_back(entry->name);
+        else if (entry == nullptr || members_.state(member.node) == PeerState::down)
+            question.found.silent.push_back(name_of(member.node));
+        else
+            question.awaited.insert(member.node);
+    }
+    go_on(turn);
+}
+
+void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsRequest& asked) {
+    if (changes_.state().agreed.member(from) == nullptr) return;
+    if (guard_.obeys() < asked.epoch) return states_.catch_up(turn, from);
+    (void)turn.effects.send(members_.peer(from, port::Channel::link), port::Channel::link, own(turn.now.steady, asked));
+}
+
+void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsResponse& answer) {
+    for (Question& question : questions_) {
+        if (question.request.ref.value != answer.ref.value || answer.epoch < question.request.epoch) continue;
+        if (question.awaited.erase(from) == 0) return;
+        // While a node takes the place of another one, both have one name.
+        if (!question.found.answers.emplace(name_of(from), answer).second)
+            question.found.answers.emplace(kit::hex16(from.value), answer);
+        return go_on(turn);
+    }
+}
+
+void RightsSurvey::go_on(const port::Turn& turn) {
+    const Instant now = turn.now.steady;
+    std::list<Question> ended;
+    due_ = port::never;
+    for (auto next = questions_.begin(); next != questions_.end();) {
+        const auto at = next++;
+        if (at->awaited.empty() || at->until <= now || is_closed_) {
+            ended.splice(ended.end(), questions_, at);
+            continue;
+        }
+        if (at->again <= now) {
+            for (const NodeId node : at->awaited)
+                (void)turn.effects.send(members_.peer(node, port::Channel::link), port::Channel::link, at->request);
+            at->again = now + at->pause;
+            at->pause = Duration{at->pause.us * 2};
+        }
+        due_ = std::min({due_, at->again, at->until});
+    }
+    // Last, since whoever hears the outcome may ask again.
+    for (Question& question : ended) {
+        for (const NodeId node : question.awaited) question.found.silent.push_back(name_of(node));
+        std::ranges::sort(question.found.silent);
+        question.then(turn, question.found);
+    }
+}
+
+void RightsSurvey::close(const port::Turn& turn) {
+    is_closed_ = true;
+    go_on(turn);
+}
+
+}  // namespace ashlar::request

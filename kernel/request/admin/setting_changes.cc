@@ -1,0 +1,96 @@
+#include "request/admin/setting_changes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kit/setting_text.h"
+#include "request/admin/rights_check.h"
+
+namespace ashlar::request {
+namespace {
+
+Result<void> apply_to_cluster(const port::AlterCluster& call, ledger::Agreed& state) {
+    for (const auto& [name, texts] : call.tables) {
+        const auto table = std::ranges::find(state.tables, name, &port::Table::name);
+        if (table == state.tables.end())
+            return fail(Code::not_found, kit::text("there is no table '", View(name).substr(0, 64), "'"));
+        for (const auto& [setting, text] : texts) {
+            const auto* row = kit::setting_named(kit::table_settings, setting);
+            if (row != nullptr && (row->since <= kit::last_with_fields || row->is_fixed()))
+                return fail(Code::invalid_request, kit::text(setting, " cannot be changed together with the cluster"));
+        }
+        if (auto applied = kit::apply_texts(kit::table_settings, texts, *table); !applied) return applied;
+    }
+    return kit::apply_texts(kit::cluster_settings, call.settings, state.settings);
+}
+
+}  // namespace
+
+bool SettingChanges::has_room(const port::Turn& turn, port::Ticket ticket) const {
+    if (!survey_.is_full()) return true;
+    port::refuse(turn, ticket,
+                 fail(Code::overloaded,
+                      kit::text(RightsSurvey::surveys_max, " calls about rights wait for other nodes: try again")));
+    return false;
+}
+
+void SettingChanges::change(const port::Turn& turn, const port::AdminRequest& request, Edit edit, Done done) {
+    ledger::Changes::Then then = [ticket = request.ticket, done = std::move(done)](const port::Turn& later,
+                                                                                   const Result<void>& outcome) {
+        outcome ? done(later, {}) : port::refuse(later, ticket, outcome.error());
+    };
+    guard_.audit().follow(turn, request, edit, then);
+    propose_(turn, std::move(edit), request.deadline, std::move(then));
+}
+
+void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequest& request, bool anyway, Edit edit,
+                                   Done done) {
+    if (guard_.agreed().epoch().value == 0)
+        return port::refuse(turn, request.ticket,
+                            fail(Code::unavailable, "there is no ring yet: `ashlar status` says why"));
+    if (!has_room(turn, request.ticket)) return;
+    survey_.ask(turn, true, request.deadline, [=, this](const port::Turn& asked, const Survey& members) {
+        if (!members.older.empty())
+            return port::refuse(asked, request.ticket,
+                                fail(Code::unsupported, members.older.front() +
+                                                            " runs 0.6.0 or older, which does not know this setting "
+                                                            "and would let everybody in: upgrade it first"));
+        const auto notes = std::make_shared<std::vector<std::string>>();
+        // Judged on the state that it is made of, which another operator may have changed meanwhile.
+        Edit checked = [=, now = asked.now.wall](ledger::Agreed& state) -> Result<void> {
+            const ledger::Agreed before = state;
+            if (auto edited = edit(state); !edited) return edited;
+            if (auto tidy = access::tidy_names(state, now); !tidy) return tidy;
+            auto found = check_rights({before, state, members, request.user, anyway});
+            if (!found) return found.error();
+            *notes = std::move(*found);
+            return {};
+        };
+        change(asked, request, std::move(checked), [=, this](const port::Turn& agreed, const port::Confirmation&) {
+            survey_.ask(agreed, false, request.deadline, [=](const port::Turn& last, const Survey& obeying) {
+                done(last, {static_cast<std::uint32_t>(obeying.members()), obeying.silent, *notes});
+            });
+        });
+    });
+}
+
+void SettingChanges::alter_cluster(const port::Turn& turn, const port::AdminRequest& request,
+                                   const port::AlterCluster& call) {
+    change_rights(
+        turn, request, call.anyway, [call](ledger::Agreed& state) { return apply_to_cluster(call, state); },
+        [this, ticket = request.ticket](const port::Turn& later, port::Confirmation confirmation) {
+            later.effects.answer(ticket, port::ClusterChanged{guard_.agreed().settings, std::move(confirmation)});
+        });
+}
+
+void SettingChanges::tell_unnamed(const port::Turn& turn, const port::AdminRequest& request) {
+    if (!has_room(turn, request.ticket)) return;
+    survey_.ask(turn, true, request.deadline,
+                [this, ticket = request.ticket](const port::Turn& later, const Survey& members) {
+                    const ledger::Agreed& state = guard_.agreed();
+                    later.effects.answer(
+                        ticket, port::UnnamedUses{members.uses(state), members.silent, access::has_rules(state)});
+                });
+}
+
+}  // namespace ashlar::request
