@@ -7,33 +7,13 @@
 
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
+#include "kit/setting_text.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
 namespace {
 
-constexpr std::array<std::string_view, 11> level_names = {
-    "default", "", "one", "two", "three", "quorum", "all", "local_one", "local_quorum", "each_quorum", "any"};
-
-std::optional<std::int32_t> number(std::string_view text) {
-    auto out = parse_number(text, 0, std::numeric_limits<std::int32_t>::max());
-    return out ? std::optional(static_cast<std::int32_t>(*out)) : std::nullopt;
-}
-
-/// A level by name, or a number of replicas.
-std::optional<Failure> consistency_of(const std::string& text, const char* flag, thrift::Consistency& out) {
-    if (auto count = number(text)) {
-        out.level = thrift::g_ashlar_constants.LEVEL_COUNT;
-        out.__set_replicas(*count);
-        return std::nullopt;
-    }
-    auto level = level_of(text);
-    if (!level)
-        return misused(std::string(flag) + " " + text +
-                       " is not a level: one two three quorum all local_one local_quorum each_quorum any, or a number");
-    out.level = *level;
-    return std::nullopt;
-}
+constexpr const auto& level_names = kit::Form<Consistency>::names;
 
 }  // namespace
 
@@ -127,47 +107,6 @@ std::optional<Failure> finish_context(const std::string& typed, std::string& out
     if (!bytes)
         return misused("\"" + typed + "\" is not base64: give it as `ashlar get --show-context` or --json printed it");
     out = *bytes;
-    return std::nullopt;
-}
-
-std::optional<Failure> finish_table(const TypedTable& typed, thrift::CreateTableRequest& out) {
-    out.name = typed.name;
-    if (auto count = number(typed.replicas)) {
-        out.__set_replicas(*count);
-    } else if (!typed.replicas.empty()) {
-        std::vector<thrift::ReplicationEntry> entries;
-        std::string_view rest = typed.replicas;
-        while (!rest.empty()) {
-            std::string_view part = rest.substr(0, rest.find(','));
-            rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-            part = trimmed(part);
-            auto sign = part.find('=');
-            auto replicas = sign == std::string_view::npos ? std::nullopt : number(part.substr(sign + 1));
-            if (sign == 0 || !replicas)
-                return misused("--replicas " + typed.replicas + " is neither a number nor like east=3,west=2");
-            thrift::ReplicationEntry entry;
-            entry.__set_datacentre(std::string(part.substr(0, sign)));
-            entry.__set_replicas(*replicas);
-            entries.push_back(entry);
-        }
-        out.__set_per_datacentre(entries);
-    }
-    if (!typed.resolver.empty()) out.__set_resolver(typed.resolver);
-    if (!typed.engine.empty()) out.__set_engine(typed.engine);
-    std::optional<std::int64_t> ttl;
-    if (auto bad = finish_ttl(typed.ttl, ttl)) return bad;
-    if (ttl) out.__set_ttl_s(*ttl);
-    thrift::Consistency read, write;
-    if (!typed.read.empty()) {
-        if (auto bad = consistency_of(typed.read, "--read", read)) return bad;
-        out.__set_read_consistency(read);
-    }
-    if (!typed.write.empty()) {
-        if (auto bad = consistency_of(typed.write, "--write", write)) return bad;
-        out.__set_write_consistency(write);
-    }
-    if (typed.owners_only) out.__set_owners_only(*typed.owners_only);
-    if (typed.blind_puts) out.__set_blind_puts(*typed.blind_puts);
     return std::nullopt;
 }
 

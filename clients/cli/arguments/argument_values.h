@@ -23,11 +23,6 @@ struct TypedCommon {
     std::string endpoints = "127.0.0.1:7311", admin = "127.0.0.1:7312", timeout, keys;
     bool json = false, hex = false;
 };
-/// A table to create, as typed.
-struct TypedTable {
-    std::string name, replicas, resolver, engine, ttl, read, write;
-    std::optional<bool> owners_only{}, blind_puts{};
-};
 
 /// LEVEL_* of a name such as "quorum"; nothing for an unknown one.
 std::optional<std::int32_t> level_of(std::string_view name);
@@ -37,6 +32,5 @@ std::optional<Failure> finish_common(const TypedCommon& typed, Common& out);
 std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::RequestOptions& out);
 std::optional<Failure> finish_ttl(const std::string& typed, std::optional<std::int64_t>& out);
 std::optional<Failure> finish_context(const std::string& typed, std::string& out);
-std::optional<Failure> finish_table(const TypedTable& typed, thrift::CreateTableRequest& out);
 
 }  // namespace ashlar::cli

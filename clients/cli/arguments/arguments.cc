@@ -66,9 +66,6 @@ Grammar::Grammar() : app_("Client of the key-value store Ashlar.", "ashlar") {
     app_.add_flag("--hex", common_.hex, "Keys are given, keys and values are shown, in hex");
     add_verbs(verbs_);
     for (const Verb& one : verbs_.verbs) add(app_, one);
-    add_ring();
-    add_table();
-    add_keys();
 }
 
 void Grammar::add(CLI::App& parent, const Verb& verb) {
@@ -114,48 +111,12 @@ Reading Grammar::read(int count, char** arguments) {
     if (auto bad = finish_common(common_, order_.common)) return misread(*bad);
     order_.common.clients.is_usual = app_.count("--endpoints") == 0;
     order_.common.admin.is_usual = app_.count("--admin") == 0;
-    if (chosen_ == nullptr) {
-        auto command = finish_();
-        if (!command) return misread(command.failure());
-        order_.run = [asked = *command](Session& session) {
-            return std::visit([&](const auto& one) { return run(one, session); }, asked);
-        };
-        return {std::move(order_), Exit::ok, std::nullopt, json};
-    }
     if (common_.timeout.empty())
         order_.common.clients.timeout_ms = order_.common.admin.timeout_ms = chosen_->timeout_ms;
     for (const Verb::Check& check : chosen_->checks)
         if (auto bad = check(order_.common)) return misread(*bad);
     order_.run = chosen_->run;
     return {std::move(order_), Exit::ok, std::nullopt, json};
-}
-
-CLI::App* Grammar::verb(CLI::App& parent, const std::string& name, const std::string& about, Finish finish) {
-    CLI::App* sub = parent.add_subcommand(name, about);
-    sub->callback([this, finish = std::move(finish)] { finish_ = finish; });
-    return sub;
-}
-
-CLI::Validator Grammar::whole_number(std::int64_t first, std::int64_t last) {
-    return {[=](std::string& text) {
-                const auto number = parse_number(text, first, last);
-                if (!number) return no_number(text, first, last);
-                text = std::to_string(*number);
-                return std::string();
-            },
-            ""};
-}
-
-void Grammar::either_option(CLI::App* sub, const std::string& name, std::optional<bool>& target,
-                            const std::string& about) {
-    sub->add_flag_function(
-        "--" + name + ",!--no-" + name, [&target](std::int64_t count) { target = count > 0; }, about);
-}
-
-std::int32_t Grammar::deadline_ms(std::int64_t usual_ms) {
-    std::int64_t& waits_ms = order_.common.clients.timeout_ms;
-    if (common_.timeout.empty()) waits_ms = order_.common.admin.timeout_ms = usual_ms;
-    return static_cast<std::int32_t>(waits_ms);
 }
 
 Reading read_arguments(int count, char** arguments) {

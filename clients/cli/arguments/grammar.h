@@ -37,24 +37,6 @@ private:
     std::map<const CLI::Option*, Offers> offers_;
     TypedCommon common_;
     Order order_;
-
-    // For the verbs of parsed_command.h, which grammar_*.cc describe to CLI11 itself.
-    using Finish = std::function<Result<Command>()>;
-    void add_ring();
-    void add_table();
-    void add_keys();
-    template <class Number>
-    static CLI::Option* number_option(CLI::App* sub, const std::string& names, Number& target, const std::string& about,
-                                      std::int64_t first, std::int64_t last) {
-        return sub->add_option(names, target, about)->transform(whole_number(first, last));
-    }
-    static CLI::Validator whole_number(std::int64_t first, std::int64_t last);
-    static void either_option(CLI::App* sub, const std::string& name, std::optional<bool>& target,
-                              const std::string& about);
-    static void table_settings(CLI::App* sub, TypedTable& typed);
-    CLI::App* verb(CLI::App& parent, const std::string& name, const std::string& about, Finish finish);
-    std::int32_t deadline_ms(std::int64_t usual_ms);
-    Finish finish_;
 };
 
 }  // namespace ashlar::cli

@@ -18,8 +18,10 @@ std::int32_t replicas_of(const BackupTable& table, const RingNodes& ring) {
     thrift::TableDescription wanted;
     auto request = request_from(table.settings, table.name);
     if (!request) return 1;
-    wanted.replicas = request->replicas;
-    if (request->__isset.per_datacentre) wanted.per_datacentre = request->per_datacentre;
+    std::erase_if(request->settings, [](const auto& one) { return one.first != "replicas"; });
+    const thrift::CreateTableRequest fields = with_fields(*request).value_or(thrift::CreateTableRequest());
+    wanted.replicas = fields.replicas;
+    wanted.per_datacentre = fields.per_datacentre;
     std::int32_t out = 0;
     for (const Copies& some : copies_of(wanted, ring)) out += some.there;
     return std::max(out, 1);

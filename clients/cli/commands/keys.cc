@@ -1,14 +1,56 @@
 // keys init, node, client: the certificates by which a cluster knows its members and its clients.
 #include <algorithm>
 
-#include "connection/session.h"
 #include "keys/authority_change.h"
+#include "keys/folder_options.h"
 #include "kit/joined.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
+
+struct KeysInit {
+    std::string directory = "ashlar-keys", cluster = "ashlar";
+    int days = 365;  ///< of the first client; the authority has ten years
+};
+struct KeysNode {
+    std::string directory = "ashlar-keys", name;
+    std::vector<std::string> addresses;  ///< those that were typed, its name, and this machine
+    bool names_addresses = false;        ///< some were typed
+    int days = 0;                        ///< 0: a year, or as before
+    bool renew = false;                  ///< over the files of the last one, with what that had
+};
+struct KeysClient {
+    std::string directory = "ashlar-keys", name;
+    int days = 0;
+    bool renew = false;
+};
+
+bool is_host_word(const std::string& text) {
+    return !text.empty() && std::ranges::all_of(text, [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_' || c == ':';
+    });
+}
+
+/// What a node's certificate is good for: what was typed, its name, and this machine for whoever works on it.
+Result<std::vector<std::string>> called_by(const std::string& name, const std::vector<std::string>& typed) {
+    std::vector<std::string> out;
+    for (const std::string& address : typed) {
+        const bool has_port = std::ranges::count(address, ':') == 1;
+        if (!is_host_word(address) || has_port) {
+            return misused("--address " + address + " is no host name or IP address" +
+                           (has_port ? ": leave out the port" : ""));
+        }
+        out.push_back(address);
+    }
+    if (is_host_word(name) && name.find(':') == std::string::npos) out.push_back(name);
+    for (const char* here : {"localhost", "127.0.0.1", "::1"}) out.emplace_back(here);
+    std::vector<std::string> once;
+    for (const std::string& one : out)
+        if (std::ranges::find(once, one) == once.end()) once.push_back(one);
+    return once;
+}
 
 Exit tell_issued(const keys::KeyFolder& folder, const keys::Issued& issued, Session& session,
                  const std::vector<std::string>& next) {
@@ -56,8 +98,6 @@ std::string any_text(const std::vector<std::string>& words) {
     }
     return out;
 }
-
-}  // namespace
 
 Exit run(const KeysInit& wanted, Session& session) {
     auto folder = keys::KeyFolder::create(wanted.directory, wanted.cluster);
@@ -111,6 +151,40 @@ Exit run(const KeysClient& wanted, Session& session) {
         *folder, *issued, session,
         {"client.key, client.crt and authority.crt are for most languages, client.p12 for Java (password \"" +
          std::string(keys::java_password) + "\")."});
+}
+
+}  // namespace
+
+void add_keys(Verb& ashlar) {
+    Verb& keys = ashlar.verb("keys", "Certificates that admit nodes and clients");
+
+    Verb& init = keys.verb("init", "Make the authority of a new cluster, and a first client");
+    auto& made = init.does<KeysInit>(run);
+    init.option("--cluster", &made.cluster, "As cluster.name of its nodes").shows_default();
+    keys::folder_option(init, made.directory);
+    keys::days_option(init, made.days, "365");
+
+    Verb& node = keys.verb("node", "Make the file by which a node is known");
+    auto& of_node = node.does<KeysNode>(run);
+    node.option("name", &of_node.name, "Its node.name").required();
+    node.option("--address", &of_node.addresses, "Host name or IP address at which clients reach it (may repeat)");
+    node.option("--renew", &of_node.renew, "Replace the last one, and keep its addresses");
+    keys::folder_option(node, of_node.directory);
+    keys::days_option(node, of_node.days);
+    node.check([&of_node](const Common&) -> std::optional<Failure> {
+        const auto addresses = called_by(of_node.name, of_node.addresses);
+        if (!addresses) return addresses.failure();
+        of_node.names_addresses = !of_node.addresses.empty();
+        of_node.addresses = *addresses;
+        return std::nullopt;
+    });
+
+    Verb& client = keys.verb("client", "Make the files by which a client is known");
+    auto& of_client = client.does<KeysClient>(run);
+    client.option("name", &of_client.name, "Its name: the user that rights are granted to").required();
+    client.option("--renew", &of_client.renew, "Replace the last one");
+    keys::folder_option(client, of_client.directory);
+    keys::days_option(client, of_client.days);
 }
 
 }  // namespace ashlar::cli

@@ -3,14 +3,23 @@
 #include <ctime>
 #include <iterator>
 
-#include "connection/session.h"
 #include "keys/authority_change.h"
 #include "keys/files_in_use.h"
+#include "keys/folder_options.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
+
+struct KeysRenew {
+    std::string directory = "ashlar-keys";
+    std::vector<std::string> names;  ///< of nodes and clients; empty: what ends soon
+    int days = 0;
+    bool all = false;
+    bool authority = false;      ///< the next step on the way to another one
+    bool allow_missing = false;  ///< although not every node and client has been seen with the last files
+};
 
 using keys::ChangeStep;
 using keys::IssuedLine;
@@ -123,8 +132,6 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
                 session);
 }
 
-}  // namespace
-
 Exit run(const KeysRenew& wanted, Session& session) {
     const auto folder = KeyFolder::open(wanted.directory);
     if (!folder) return session.fail(folder.failure());
@@ -140,6 +147,24 @@ Exit run(const KeysRenew& wanted, Session& session) {
         *renewed,
         renewed->empty() ? "Nothing ends soon. `ashlar keys status` lists all; name what to renew, or --all." : "", "",
         session);
+}
+
+}  // namespace
+
+void add_keys_renew(Verb& ashlar) {
+    Verb& verb = ashlar.verb("keys").verb("renew", "Make new files for nodes and clients in place of the old ones");
+    auto& wanted = verb.does<KeysRenew>(run);
+    verb.option("names", &wanted.names, "Of nodes and clients (default: those whose certificates end soon)");
+    verb.option("--all", &wanted.all, "All nodes and clients");
+    verb.option("--authority", &wanted.authority, "Take the next step on the way to another authority");
+    verb.option("--allow-missing", &wanted.allow_missing,
+                "With --authority: although not all nodes and clients were seen with the last files");
+    keys::folder_option(verb, wanted.directory);
+    keys::days_option(verb, wanted.days);
+    verb.check([&wanted](const Common&) -> std::optional<Failure> {
+        if (!wanted.names.empty() + wanted.all + wanted.authority <= 1) return std::nullopt;
+        return misused("keys renew takes names, --all or --authority");
+    });
 }
 
 }  // namespace ashlar::cli

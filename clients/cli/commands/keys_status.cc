@@ -4,14 +4,18 @@
 
 #include <unistd.h>
 
-#include "connection/session.h"
 #include "keys/authority_change.h"
 #include "keys/files_in_use.h"
+#include "keys/folder_options.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 namespace {
+
+struct KeysStatus {
+    std::string directory = "ashlar-keys";
+};
 
 using keys::ChangeStep;
 using keys::FilesInUse;
@@ -98,8 +102,6 @@ Exit tell_json(const KeyFolder& folder, const std::vector<IssuedLine>& issued, c
     return Exit::ok;
 }
 
-}  // namespace
-
 Exit run(const KeysStatus& wanted, Session& session) {
     const FilesInUse used = keys::files_in_use(session, wanted.directory);
     const auto folder = KeyFolder::open(wanted.directory);
@@ -137,6 +139,13 @@ Exit run(const KeysStatus& wanted, Session& session) {
         out.line("All nodes, and the clients of the last day, have its files. Next: " +
                  escape(keys::command_for(folder->directory(), "renew --authority")));
     return Exit::ok;
+}
+
+}  // namespace
+
+void add_keys_status(Verb& ashlar) {
+    Verb& verb = ashlar.verb("keys").verb("status", "Show what was issued, and which of it nodes and clients use");
+    keys::folder_option(verb, verb.does<KeysStatus>(run).directory);
 }
 
 }  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-// table create, list, describe, drop; ring: how a table is divided between the nodes.
+// table create, alter, list, describe, drop; ring: how a table is divided between the nodes.
 #include <algorithm>
 #include <iostream>
 
@@ -9,6 +9,9 @@
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "settings/calls.h"
+#include "settings/json.h"
+#include "settings/options.h"
 
 namespace ashlar::cli {
 namespace {
@@ -16,33 +19,35 @@ namespace {
 namespace json = boost::json;
 using Client = thrift::AshlarAdminClient;
 
-bool takes_blind_puts(const thrift::TableDescription& table) {
-    return !table.__isset.blind_puts || table.blind_puts;
-}
+struct RingShow {
+    std::string table = "default";
+};
+struct TableList {};
+struct TableShow {
+    std::string name;
+};
+struct TableDrop {
+    thrift::DropTableRequest request;
+    bool sure = false;
+};
 
-/// What differs from other tables beside levels, in the words of the options.
-std::string settings_of(const thrift::TableDescription& table) {
-    std::string out = table.owners_only ? "owners only" : "";
-    if (!takes_blind_puts(table)) out += std::string(out.empty() ? "" : ", ") + "no blind puts";
-    return out.empty() ? "-" : out;
+/// What is not as usual and has no column of its own, in the words of the options.
+std::string other_settings(const thrift::TableDescription& table) {
+    std::string out;
+    for (auto [name, text] : kit::texts_of(kit::table_settings, settings_of(table), 100)) {
+        const bool is_switch = kit::setting_named(kit::table_settings, name)->is_switch();
+        std::string words = name;
+        std::ranges::replace(words, '-', ' ');
+        out += (out.empty() ? "" : ", ") + (!is_switch ? words + " " + text : text == "true" ? words : "no " + words);
+    }
+    return out.empty() ? "-" : escape(out);
 }
 
 json::object json_table(const thrift::TableDescription& table) {
-    json::object out = {{"name", table.name},
-                        {"id", table.id},
-                        {"replicas", table.replicas},
-                        {"resolver", table.resolver},
-                        {"engine", table.engine},
-                        {"ttl_s", table.ttl_s},
-                        {"read", level_name(table.read_level, table.read_replicas)},
-                        {"write", level_name(table.write_level, table.write_replicas)},
-                        {"owners_only", table.owners_only},
-                        {"blind_puts", takes_blind_puts(table)}};
-    if (!table.per_datacentre.empty()) {
-        json::object per;
-        for (const auto& entry : table.per_datacentre) per[entry.datacentre] = entry.replicas;
-        out["per_datacentre"] = std::move(per);
-    }
+    json::object out = {{"name", table.name}, {"id", table.id}};
+    const kit::TableSettings settings = settings_of(table);
+    for (const auto& row : kit::table_settings) add_setting(out, row, settings);
+    if (table.per_datacentre.empty()) out.erase("per_datacentre");
     if (table.__isset.keys_here) out["keys_here"] = table.keys_here;
     if (table.__isset.bytes_here) out["bytes_here"] = table.bytes_here;
     return out;
@@ -70,7 +75,7 @@ void print_tables(const std::vector<thrift::TableDescription>& tables, const std
         grid.add({escape(table.name), std::to_string(table.id), text_of(copies_of(table, nodes)),
                   level_name(table.read_level, table.read_replicas),
                   level_name(table.write_level, table.write_replicas), escape(table.resolver), escape(table.engine),
-                  table.ttl_s == 0 ? "-" : written_seconds(table.ttl_s), settings_of(table),
+                  table.ttl_s == 0 ? "-" : written_seconds(table.ttl_s), other_settings(table),
                   table.__isset.keys_here ? "about " + grouped(table.keys_here) : "-",
                   table.__isset.bytes_here ? "about " + byte_size(static_cast<double>(table.bytes_here)) : "-"});
     }
@@ -79,14 +84,16 @@ void print_tables(const std::vector<thrift::TableDescription>& tables, const std
         session.out.remark("(here: on the node asked, " + session.admin.where().text() + ")");
 }
 
-Exit show(const thrift::TableDescription& table, Session& session) {
+Exit show(const thrift::TableDescription& table, Session& session, const thrift::Confirmation& confirmation = {}) {
     const auto nodes = nodes_of(session);
     if (session.json) {
         auto document = json_document();
         for (auto& member : json_table(table, nodes)) document[member.key()] = member.value();
+        add_confirmation(document, confirmation);
         session.document(document);
     } else {
         print_tables({table}, nodes, session);
+        tell_confirmed(confirmation, session);
     }
     return Exit::ok;
 }
@@ -122,18 +129,10 @@ bool agreed(const std::string& name, Session& session) {
     return typed == name;
 }
 
-}  // namespace
-
-Exit run(const TableCreate& create, Session& session) {
-    auto answer = ask_admin(session, Repeat::never, &Client::create_table, create.request);
+Exit run(const TableChange& change, Session& session) {
+    auto answer = set_table(session, change);
     if (!answer) return session.fail(answer.failure());
-    return show(answer->table, session);
-}
-
-Exit run(const TableAlter& alter, Session& session) {
-    auto answer = ask_admin(session, Repeat::never, &Client::alter_table, alter.request);
-    if (!answer) return session.fail(answer.failure());
-    return show(answer->table, session);
+    return show(answer->table, session, answer->confirmation);
 }
 
 Exit run(const TableList&, Session& session) {
@@ -202,6 +201,47 @@ Exit run(const TableDrop& drop, Session& session) {
         session.out.line("dropped " + escape(name) + " (id " + std::to_string(answer->id) + ")");
     }
     return Exit::ok;
+}
+
+}  // namespace
+
+void add_table(Verb& ashlar) {
+    Verb& ring = ashlar.verb("ring", "Share of a table that each node owns");
+    ring.table(ring.does<RingShow>(run).table);
+    ring.footer = "For one key: ashlar key explain KEY.";
+
+    Verb& table = ashlar.verb("table", "Tables");
+    table.verb("list", "All tables").does<TableList>(run);
+
+    Verb& describe = table.verb("describe", "One table");
+    auto& shown = describe.does<TableShow>(run);
+    describe.option("name", &shown.name, "Table").required().offers(Offers::tables);
+    describe.check([&shown](const Common&) -> std::optional<Failure> {
+        if (shown.name.empty()) return misused("table describe needs the name of a table, and it is empty");
+        return std::nullopt;
+    });
+
+    Verb& drop = table.verb("drop", "Drop a table with all its entries");
+    auto& dropped = drop.does<TableDrop>(run);
+    drop.option("name", &dropped.request.name, "Table").required().offers(Offers::tables);
+    drop.option("--yes", &dropped.sure, "Do not ask");
+    drop.check([&dropped](const Common& common) {
+        dropped.request.__set_timeout_ms(static_cast<std::int32_t>(common.admin.timeout_ms));
+        return std::nullopt;
+    });
+
+    Verb& alter = table.verb("alter", "Change replicas, levels and other settings");
+    auto& altered = alter.does<TableChange>(run);
+    alter.option("name", &altered.name, "Table").required().offers(Offers::tables);
+    setting_options(alter, kit::table_settings, Sets::of_existing_one, altered.settings);
+    alter.option("--anyway", &altered.anyway, "Although somebody would be refused");
+
+    Verb& create = table.verb("create", "Create a table");
+    auto& made = create.does<TableChange>(run);
+    made.create = true;
+    create.option("name", &made.name, "a-z 0-9 _ -, at most 48").required();
+    setting_options(create, kit::table_settings, Sets::of_new_one, made.settings);
+    drop.timeout_ms = alter.timeout_ms = create.timeout_ms = agreement_ms;
 }
 
 }  // namespace ashlar::cli

@@ -10,7 +10,6 @@
 #include "AshlarAdmin.h"
 #include "connection/connection.h"
 #include "output/output.h"
-#include "parsed_command.h"
 
 namespace boost::json {
 class object;
@@ -64,17 +63,5 @@ public:
     Connection<thrift::AshlarClient> data;
     Connection<thrift::AshlarAdminClient> admin;
 };
-
-Exit run(const RingShow& wanted, Session& session);
-Exit run(const TableCreate& create, Session& session);
-Exit run(const TableList& list, Session& session);
-Exit run(const TableShow& show, Session& session);
-Exit run(const TableDrop& drop, Session& session);
-Exit run(const TableAlter& alter, Session& session);
-Exit run(const KeysInit& wanted, Session& session);
-Exit run(const KeysNode& wanted, Session& session);
-Exit run(const KeysClient& wanted, Session& session);
-Exit run(const KeysRenew& wanted, Session& session);
-Exit run(const KeysStatus& wanted, Session& session);
 
 }  // namespace ashlar::cli

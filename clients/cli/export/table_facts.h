@@ -7,12 +7,9 @@
 
 #include <boost/json.hpp>
 
-#include "ashlar_admin_types.h"
-#include "connection/result.h"
+#include "settings/calls.h"
 
 namespace ashlar::cli {
-
-class Session;
 
 struct TableFacts {
     /// The admin endpoints answer, and for the ring that the client endpoints belong to.
@@ -25,11 +22,11 @@ struct TableFacts {
 std::vector<std::string> ring_nodes(Session& session);
 TableFacts table_facts(Session& session, const std::string& table, const std::vector<std::string>& nodes);
 
-/// Each setting that a table can have is in the list of table_facts.cc.
+/// Those that mean something in another cluster.
 boost::json::object json_settings(const thrift::TableDescription& table);
 /// How to make a table of that name with settings that json_settings() wrote. Those that this version does not know are
 /// passed over: differences() names them.
-Result<thrift::CreateTableRequest> request_from(const boost::json::object& settings, const std::string& name);
+Result<TableChange> request_from(const boost::json::object& settings, const std::string& name);
 /// "ttl_s 0 instead of 60, owners_only false instead of true": what a table has, and what the settings say; also what
 /// this version does not know. Empty: all is as they say. A setting of which they say nothing is as is usual.
 std::string differences(const thrift::TableDescription& table, const boost::json::object& settings);

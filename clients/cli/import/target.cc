@@ -66,9 +66,7 @@ void Target::compare(const json::object& settings) {
 Result<Done> Target::make(const json::object& settings) {
     auto request = request_from(settings, wanted_.table);
     if (!request) return request.failure();
-    request->__set_timeout_ms(
-        static_cast<std::int32_t>(std::min<std::int64_t>(session_.admin_route.timeout_ms, 60'000)));
-    auto made = ask_admin(session_, Repeat::never, &thrift::AshlarAdminClient::create_table, *request);
+    auto made = set_table(session_, *request);
     if (!made) {
         Failure why = made.failure();
         why.sentence = "cannot make table " + wanted_.table + (settings.empty() ? "" : " as the file says") + ": " +
@@ -82,6 +80,7 @@ Result<Done> Target::make(const json::object& settings) {
     session_.out.remark("made table " + escape(wanted_.table) +
                         (settings.empty() ? "" : " with the settings that are in the file") +
                         (differing.empty() ? "" : ", but for these: " + escape(differing)));
+    tell_notes(made->confirmation, session_);
     return wait_until_served();
 }
 

@@ -10,6 +10,7 @@
 #include "ashlar_constants.h"
 #include "connection/endpoint.h"
 #include "import/options.h"
+#include "settings/calls.h"
 
 namespace ashlar::cli {
 namespace {
@@ -154,17 +155,17 @@ TEST(Common, EndpointsAndTimeoutAreChecked) {
 }
 
 TEST(Tables, ReplicasAreANumberOrPerDataCentre) {
-    thrift::CreateTableRequest out;
-    EXPECT_FALSE(finish_table({"t", "east=3, west=2", "", "", "1d", "one", "quorum"}, out));
+    const thrift::CreateTableRequest out =
+        with_fields({"t", {{"replicas", "east=3, west=2"}, {"ttl", "1d"}, {"read", "one"}, {"write", "quorum"}}})
+            .value();
     ASSERT_EQ(out.per_datacentre.size(), 2u);
     EXPECT_EQ(out.per_datacentre[1].datacentre, "west");
     EXPECT_EQ(out.per_datacentre[1].replicas, 2);
     EXPECT_EQ(out.ttl_s, 86'400);
     EXPECT_EQ(out.write_consistency.level, thrift::g_ashlar_constants.LEVEL_QUORUM);
-    for (const char* bad : {"x", "east", "east=", "=3", "east=3;west=2"}) {
-        thrift::CreateTableRequest unused;
-        EXPECT_TRUE(finish_table({"t", bad, "", "", "", "", ""}, unused)) << bad;
-    }
+    for (const char* bad : {"x", "east", "east=", "=3", "east=3;west=2"})
+        EXPECT_FALSE(with_fields({"t", {{"replicas", bad}}})) << bad;
+    EXPECT_FALSE(with_fields({"t", {{"named-only", "true"}}, true})) << "an older node would pass over it";
 }
 
 TEST(Imports, DelimiterAndFormatAreChecked) {

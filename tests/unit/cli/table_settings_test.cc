@@ -2,11 +2,9 @@
 // silence.
 #include <gtest/gtest.h>
 
-#include <set>
-#include <sstream>
-
 #include "ashlar_constants.h"
 #include "export/table_facts.h"
+#include "setting_facts.h"
 
 namespace ashlar::cli {
 namespace {
@@ -62,26 +60,17 @@ TEST(TableSettings, ASettingOfAnotherKindIsRefused) {
     }
 }
 
-/// Whoever adds a field to TableDescription says here that it is no setting, or adds it to the list of table_facts.cc.
-TEST(TableSettings, NoFieldIsForgotten) {
-    std::ostringstream text;
-    text << table();
-    const std::set<std::string> no_settings = {"id", "engine", "keys_here", "bytes_here"},
-                                parts = {"read_level", "read_replicas", "write_level", "write_replicas"};
-    thrift::TableDescription unusual = table();
-    unusual.owners_only = true;
-    unusual.blind_puts = false;
-    unusual.per_datacentre.emplace_back();
-    const json::object written = json_settings(unusual);
-    std::string fields = text.str();
-    std::size_t count = 0;
-    for (std::size_t at = fields.find('('); at != std::string::npos; at = fields.find(", ", at + 1)) {
-        const std::size_t begin = at + (fields[at] == '(' ? 1 : 2);
-        const std::string name = fields.substr(begin, fields.find('=', begin) - begin);
-        ++count;
-        EXPECT_TRUE(written.contains(name) || no_settings.contains(name) || parts.contains(name)) << name;
-    }
-    EXPECT_GE(count, 15u);
+TEST(TableSettings, AnExportIsClosedAsItsTableWasAndNamesNobody) {
+    thrift::TableDescription closed = table();
+    closed.settings = facts_of({{"named-only", "true"}, {"readers", "web"}, {"requests-a-second", "500"}});
+    const json::object written = json_settings(closed);
+    EXPECT_EQ(json::serialize(written),
+              R"({"name":"orders","replicas":3,"resolver":"crdt","ttl_s":0,"read":"quorum","write":"quorum",)"
+              R"("named_only":true,"requests_a_second":500})");
+    const kit::SettingTexts again = request_from(written, "orders")->settings;
+    EXPECT_EQ(again.at("named-only"), "true");
+    EXPECT_EQ(again.at("requests-a-second"), "500");
+    EXPECT_FALSE(again.contains("readers"));
 }
 
 }  // namespace

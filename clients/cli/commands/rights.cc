@@ -1,0 +1,229 @@
+// rights; table grant, revoke; cluster grant, revoke, alter: who may do what.
+#include <fstream>
+#include <iostream>
+#include <iterator>
+
+#include "arguments/duration.h"
+#include "connection/admin_call.h"
+#include "kit/rights.h"
+#include "output/byte_text.h"
+#include "output/json_output.h"
+#include "setting_facts.h"
+#include "settings/all_rights.h"
+#include "settings/options.h"
+
+namespace ashlar::cli {
+namespace {
+
+namespace json = boost::json;
+
+struct RightsShow {
+    bool unnamed = false;
+    std::string apply;  ///< a file; - is standard input
+    bool anyway = false;
+};
+/// Of a table, or without a name of the cluster.
+struct RightsChange : TableChange {
+    std::string user, rights;
+};
+
+Exit run(const RightsChange& change, Session& session) {
+    if (!change.name.empty()) {
+        const auto answer = set_table(session, change);
+        return answer ? tell_confirmed(answer->confirmation, session) : session.fail(answer.failure());
+    }
+    thrift::SetClusterRequest request;
+    request.settings = facts_of(change.settings);
+    request.anyway = change.anyway;
+    const auto answer = set_cluster(session, request);
+    return answer ? tell_confirmed(answer->confirmation, session) : session.fail(answer.failure());
+}
+
+Exit show_unnamed(Session& session) {
+    const auto answer =
+        ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::unnamed_uses, thrift::UnnamedUsesRequest());
+    if (!answer) return session.fail(answer.failure());
+    if (session.json) {
+        auto document = json_document();
+        json::array uses;
+        for (const thrift::UnnamedUse& use : answer->uses)
+            uses.push_back({{"user", use.user},
+                            {"table", use.table},
+                            {"right", use.right},
+                            {"times", use.times},
+                            {"ago_s", use.ago_s},
+                            {"address", use.address}});
+        document["uses"] = std::move(uses);
+        document["silent"] = json::value_from(answer->silent);
+        document["counted"] = answer->counted;
+        session.document(document);
+        return Exit::ok;
+    }
+    Grid grid({"USER", "WITHOUT A GRANT", "SINCE THE NODES STARTED"});
+    for (const thrift::UnnamedUse& use : answer->uses)
+        grid.add({use.user.empty() ? "(no name)" : escape(use.user),
+                  escape(use.right + (use.table.empty() ? "" : " ") + use.table),
+                  kit::text(grouped(use.times), use.times == 1 ? " time" : " times", ", last ",
+                            written_seconds(use.ago_s), " ago from ", escape(use.address))});
+    if (!answer->uses.empty())
+        grid.print(session.out);
+    else
+        session.out.line(answer->counted ? "nobody has used a right without having been granted it"
+                                         : "nothing is counted yet: that begins with the first grant");
+    for (const std::string& node : answer->silent) session.out.remark("(" + escape(node) + " did not say)");
+    return Exit::ok;
+}
+
+Exit apply_file(const RightsShow& wanted, Session& session) {
+    std::ifstream file;
+    if (wanted.apply != "-") file.open(wanted.apply, std::ios::binary);
+    std::istream& in = wanted.apply == "-" ? std::cin : file;
+    constexpr std::size_t most = 8 << 20;
+    std::string text(most, '\0');
+    text.resize(static_cast<std::size_t>(in.read(text.data(), most).gcount()));
+    if (text.empty()) return session.fail(failed("cannot read " + wanted.apply + ", or it is empty"));
+    if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);  // as editors on Windows save it
+    json::error_code bad;
+    const json::value document = json::parse(text, bad);
+    if (bad || !document.is_object())
+        return session.fail(failed(wanted.apply + " is not the JSON that `ashlar rights --json` prints"));
+    const auto confirmation = apply_rights(session, document.get_object(), wanted.anyway);
+    return confirmation ? tell_confirmed(*confirmation, session) : session.fail(confirmation.failure());
+}
+
+/// "you are 'web': read, write carts; read prices"
+std::string own_rights_text(const thrift::HelloResponse& hello) {
+    std::string granted;
+    for (const thrift::Grant& grant : hello.rights) {
+        std::string rights;
+        for (const View one : kit::comma_parts(grant.rights)) rights += kit::text(rights.empty() ? "" : ", ", one);
+        const bool is_of_tables = grant.rights.starts_with("read") || grant.rights.starts_with("write");
+        if (grant.rights.ends_with("admin"))
+            rights = "admin, which is everything";
+        else if (!grant.table.empty() || is_of_tables)
+            rights += grant.table.empty() ? " (all tables)" : " " + grant.table;
+        granted += (granted.empty() ? "" : "; ") + rights;
+    }
+    return escape(kit::text(hello.user.empty() ? "you have no name" : "you are '" + hello.user + "'", ": ",
+                            granted.empty() ? "nothing was granted to you" : granted));
+}
+
+void print_rights(const AllRights& all, Session& session) {
+    std::map<std::pair<std::string, std::string>, kit::Rights> held;  // by user and table
+    std::string closed;
+    for (const kit::NamedRight& right : kit::named_rights) {
+        for (const std::string& user : all.cluster.*right.in_cluster) held[{user, ""}] |= right.bit;
+        for (const auto& [name, table] : all.tables)
+            if (right.in_table != nullptr)
+                for (const std::string& user : table.*right.in_table) held[{user, name}] |= right.bit;
+    }
+    for (const auto& [name, table] : all.tables)
+        if (table.named_only) closed += (closed.empty() ? "" : ", ") + name;
+    Grid grid({"USER", "TABLE", "RIGHTS"});
+    for (const auto& [who, rights] : held)
+        grid.add({escape(who.first), who.second.empty() ? "(cluster)" : escape(who.second), kit::rights_text(rights)});
+    if (!held.empty()) grid.print(session.out);
+    session.out.line(kit::text("status, tables and the ring: ",
+                               all.cluster.named_only ? "only for those named" : "open to everybody who gets in"));
+    session.out.line(all.cluster.tables_named_only ? "keys and values: only for those named"
+                     : closed.empty()              ? "keys and values: open to everybody who gets in"
+                                      : "keys and values: open to everybody who gets in, but for " + closed);
+    for (const std::string& entry : all.cluster.revoked) session.out.line("revoked: " + escape(entry));
+}
+
+Exit run(const RightsShow& wanted, Session& session) {
+    if (wanted.unnamed) return show_unnamed(session);
+    if (!wanted.apply.empty()) return apply_file(wanted, session);
+    const auto hello = session.data.ask(Repeat::elsewhere, [](auto& client) {
+        thrift::HelloResponse out;
+        client.hello(out, thrift::HelloRequest());
+        return out;
+    });
+    if (hello && !hello->__isset.user)
+        return session.fail(failed(session.data.where().text() + " runs 0.6.0 or older, which knows no rights"));
+    if (!hello && (session.admin_route.is_usual || hello.failure().exit != Exit::unreachable))
+        return session.fail(hello.failure());
+    // An application that looks at its own rights shall not count as somebody who needs the status.
+    const auto has_status = [](const thrift::Grant& grant) { return grant.rights.find("status") != View::npos; };
+    const bool sees_all =
+        !hello || std::ranges::any_of(hello->rights, has_status) || (!hello->named_only && hello->rights.empty());
+    std::optional<Result<AllRights>> all;
+    if (sees_all) all = ask_rights(session);
+    if (all && !*all && (session.json || !hello)) return session.fail(all->failure());
+    if (session.json) {
+        auto document = json_document();
+        if (hello) {
+            json::array rights;
+            for (const thrift::Grant& one : hello->rights)
+                rights.push_back({{"table", one.table}, {"rights", json::value_from(kit::comma_parts(one.rights))}});
+            document["you"] = {{"user", hello->user}, {"granted", std::move(rights)}};
+        }
+        if (all)
+            for (auto& member : rights_json(**all)) document[member.key()] = member.value();
+        session.document(document);
+        return Exit::ok;
+    }
+    if (hello) session.out.line(own_rights_text(*hello));
+    if (all && *all) print_rights(**all, session);
+    if (all && !*all) session.out.remark("(the rights of others: " + all->failure().sentence + ")");
+    return Exit::ok;
+}
+
+/// `sign`: + grants, - takes back.
+void describe_grant(Verb& verb, bool of_table, const char* sign) {
+    auto& change = verb.does<RightsChange>(run);
+    verb.timeout_ms = agreement_ms;
+    if (of_table) verb.option("table", &change.name, "Table").required().offers(Offers::tables);
+    verb.option("user", &change.user, "The name in a certificate").required();
+    verb.option("rights", &change.rights,
+                of_table ? "With commas between them: read, write"
+                         : "With commas between them: status, operate, backup, admin; for all tables read, write")
+        .required();
+    if (!of_table && sign == View("-")) verb.option("--anyway", &change.anyway, "Also your own right admin");
+    verb.check([&change, of_table, sign](const Common&) -> std::optional<Failure> {
+        if (!kit::is_name(change.user))
+            return misused("a user's name has 1 to 256 bytes, no comma, and does not begin with + or -");
+        if (change.rights.empty() || (of_table && change.name.empty())) return misused("a table or right is empty");
+        for (const View name : kit::comma_parts(change.rights)) {
+            const auto* right = std::ranges::find(kit::named_rights, name, &kit::NamedRight::name);
+            if (right == std::end(kit::named_rights))
+                return misused(kit::text("'", name, "' is no right: read, write, status, operate, backup, admin"));
+            if (of_table && right->in_table == nullptr)
+                return misused(kit::text(
+                    "'", name, "' is a right to the cluster: ", kit::grant_command(change.user, right->bit, {})));
+            change.settings[std::string(right->setting)] = sign + change.user;
+        }
+        return std::nullopt;
+    });
+}
+
+}  // namespace
+
+void add_rights(Verb& ashlar) {
+    Verb& rights = ashlar.verb("rights", "Who you are, and who may do what");
+    auto& shown = rights.does<RightsShow>(run);
+    rights.timeout_ms = agreement_ms;
+    rights.option("--unnamed", &shown.unnamed, "Who uses what without a grant, and would be refused after closing");
+    rights.option("--apply", &shown.apply, "Set all rights as this output of --json has them")
+        .excludes("--unnamed")
+        .offers(Offers::files);
+    rights.option("--anyway", &shown.anyway, "With --apply: although somebody would be refused");
+
+    Verb &table = ashlar.verb("table"), &cluster = ashlar.verb("cluster");
+    describe_grant(table.verb("grant", "Let a user read or write a table"), true, "+");
+    describe_grant(table.verb("revoke", "Take that back"), true, "-");
+    describe_grant(cluster.verb("grant", "Give a user rights to the cluster, or to all tables"), false, "+");
+    describe_grant(cluster.verb("revoke", "Take that back"), false, "-");
+
+    Verb& alter = cluster.verb("alter", "Close or open the cluster, and set who has its rights");
+    auto& change = alter.does<RightsChange>(run);
+    alter.timeout_ms = agreement_ms;
+    setting_options(alter, kit::cluster_settings, Sets::of_existing_one, change.settings);
+    alter.option("--anyway", &change.anyway, "Although somebody would be refused");
+    alter.check([&change](const Common&) -> std::optional<Failure> {
+        if (!change.settings.empty()) return std::nullopt;
+        return misused("cluster alter needs a setting: see ashlar cluster alter --help");
+    });
+}
+
+}  // namespace ashlar::cli

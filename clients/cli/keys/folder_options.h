@@ -1,0 +1,17 @@
+// The options that the verbs below `keys` have alike.
+#pragma once
+
+#include "arguments/verb.h"
+
+namespace ashlar::cli::keys {
+
+inline void folder_option(Verb& verb, std::string& directory) {
+    verb.option("--dir", &directory, "The folder with the authority").shows_default().offers(Offers::files);
+}
+
+inline void days_option(Verb& verb, int& days, const std::string& usual = "365, or as before") {
+    constexpr int days_max = 3650;
+    verb.number("--days", days, "How long it is valid (default: " + usual + ")", 1, days_max);
+}
+
+}  // namespace ashlar::cli::keys

@@ -1,0 +1,51 @@
+// Settings as members of JSON objects, by their rows (kit/setting.h). Pure.
+#pragma once
+
+#include <boost/json.hpp>
+
+#include "connection/result.h"
+#include "kit/setting_text.h"
+
+namespace ashlar::cli {
+
+/// All members of one setting, also those that are as usual.
+template <class Owner>
+void add_setting(boost::json::object& into, const kit::Setting<Owner>& row, const std::type_identity_t<Owner>& owner) {
+    kit::json_of(row, owner,
+                 [&](const std::string& name, const auto& value) { boost::json::value_from(value).swap(into[name]); });
+}
+
+/// Of those settings that `from` has, as a command line would say them. Fails on a value of another kind.
+template <class Owner, std::size_t count>
+Result<kit::SettingTexts> texts_in(const boost::json::object& from, const kit::Setting<Owner> (&rows)[count]) {
+    namespace json = boost::json;
+    const auto typed = [](const json::value& value) {
+        return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
+    };
+    kit::SettingTexts out;
+    for (const kit::Setting<Owner>& row : rows) {
+        json::object usual;
+        add_setting(usual, row, Owner{});
+        // Of replicas and per_datacentre the second one counts, unless it is empty.
+        for (const auto& [name, kind] : usual) {
+            const json::value* value = from.if_contains(name);
+            if (value == nullptr) continue;
+            if (value->is_bool() != kind.is_bool() || value->is_array() != kind.is_array() ||
+                value->is_object() != kind.is_object())
+                return failed(std::string(name) + " is " + json::serialize(*value) + ", not like " +
+                              (kind.is_object() ? "{\"east\": 3}" : json::serialize(kind)));
+            std::string text = value->is_structured() ? "" : typed(*value);
+            if (value->is_array())
+                for (const json::value& one : value->get_array()) text += (text.empty() ? "" : ",") + typed(one);
+            if (value->is_object())
+                for (const auto& [part, number] : value->get_object())
+                    text += (text.empty() ? "" : ",") + std::string(part) + "=" + typed(number);
+            if (!text.empty() || value->is_array()) out[std::string(row.name)] = text;
+        }
+    }
+    Owner trial;
+    if (const auto good = kit::apply_texts(rows, out, trial); !good) return failed(good.error().detail);
+    return out;
+}
+
+}  // namespace ashlar::cli

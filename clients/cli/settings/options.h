@@ -1,0 +1,40 @@
+// The options of a verb that follow from rows of settings (kit/setting.h).
+#pragma once
+
+#include "arguments/verb.h"
+#include "kit/setting_text.h"
+
+namespace ashlar::cli {
+
+enum class Sets : std::uint8_t { of_new_one, of_existing_one };
+
+/// What is typed comes into `typed`, and is checked before any node is asked.
+template <class Owner, std::size_t count>
+void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets sets, kit::SettingTexts& typed) {
+    for (const kit::Setting<Owner>& row : rows) {
+        if (sets == Sets::of_existing_one && row.is_fixed()) continue;
+        const std::string name(row.name), about(row.about);
+        auto& text = verb.keep<std::string>();
+        auto& is_on = verb.keep<std::optional<bool>>();
+        auto& is_emptied = verb.keep<bool>();
+        if (row.is_switch())
+            verb.option("--" + name, &is_on, about);
+        else
+            verb.option("--" + name, &text, about + (row.is_list() ? ". +NAME adds one" : ""));
+        // An empty value may be a variable that was not set, and is refused.
+        if (row.is_list() && sets == Sets::of_existing_one)
+            verb.option("--no-" + name, &is_emptied, "Empty that list").excludes("--" + name);
+        verb.check([&, name](const Common&) {
+            if (is_on) typed[name] = kit::text(*is_on);
+            if (!text.empty() || is_emptied) typed[name] = text;
+            return std::nullopt;
+        });
+    }
+    verb.check([&](const Common&) -> std::optional<Failure> {
+        Owner trial;
+        if (const auto good = kit::apply_texts(rows, typed, trial, "--"); !good) return misused(good.error().detail);
+        return std::nullopt;
+    });
+}
+
+}  // namespace ashlar::cli
