@@ -20,6 +20,7 @@ struct TableSettings {
     Names writers;
     bool named_only = false;
     std::uint32_t requests_a_second = 0;
+    bool read_only = false;
     bool operator==(const TableSettings&) const = default;
 };
 
@@ -38,6 +39,7 @@ inline constexpr Setting<TableSettings> table_settings[] = {
     {"named-only", &TableSettings::named_only, 700, "Refuse users who were not granted it"},
     {"requests-a-second", &TableSettings::requests_a_second, 700,
      "Each node takes at most so many from its clients. 0: no limit", 10'000'000},
+    {"read-only", &TableSettings::read_only, 700, "Refuse all puts and removes, as while it is copied", 0, Use::local},
 };
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");

@@ -175,6 +175,10 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     // A write that reads first does so at its own level. put_if compares with what its own quorum holds.
     op.read_level = by_table && op.call != port::Call::put_if ? table.table->read : op.write_level;
     if (op.writes()) {
+        if (table.table->read_only)
+            return fail(Code::invalid_request,
+                        kit::text("table '", table.table->name, "' is read-only: ashlar table alter ",
+                                  table.table->name, " --no-read-only"));
         if (item.lacks_value && op.call != port::Call::remove)
             return fail(Code::invalid_request,
                         "no value was given: set the field `value`, to no bytes for an empty one (a misspelt field is "

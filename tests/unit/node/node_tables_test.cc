@@ -78,6 +78,19 @@ TEST(NodeTables, ATableCanRefuseBlindPuts) {
     EXPECT_TRUE(put_in(stage, "default", "cart", "value").ok());
 }
 
+TEST(NodeTables, ATableThatIsReadOnlyKeepsItsValues) {
+    TestNode stage;
+    ASSERT_TRUE(stage.put("key", "before").ok());
+    ASSERT_TRUE(stage.administer({port::AlterTable{"default", {{"read-only", "true"}}}}).table);
+    stage.restart();
+    EXPECT_EQ(stage.put("key", "after").value(),
+              "refused: table 'default' is read-only: ashlar table alter default --no-read-only");
+    EXPECT_FALSE(stage.remove("key").ok());
+    EXPECT_EQ(stage.get("key").value(), "before");
+    ASSERT_TRUE(stage.administer({port::AlterTable{"default", {{"read-only", "false"}}}}).table);
+    EXPECT_TRUE(stage.remove("key").ok());
+}
+
 TEST(NodeBatch, EachItemStandsForItself) {
     TestNode stage;
     std::vector<port::Item> items(3);
