@@ -263,6 +263,21 @@ struct ClusterResponse {
   2: list<Fact> settings
   3: optional Confirmation confirmation
 }
+struct HistoryRequest {
+}
+struct NotedChange {
+  /** microseconds since 1970 UTC, by the clock of the node that was asked */
+  1: i64 at_us
+  2: string node
+  /** for people: "'ann' from 10.0.0.4", "drop table 'carts'" */
+  3: string who
+  4: string what
+}
+struct HistoryResponse {
+  1: i32 status
+  /** the last 100 changes of tables, rights and the ring, oldest first. They are kept from the first grant on */
+  2: list<NotedChange> changes
+}
 struct UnnamedUsesRequest {
 }
 /** What a user has done without having been granted it, at all members since they started. */
@@ -772,10 +787,11 @@ service AshlarAdmin {
   CreateTableResponse create_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
   /** Changes what is given of levels, ttl_s and replicas; other replicas begin to move the data. */
   CreateTableResponse alter_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
-  /** Nodes of 0.6.0 and older have none of the next four. */
+  /** Nodes of 0.6.0 and older have none of the next five. */
   CreateTableResponse set_table(1: SetTableRequest request) throws (1: ashlar.StoreError failure)
   ClusterResponse set_cluster(1: SetClusterRequest request) throws (1: ashlar.StoreError failure)
   ClusterResponse describe_cluster(1: DescribeClusterRequest request) throws (1: ashlar.StoreError failure)
+  HistoryResponse history(1: HistoryRequest request) throws (1: ashlar.StoreError failure)
   /** Asks all members. */
   UnnamedUsesResponse unnamed_uses(1: UnnamedUsesRequest request) throws (1: ashlar.StoreError failure)
   /** Nodes join, leave and are replaced; see ChangeRingRequest. */

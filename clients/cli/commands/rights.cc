@@ -1,4 +1,4 @@
-// rights; table grant, revoke; cluster grant, revoke, alter: who may do what.
+// rights; table grant, revoke; cluster grant, revoke, alter, history: who may do what, and who did.
 #include <fstream>
 #include <iostream>
 #include <iterator>
@@ -22,6 +22,7 @@ struct RightsShow {
     std::string apply;  ///< a file; - is standard input
     bool anyway = false;
 };
+struct HistoryShow {};
 /// Of a table, or without a name of the cluster.
 struct RightsChange : TableChange {
     std::string user, rights;
@@ -37,6 +38,28 @@ Exit run(const RightsChange& change, Session& session) {
     request.anyway = change.anyway;
     const auto answer = set_cluster(session, request);
     return answer ? tell_confirmed(answer->confirmation, session) : session.fail(answer.failure());
+}
+
+Exit run(const HistoryShow&, Session& session) {
+    const auto answer =
+        ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::history, thrift::HistoryRequest());
+    if (!answer) return session.fail(answer.failure());
+    json::array changes;
+    Grid grid({"WHEN", "AT NODE", "WHO", "WHAT"});
+    for (const thrift::NotedChange& one : answer->changes) {
+        changes.push_back({{"at", utc_time(one.at_us)}, {"node", one.node}, {"who", one.who}, {"what", one.what}});
+        grid.add({utc_time(one.at_us).substr(0, 19) + "Z", escape(one.node), escape(one.who), escape(one.what)});
+    }
+    if (session.json) {
+        auto document = json_document();
+        document["changes"] = std::move(changes);
+        session.document(document);
+    } else if (changes.empty()) {
+        session.out.line("changes are kept from the first grant on; until then the log of each node has its own");
+    } else {
+        grid.print(session.out);
+    }
+    return Exit::ok;
 }
 
 Exit show_unnamed(Session& session) {
@@ -214,6 +237,7 @@ void add_rights(Verb& ashlar) {
     describe_grant(table.verb("revoke", "Take that back"), true, "-");
     describe_grant(cluster.verb("grant", "Give a user rights to the cluster, or to all tables"), false, "+");
     describe_grant(cluster.verb("revoke", "Take that back"), false, "-");
+    cluster.verb("history", "Who has changed tables, rights and the ring").does<HistoryShow>(run);
 
     Verb& alter = cluster.verb("alter", "Close or open the cluster, and set who has its rights");
     auto& change = alter.does<RightsChange>(run);

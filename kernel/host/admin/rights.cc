@@ -1,4 +1,4 @@
-// The methods about the cluster's settings and its users: set_cluster, describe_cluster, unnamed_uses.
+// The methods about the cluster's settings and its users: set_cluster, describe_cluster, history, unnamed_uses.
 #include "host/admin/confirmation.h"
 #include "host/admin/method_kinds.h"
 #include "kit/setting_text.h"
@@ -24,6 +24,17 @@ Result<void> tell_cluster(const Asking& asking, const thrift::DescribeClusterReq
     return {};
 }
 
+Result<void> tell_history(const Asking& asking, const thrift::HistoryRequest&, thrift::HistoryResponse& answer) {
+    for (const ledger::NotedChange& from : asking.node.state().agreed.history) {
+        thrift::NotedChange& change = answer.changes.emplace_back();
+        change.at_us = from.at.us;
+        change.node = from.node;
+        change.who = from.who;
+        change.what = from.what;
+    }
+    return {};
+}
+
 Result<port::AdminCall> unnamed_call(const thrift::UnnamedUsesRequest&) {
     return port::AdminCall(port::AskUnnamed{});
 }
@@ -45,8 +56,9 @@ void tell_unnamed(const port::UnnamedUses& found, thrift::UnnamedUsesResponse& a
 constexpr AskedOfNode set_cluster_method{"set_cluster", &Api::set_cluster, &set_cluster_call, &tell_cluster_changed};
 constexpr AnsweredHere cluster_method{"describe_cluster", &Api::describe_cluster, kit::right::status,
                                       "see the rights of others", &tell_cluster};
+constexpr AnsweredHere history_method{"history", &Api::history, kit::right::status, "see the history", &tell_history};
 constexpr AskedOfNode unnamed_method{"unnamed_uses", &Api::unnamed_uses, &unnamed_call, &tell_unnamed, seconds(4)};
-constexpr const AdminMethod* rights_list[] = {&set_cluster_method, &cluster_method, &unnamed_method};
+constexpr const AdminMethod* rights_list[] = {&set_cluster_method, &cluster_method, &history_method, &unnamed_method};
 
 }  // namespace
 
