@@ -122,6 +122,9 @@ private:
     node::Identity self_;  ///< never changes once it is found: the threads that read keys look at its name
     const StorageEngine* engine_ = nullptr;
     std::string mistake_;  ///< in the configuration, since a reload
+    Meter::Counter& refused_reloads_ = meter_.metric(
+        "ashlar_reloads_refused_total",
+        "Reloads of the configuration that changed nothing because of a mistake; a restart would be refused, too.");
 
     /// Requests that wait for their answer. Handlers add them and the loop answers them, so it outlives both.
     PendingCalls calls_;
@@ -344,6 +347,7 @@ ConfigReload::Handlers RunningNode::on_reload() {
             .ended =
                 [this](const std::string& mistake) {
                     mistake_ = mistake;
+                    if (!mistake.empty()) refused_reloads_.add();
                     report_.ready();
                 }};
 }

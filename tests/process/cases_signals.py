@@ -32,6 +32,7 @@ class Signals(unittest.TestCase):
         daemon.process.send_signal(signal.SIGHUP)
         daemon.wait_told("was reloaded", "log.level is debug (was info)", "limits.idle_timeout is 8 s", "need a restart: node.rack")
         self.assertEqual([self.setting(daemon, name) for name in ("log.level", "limits.idle_timeout", "node.rack")], ["debug", "8 s", "rack1"])
+        self.assertEqual(int(Cli(daemon).json("status", "--counters")[1]["counters"]["reloads_refused"]), 0)
         self.serves(daemon)
         with raw_connection(daemon.client_port) as idle:
             self.assertEqual(read_all(idle), b"", "closed by the new limit")
@@ -45,6 +46,7 @@ class Signals(unittest.TestCase):
         daemon.wait_told("nothing was changed", "did you mean log.level?")
         self.serves(daemon)
         self.assertEqual(self.setting(daemon, "log.level"), "info")
+        self.assertEqual(int(Cli(daemon).json("status", "--counters")[1]["counters"]["reloads_refused"]), 1)
 
     def test_a_stop_that_is_said_twice_in_one_breath_is_a_clean_one(self):
         daemon = self.workspace.daemon().start()
