@@ -11,7 +11,7 @@ namespace ashlar::wire {
 
 /// Oldest and newest protocol this build speaks. A pair speaks the newest both know.
 inline constexpr std::uint8_t protocol_min = 1;
-inline constexpr std::uint8_t protocol_max = 9;
+inline constexpr std::uint8_t protocol_max = 10;
 
 /// How much room a node's disk has.
 enum class DiskRoom : std::uint8_t {
