@@ -43,8 +43,26 @@ inline std::uint32_t resolver_tag(View name) {
     return static_cast<std::uint32_t>(hash64(name));
 }
 
+/// A node may store an entry behind records of the requests that wrote it: u8 2, two u8 counts, 8 bytes, the records. A
+/// resolver never gets them. A storage engine does, and tag_of(), actors_in() and has_value() look behind them.
+inline constexpr std::uint8_t entry_format_with_records = 2;
+inline constexpr std::size_t request_records_head_bytes = 11, request_record_bytes = 16;
+
+inline bool has_records(View stored) {
+    return !stored.empty() && static_cast<std::uint8_t>(stored[0]) == entry_format_with_records;
+}
+
+/// The entry as its resolver made it. Bytes that end within their records stay as they are, and are no entry.
+inline View without_records(View stored) {
+    if (!has_records(stored) || stored.size() < request_records_head_bytes) return stored;
+    const std::size_t records = std::size_t{static_cast<std::uint8_t>(stored[1])} + static_cast<std::uint8_t>(stored[2]);
+    const std::size_t bytes = request_records_head_bytes + records * request_record_bytes;
+    return bytes < stored.size() ? stored.substr(bytes) : stored;
+}
+
 /// The tag of whoever made an entry; 0 if the bytes do not open like an entry of this format.
 inline std::uint32_t tag_of(View entry) {
+    entry = without_records(entry);
     if (entry.size() < 6 || static_cast<std::uint8_t>(entry[0]) != entry_format) return 0;
     return load<std::uint32_t>(entry.data() + 1);
 }
@@ -52,7 +70,7 @@ inline std::uint32_t tag_of(View entry) {
 /// How many actors the context of an entry names, at the cost of reading one number; 0 for other bytes.
 inline std::uint64_t actors_in(View entry) {
     if (tag_of(entry) == 0) return 0;
-    Reader in(entry.substr(6));
+    Reader in(without_records(entry).substr(6));
     const std::uint64_t actors = in.varint();
     return in.ok() ? actors : 0;
 }
@@ -203,7 +221,7 @@ inline std::optional<EntryParts> open_entry(View entry) {
 
 /// Whether there is more in an entry than tombstones. An expired value counts, as nobody has met it yet.
 inline bool has_value(View entry) {
-    EntryWalk walk(entry);
+    EntryWalk walk(without_records(entry));
     for (StoredVersion version; walk.next(version);)
         if (version.kind == VersionKind::value) return true;
     return false;

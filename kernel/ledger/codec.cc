@@ -14,6 +14,8 @@ namespace ashlar::ledger {
 namespace {
 
 constexpr std::uint64_t magic = 0x3152474452485341;  // "ASHRDGR1", little-endian
+/// Has the fields of format 300, and says by its number that entries may have request records.
+constexpr std::uint32_t format_with_records = 700;
 constexpr std::uint32_t format = 300;
 constexpr std::uint32_t format_before_300 = 5;
 constexpr std::uint32_t format_without_lives = 4;
@@ -57,6 +59,7 @@ bool has_lives(const State& state) {
 }
 
 std::uint32_t format_of(const State& state) {
+    if (state.keeps_request_records) return format_with_records;
     const bool has_protocols = std::ranges::any_of(state.addresses, [](const Address& at) { return at.protocol != 0; });
     if (has_protocols || !state.table_gaps.empty()) return format;
     return has_lives(state) ? format_before_300 : format_without_lives;
@@ -174,7 +177,7 @@ Result<State> decode(View bytes) {
     if (header.bad() || found_magic != magic) {
         return fail(Code::corrupt, kit::text("the ledger (", bytes.size(), " bytes) is corrupt: bad magic number"));
     }
-    if (found_format > format) return kit::newer_format("the ledger", found_format, format);
+    if (found_format > format_with_records) return kit::newer_format("the ledger", found_format, format_with_records);
     if (found_format < oldest_format) {
         return fail(Code::corrupt, kit::text("the ledger is corrupt: there is no format ", found_format));
     }
@@ -224,6 +227,7 @@ Result<State> decode(View bytes) {
         state.table_gaps = take_table_gaps(in);
         for (Address& address : state.addresses) address.protocol = in.u8();
     }
+    state.keeps_request_records = found_format == format_with_records;
     if (!in.done()) return fail(Code::corrupt, "the ledger has a valid checksum, but malformed contents");
     state.agreed = std::move(*agreed);
     return state;

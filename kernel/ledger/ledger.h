@@ -43,6 +43,9 @@ struct Gap {
     bool operator==(const Gap&) const = default;
 };
 
+/// Nodes that speak it read entries with request records (tables/request_records.h).
+inline constexpr std::uint8_t protocol_of_request_records = 10;
+
 /// Everything remembered.
 struct State {
     std::string cluster;  ///< cluster.name; another one is refused
@@ -68,6 +71,8 @@ struct State {
     base::TokenRanges gaps;            ///< what this node owns and cannot answer for, in all tables
     std::vector<Gap> table_gaps;       ///< the same in some tables, each list of tables once
     std::uint32_t times_marked = 0;    ///< how often a gap was opened
+    /// All members have read request records at one time, so entries may have them: older releases must not start here.
+    bool keeps_request_records = false;
     /// Which life of this node it is: above that of every earlier one.
     std::uint32_t life() const { return incarnation << 16 | starts; }
     std::uint32_t known_life() const { return known_as != 0 ? known_as : life(); }

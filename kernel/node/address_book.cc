@@ -77,11 +77,16 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
     looked_in_ = ring.epoch;
     tell_noted(turn);
     std::vector<ledger::Address> now = known(ring);
-    if (now == changes_.state().addresses) return;
+    const bool all_read_records =
+        !now.empty() && now.size() + 1 >= ring.members.size() &&
+        std::ranges::all_of(now, [](const auto& a) { return a.protocol >= ledger::protocol_of_request_records; }) &&
+        members_.self().protocol_max >= ledger::protocol_of_request_records;
+    if (now == changes_.state().addresses && (!all_read_records || changes_.state().keeps_request_records)) return;
     asked_ = true;
     changes_.ask(
         turn,
-        [now = std::move(now)](ledger::State& state) {
+        [now = std::move(now), all_read_records](ledger::State& state) {
+            state.keeps_request_records = state.keeps_request_records || all_read_records;
             state.addresses = now;
             return Result<void>{};
         },

@@ -38,7 +38,7 @@ Node::Components::Components(Parts given)
       past_actors(changes, members, parts.limits),
       coordinator(request::AdmissionContext{*parts.partitioner, parts.limits, catalogue, dots, health, stamps, fence,
                                             replica_requests, past_actors, guard},
-                  engine, works, commits, dots, members, hints, *parts.meter, parts.random->next()),
+                  engine, works, commits, dots, changes, members, hints, *parts.meter, parts.random->next()),
       replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
                      *parts.meter),
       key_explain(catalogue, *parts.partitioner, engine, works, members, health),

@@ -7,12 +7,12 @@
 namespace ashlar::node {
 
 EntryJoiner::EntryJoiner(const std::map<std::string, ConflictResolver*>& resolvers) {
-    for (const auto& [name, resolver] : resolvers) by_tag_[kit::resolver_tag(name)] = resolver;
+    for (const auto& [name, resolver] : resolvers) by_tag_.try_emplace(kit::resolver_tag(name), *resolver);
 }
 
-Result<const ConflictResolver*> EntryJoiner::resolver_of(TableId table, View entry) const {
+Result<const tables::DeduplicatingResolver*> EntryJoiner::resolver_of(TableId table, View entry) const {
     auto at = by_tag_.find(kit::tag_of(entry));
-    if (at != by_tag_.end()) return at->second;
+    if (at != by_tag_.end()) return &at->second;
     return fail(Code::corrupt, kit::text("an entry of table ", table.value, " (", entry.size(),
                                          " bytes) needs a conflict resolver that is not loaded"));
 }

@@ -9,6 +9,7 @@
 
 #include "ashlar/conflict_resolver.h"
 #include "ashlar/host.h"
+#include "tables/deduplicating_resolver.h"
 
 namespace ashlar::node {
 
@@ -21,8 +22,8 @@ public:
     Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override;
 
 private:
-    Result<const ConflictResolver*> resolver_of(TableId table, View entry) const;
-    std::map<std::uint32_t, const ConflictResolver*> by_tag_;
+    Result<const tables::DeduplicatingResolver*> resolver_of(TableId table, View entry) const;
+    std::map<std::uint32_t, tables::DeduplicatingResolver> by_tag_;
 };
 
 }  // namespace ashlar::node

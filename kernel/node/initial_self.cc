@@ -26,7 +26,7 @@ std::map<std::string, tables::LoadedResolver> loaded_resolvers(const Parts& part
     std::map<std::string, tables::LoadedResolver> out;
     for (const auto& [name, resolver] : parts.resolvers) {
         auto capabilities = parts.resolver_capabilities.find(name);
-        out[name] = tables::LoadedResolver{resolver,
+        out[name] = tables::LoadedResolver{std::make_shared<tables::DeduplicatingResolver>(*resolver),
                                            capabilities == parts.resolver_capabilities.end() ? 0 : capabilities->second,
                                            kit::resolver_tag(name)};
     }

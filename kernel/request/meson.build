@@ -9,5 +9,5 @@ kernel_sources += files(
   'coordinator/scan_coordinator.cc', 'coordinator/scan_segment.cc', 'coordinator/write.cc', 'replica/local_replica.cc',
   'replica/replica_server.cc', 'scan/merged_cursor.cc', 'scan/page_token.cc', 'scan/range_read.cc',
   'scan/scan_plan.cc', 'scan/scan_work.cc',
-  'versions/client_context.cc', 'versions/dot_counters.cc',
+  'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
 )

@@ -17,13 +17,14 @@
 #include "port/request.h"
 #include "ring/partition_loads.h"
 #include "ring/placement.h"
+#include "tables/deduplicating_resolver.h"
 #include "tables/missing_ranges.h"
 #include "tables/replica_orders.h"
 
 namespace ashlar::tables {
 
 struct LoadedResolver {
-    ConflictResolver* resolver = nullptr;
+    std::shared_ptr<const DeduplicatingResolver> resolver;
     std::uint64_t capabilities = 0;
     std::uint32_t tag = 0;
     bool stamps_decide() const { return (capabilities & merges_blind_writes) != 0; }

@@ -29,7 +29,7 @@ bool PastActors::names_many(const Place& partition, View entry) {
     const std::uint64_t most = limits_.context_actors;
     if (kit::actors_in(entry) <= most || changes_.state().agreed.ring_epoch() != epoch_) return false;
     const std::uint64_t from = named_from_.value;
-    const kit::EntryWalk walk(entry);
+    const kit::EntryWalk walk(kit::without_records(entry));
     kit::Reader in(walk.context());
     std::uint64_t older = 0, present = 0;
     for (kit::ContextCursor at(in); at.next();)

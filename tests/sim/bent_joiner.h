@@ -48,7 +48,7 @@ private:
     /// What people read of it, and nothing of what it has seen.
     static Bytes kinds_of(View entry) {
         Bytes out;
-        kit::EntryWalk walk(entry);
+        kit::EntryWalk walk(kit::without_records(entry));
         for (kit::StoredVersion version; walk.next(version);)
             if (version.kind == VersionKind::value) out.append(version.value);
         return out;

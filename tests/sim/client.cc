@@ -1,6 +1,7 @@
 #include "client.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "kit/text.h"
 #include "merging.h"
@@ -9,6 +10,10 @@ namespace ashlar::sim {
 
 bool Town::anybody_up() const {
     return std::any_of(machines.begin(), machines.end(), [](const Machine* machine) { return machine->up(); });
+}
+
+bool Town::all_record() const {
+    return storm != nullptr && storm->older == 0 && std::ranges::none_of(machines, &Machine::makes_unrecorded);
 }
 
 WallTime Town::wall_low(Instant from, Instant to) const {
@@ -178,9 +183,27 @@ bool Client::still_there(const Spot& spot) const {
 }
 
 void Client::send(const Spot& spot, OwnedOrder order, Answered answered) {
-    order.table = spot.table;
     order.timeout = pick_timeout();
     Machine& machine = pick_machine(spot, order);
+    send_to(machine, spot, std::move(order), std::move(answered));
+}
+
+void Client::send_hastily(const Spot& spot, OwnedOrder order, std::uint32_t turn, Answered answered) {
+    order.timeout = milliseconds(400);
+    Machine& machine = pick_machine(spot, order, turn);
+    const auto first = [waiting = std::make_shared<Answered>(std::move(answered))](const OwnedAnswer& answer) {
+        if (*waiting) std::exchange(*waiting, nullptr)(answer);
+    };
+    send_to(machine, spot, std::move(order), first);
+    town_.agenda.in(milliseconds(500), [first] {
+        OwnedAnswer none;
+        none.kind = OwnedAnswer::Kind::lost;
+        first(none);
+    });
+}
+
+void Client::send_to(Machine& machine, const Spot& spot, OwnedOrder order, Answered answered) {
+    order.table = spot.table;
     if (!spot.extra) return machine.send(std::move(order), std::move(answered));
     ++town_.watch.in_flight;
     machine.send(std::move(order), [this, answered = std::move(answered)](const OwnedAnswer& answer) {
@@ -190,12 +213,13 @@ void Client::send(const Spot& spot, OwnedOrder order, Answered answered) {
 }
 
 /// A machine that is up, usually the same; for a level that means "here" one of the client's own data centre.
-Machine& Client::pick_machine(const Spot& spot, const OwnedOrder& order) {
+Machine& Client::pick_machine(const Spot& spot, const OwnedOrder& order, std::uint32_t turn) {
     const auto& machines = town_.machines;
     if (machines.size() == 1) return *machines.front();
     std::size_t place = random_.below(1'000'000) < town_.storm->elsewhere ? random_.below(machines.size()) : home_;
     // Whoever does not know of a change yet is asked more than others.
     if (town_.behind && random_.one_in(2)) place = *town_.behind;
+    place = (place + turn) % machines.size();
     auto local = [](Level level) { return level == Level::local_one || level == Level::local_quorum; };
     bool here = local(order.consistency.level);
     if (order.consistency.level == Level::table_default)

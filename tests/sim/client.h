@@ -31,6 +31,8 @@ struct Town {
     std::vector<SteadyTable> tables = {};    ///< beside `default`
 
     bool anybody_up() const;
+    /// Whether a write with a request id leaves a record, whichever node makes it now.
+    bool all_record() const;
     /// The lowest and the highest that any clock showed meanwhile.
     WallTime wall_low(Instant from, Instant to) const;
     WallTime wall_high(Instant from, Instant to) const;
@@ -63,6 +65,7 @@ private:
     struct Seen {
         Bytes context;
         std::vector<WriteNumber> sees;
+        WriteNumber written = 0;  ///< the context came with the answer to it
     };
     /// A write under way; named ones are tried again.
     struct Effort {
@@ -71,6 +74,7 @@ private:
         OwnedOrder order;
         WriteNumber number = 0;
         std::vector<WriteNumber> sees;
+        WriteNumber follows = 0;
         std::uint32_t tries = 0;
         bool doubtful = false;  ///< an earlier try may have landed
         bool reckless = false;  ///< of a batch: the next try is not safe
@@ -90,7 +94,10 @@ private:
     Bytes pick_key();
     bool still_there(const Spot& spot) const;
     void send(const Spot& spot, OwnedOrder order, Answered answered);
-    Machine& pick_machine(const Spot& spot, const OwnedOrder& order);
+    /// Waits half a second at most. Each turn is of the next machine.
+    void send_hastily(const Spot& spot, OwnedOrder order, std::uint32_t turn, Answered answered);
+    void send_to(Machine& machine, const Spot& spot, OwnedOrder order, Answered answered);
+    Machine& pick_machine(const Spot& spot, const OwnedOrder& order, std::uint32_t turn = 0);
     void pick_level(const Spot& spot, OwnedOrder& order);
     Reach owners_read(const Spot& spot, const Consistency& consistency, bool strict) const;
     Reach owners_written(const Spot& spot, const Consistency& consistency, bool strict) const;
@@ -124,6 +131,7 @@ private:
     void set_out(const std::shared_ptr<Effort>& effort);
     WriteRecord record_of(const Effort& effort) const;
     WriteNumber begin(const Effort& effort);
+    bool is_hasty(const Effort& effort) const;
     void attempt(std::shared_ptr<Effort> effort);
     void settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer);
     void succeed(const Effort& effort, const OwnedAnswer::One& answer);

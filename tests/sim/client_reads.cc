@@ -23,6 +23,7 @@ void Client::read(port::Call call) {
              Seen& seen = seen_[place];
              seen.context = answer.item.context;
              seen.sees.clear();
+             seen.written = 0;
              for (const Bytes& value : answer.item.values) {
                  if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
              }

@@ -39,6 +39,8 @@ WriteRecord Client::record_of(const Effort& effort) const {
     record.read_owners =
         sure ? owners_read(effort.spot, effort.order.consistency, effort.order.strict) : Reach::any_of(0, record.all);
     record.request = effort.order.request;
+    record.recorded = record.request.given() && town_.all_record() && !effort.key.starts_with(merged_key);
+    if (has_context) record.follows = effort.follows;
     record.value = element_of(effort.order.item.value);
     record.ttl = effort.order.item.has_ttl ? effort.order.item.ttl : effort.spot.terms.ttl;
     record.invoked = town_.agenda.now();
@@ -56,6 +58,7 @@ void Client::write(port::Call call, bool with_context, bool overwrite) {
         order.item.context = seen->second.context;
         order.item.has_context = !order.item.context.empty();
         effort->sees = seen->second.sees;
+        effort->follows = seen->second.written;
     }
     order.sync = pick_sync();
     if (call != port::Call::remove)
@@ -110,12 +113,23 @@ WriteNumber Client::begin(const Effort& effort) {
     return town_.model.begin(std::move(record));
 }
 
+/// The libraries send no operation to another node.
+bool Client::is_hasty(const Effort& effort) const {
+    return town_.swarm.hasty && effort.order.request.given() && !effort.key.starts_with(merged_key);
+}
+
 void Client::attempt(std::shared_ptr<Effort> effort) {
-    ++effort->tries;
-    send(effort->spot, effort->order, [this, effort](const OwnedAnswer& answer) { settle(effort, answer); });
+    const std::uint32_t turn = effort->tries++;
+    town_.model.tried(effort->number);
+    const auto answered = [this, effort](const OwnedAnswer& answer) { settle(effort, answer); };
+    if (is_hasty(*effort))
+        send_hastily(effort->spot, effort->order, turn, answered);
+    else
+        send(effort->spot, effort->order, answered);
 }
 
 void Client::settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer) {
+    if (!town_.all_record()) town_.model.unrecorded(effort->number);
     if (answer.kind == OwnedAnswer::Kind::reply) {
         bool stored = effort->order.call != port::Call::put_if || answer.stored;
         if (stored)
@@ -127,10 +141,11 @@ void Client::settle(std::shared_ptr<Effort> effort, const OwnedAnswer& answer) {
     if (!certain(answer)) effort->doubtful = true;
     // Some do again what they must not; those with a name more often.
     const bool is_safe = may_repeat(answer);
-    const bool again = is_safe ? random_.one_in(2) : effort->order.request.given() && effort->doubtful;
+    const bool hasty = is_hasty(*effort);
+    const bool again = hasty || (is_safe ? random_.one_in(2) : effort->order.request.given() && effort->doubtful);
     if (again && effort->tries < tries_max && !town_.closed && still_there(effort->spot)) {
         if (!is_safe) town_.model.retried(effort->number);
-        town_.agenda.in(milliseconds(static_cast<std::int64_t>(random_.below(500))),
+        town_.agenda.in(milliseconds(static_cast<std::int64_t>(random_.below(hasty ? 20 : 500))),
                         [this, effort] { attempt(effort); });
         return;
     }
@@ -154,6 +169,7 @@ void Client::succeed(const Effort& effort, const OwnedAnswer::One& answer) {
     if (!still_there(effort.spot) || answer.context.empty()) return;
     Seen& seen = seen_[record.place];
     seen.context = answer.context;
+    seen.written = effort.number;
     // What an overwrite replaced is not told, so its context is not relied on for more than its own write.
     seen.sees = record.sees_all ? std::vector<WriteNumber>{} : record.sees;
     if (!record.remove) seen.sees.push_back(effort.number);
@@ -193,6 +209,7 @@ void Client::attempt_all(const std::shared_ptr<Bundle>& bundle) {
     ++bundle->tries;
     bundle->order.items.clear();
     for (const Effort& effort : bundle->efforts) {
+        town_.model.tried(effort.number);
         bundle->order.items.push_back(effort.order.item);
     }
     send(bundle->spot, bundle->order, [this, bundle](const OwnedAnswer& answer) { settle_all(bundle, answer); });
@@ -206,6 +223,7 @@ void Client::settle_all(const std::shared_ptr<Bundle>& bundle, const OwnedAnswer
     bool doubtful = false;
     for (std::size_t i = 0; i < bundle->efforts.size(); ++i) {
         Effort& effort = bundle->efforts[i];
+        if (!town_.all_record()) town_.model.unrecorded(effort.number);
         if (replied && !answer.items[i].error) {
             succeed(effort, answer.items[i]);
             continue;

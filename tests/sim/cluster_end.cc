@@ -63,6 +63,7 @@ void Cluster::heal() {
     start_all();
     quiet_since_ = agenda_.now();
     if (wrong() || !settle()) return;
+    model_->converged();
     compare_tables();
     compare_unread();
     if (wrong()) return;

@@ -195,6 +195,8 @@ public:
     bool stopping() const { return when_stopped_ != nullptr; }
     /// Partitions are on their way to other owners.
     bool moves() const { return ledger_ != nullptr && ledger_->state().agreed.move.any(); }
+    /// Whether a write that it makes now leaves no request record.
+    bool makes_unrecorded() const { return up() && !ledger_->state().keeps_request_records; }
     const port::RingMove& move() const { return ledger_->state().agreed.move; }
     const ledger::Agreed& agreed() const { return ledger_->state().agreed; }
     /// Whether some keys of the table have no other owner than this node.

@@ -6,6 +6,14 @@
 #include "kit/text.h"
 
 namespace ashlar::sim {
+namespace {
+
+/// Of the writes that an entry remembers (tables/request_records.h), so many are left to those sent before.
+constexpr std::uint64_t remembered_tries = 24;
+/// No run has a shorter limits.tombstone_grace, and no try waits longer for its answer.
+constexpr Duration tries_last = seconds(10);
+
+}  // namespace
 
 Bytes Model::make_value(WriteNumber number, std::uint32_t size) {
     Bytes value = kit::text("w", number, ":");
@@ -32,6 +40,7 @@ WriteNumber Model::begin(WriteRecord write) {
     WriteNumber number = writes_.size();
     for (WriteNumber seen : write.sees) writes_[seen].seen_by.push_back(number);
     if (write.sees_all || merges_) covering_[write.place].push_back(number);
+    write.tries_before = tries_[write.place];
     writes_.push_back(std::move(write));
     return number;
 }
@@ -51,21 +60,30 @@ void Model::end(WriteNumber number, Outcome outcome, Instant now, WallTime wall_
     }
 }
 
+/// Whether the nodes still know it by its request id, if they meet two versions of it.
+bool Model::is_remembered(const WriteRecord& write) const {
+    return several_ && !merges_ && write.recorded && write.ended - write.invoked < tries_last &&
+           tries_.at(write.place) - write.tries_before <= remembered_tries;
+}
+
 bool Model::surely_replaced(const WriteRecord& old, const Shown& shown) const {
     auto sure = [&](WriteNumber number) {
         const WriteRecord& newer = writes_[number];
         return newer.outcome == Outcome::acked && !newer.may_be_lost && newer.ended < shown.invoked &&
                Reach::overlap(newer.owners, shown.owners, newer.all);
     };
-    // A late try may have written again what an earlier one wrote and a crash took: the context that saw the first
-    // does not cover the second.
+    // Of a write that was made twice one version is replaced. The other one is known by the record of the first, if the
+    // read meets that: it is where the write was acknowledged, or in the end everywhere unless a crash took it.
+    const bool meets_record = old.retried && is_remembered(old) && old.outcome == Outcome::acked && !old.may_be_lost &&
+                              old.ended < shown.invoked && Reach::overlap(old.owners, shown.owners, old.all);
+    const bool meets_all_records = old.retried && converged_ && is_remembered(old) && !old.try_may_be_lost;
     for (WriteNumber newer : old.seen_by) {
-        if (!old.retried && sure(newer)) return true;
+        const bool saw_acknowledged = &writes_[writes_[newer].follows] == &old;
+        if ((!old.retried || meets_all_records || (meets_record && saw_acknowledged)) && sure(newer)) return true;
     }
     if (old.outcome != Outcome::acked) return false;
-    // Stamps of several clocks decide; which of two writes that is only they know. And equal names of two tries at
-    // two nodes meet only while both live.
-    if (several_ && (merges_ || old.retried)) return false;
+    // Stamps of several clocks decide; which of two writes that is only they know.
+    if (several_ && (merges_ || (old.retried && !meets_record))) return false;
     auto covering = covering_.find(old.place);
     if (covering == covering_.end()) return false;
     // In the order in which they began.
@@ -180,6 +198,8 @@ std::vector<std::string> Model::places(const std::string& prefix) const {
 
 void Model::crashed(Instant now, Loss loss, Duration write_window, Duration sync_window) {
     for (WriteRecord& write : writes_) {
+        if (write.sync != Sync::always || write.outcome == Outcome::open || now - write.ended < tries_last)
+            write.try_may_be_lost = true;
         if (write.sync == Sync::always) continue;
         // An answer may still be on its way to the client.
         if (write.outcome == Outcome::open) write.may_be_lost = true;
@@ -199,8 +219,10 @@ void Model::sync_failed(Instant now, Duration sync_window, Instant noticed) {
 }
 
 void Model::disk_lost() {
-    for (WriteRecord& write : writes_)
+    for (WriteRecord& write : writes_) {
+        write.try_may_be_lost = true;
         if (write.owners.owners <= 1) write.may_be_lost = true;
+    }
 }
 
 void Model::forget(const std::string& prefix) {

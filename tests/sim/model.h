@@ -2,7 +2,8 @@
 //
 // Each value names its write, so a read can be judged by itself:
 //   phantom      a value nobody wrote, or whose write was refused for certain, or damaged
-//   returned     a value that a durable, finished write had seen and replaced before the read began
+//   returned     a value that a durable, finished write had seen and replaced before the read began, also if it was
+//                sent twice with its request id
 //   lost         a durably acknowledged value is missing, and no write that may have replaced it exists
 //   expired      a value is shown after its time, by every clock the node had
 //   twice        one write with a request id shows up as two siblings
@@ -44,6 +45,8 @@ struct WriteRecord {
     Reach all;             ///< owners of the key
     RequestId request;     ///< given: the write has a name
     bool retried = false;  ///< though that was not safe: so it may have been written again
+    bool recorded = false;  ///< whichever node makes it leaves a request record
+    WriteNumber follows = 0;  ///< its context came with the answer to that write
     Bytes value;
     Duration ttl{0};
     // What became of it.
@@ -51,6 +54,8 @@ struct WriteRecord {
     Instant invoked;
     Instant ended;
     bool may_be_lost = false;                ///< a crash came before it had to be durable
+    bool try_may_be_lost = false;            ///< the same of a try that was not acknowledged, and that somebody read
+    std::uint64_t tries_before = 0;          ///< of all writes to its place
     bool explained = false;                  ///< something may have replaced it for good
     WallTime expires_from{0};                ///< with a TTL: not before, surely after
     WallTime expires_until{0};
@@ -97,6 +102,10 @@ public:
     WriteNumber number_of(View value) const;
     const WriteRecord& write(WriteNumber number) const { return writes_[number]; }
     void retried(WriteNumber number) { writes_[number].retried = true; }
+    void tried(WriteNumber number) { ++tries_[writes_[number].place]; }
+    void unrecorded(WriteNumber number) { writes_[number].recorded = false; }
+    /// The faults have ended, and every owner holds all that there is.
+    void converged() { converged_ = true; }
     std::uint64_t checks() const { return checks_; }
     std::uint64_t acked() const { return acked_; }
 
@@ -107,6 +116,7 @@ private:
     void check_value(const Shown& shown, WriteNumber number);
     void check_missing(const Shown& shown, WriteNumber number);
     bool surely_over(const WriteRecord& write, Instant before) const;
+    bool is_remembered(const WriteRecord& write) const;
     bool surely_replaced(const WriteRecord& old, const Shown& shown) const;
     void complain(const Shown& shown, WriteNumber number, const char* what);
 
@@ -116,6 +126,8 @@ private:
     std::vector<WriteRecord> writes_{1};                        ///< number 0 is nobody
     std::map<std::string, std::vector<WriteNumber>> expected_;  ///< by place: values that must be there
     std::map<std::string, std::vector<WriteNumber>> covering_;  ///< by place: writes that see all, or (merging) any
+    std::map<std::string, std::uint64_t> tries_;                ///< by place: how often a write was sent
+    bool converged_ = false;
     Instant in_doubt_until_{-1};
     std::uint64_t checks_ = 0;
     std::uint64_t acked_ = 0;

@@ -122,6 +122,14 @@ void draw_older(Storm& storm, SeededRandom random) {
     if (storm.nodes > 1 && random.one_in(4)) storm.older = static_cast<std::uint32_t>(1 + random.below(storm.nodes));
 }
 
+void draw_haste(Storm& storm, Swarm& swarm, SeededRandom random) {
+    const Duration cut_every = milliseconds(static_cast<std::int64_t>(2'000 + random.below(8'000)));
+    if (storm.nodes == 1 || !random.one_in(4)) return;
+    swarm.hasty = true;
+    swarm.with_request_id = 1'000'000;
+    if (storm.partition_every.us == 0) storm.partition_every = cut_every;
+}
+
 namespace {
 
 /// Only what strikes as partitions change owners goes on, and all else takes little time. Many reads ask one owner for
@@ -225,7 +233,7 @@ const std::vector<std::string>& fault_kinds() {
         "cut_site",     "table",      "vote",      "level_three",  "table_terms",    "wipe",
         "rot",          "absence",    "table_ttl", "hint_room",    "older",          "rollback",
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
-        "tables",       "replicator"};
+        "tables",       "replicator", "haste"};
     return kinds;
 }
 
@@ -261,6 +269,7 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
     }
     if (kind == "hint_room")
         return storm.little_hint_room = false, swarm.limits.hint_bytes = port::Limits{}.hint_bytes, true;
+    if (kind == "haste") return swarm.hasty = false, true;
     if (kind == "older") return storm.older = 0, true;
     if (kind == "tables") return storm.tables = 0, true;
     if (kind == "ring") return storm.newcomers = 0, storm.ring_change_every = Duration{0}, storm.late_nodes = 0, true;

@@ -95,6 +95,8 @@ void draw_more(Storm& storm, Swarm& swarm, SeededRandom& random, const std::stri
 void draw_healing(Storm& storm, SeededRandom& random);
 /// Whether some machines have not been upgraded yet.
 void draw_older(Storm& storm, SeededRandom random);
+/// Whether clients repeat writes as the libraries do; then the network is cut, too.
+void draw_haste(Storm& storm, Swarm& swarm, SeededRandom random);
 /// Whether nodes join and leave.
 void draw_ring_changes(Storm& storm, Swarm& swarm, SeededRandom random);
 /// Whether a machine dies for good while the ring changes, and what else makes that harder.

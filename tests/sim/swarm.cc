@@ -126,7 +126,7 @@ std::string Swarm::describe() const {
     return kit::text(clients, " clients on ", keys, " keys, think ", think.us, " us, values ", value_bytes,
                      " bytes; get ", get, " blind ", put_blind, " context ", put_context, " overwrite ", put_overwrite,
                      " remove ", remove, " put_if ", put_if, " multi ", multi, " scan ", scan, " exists ", exists,
-                     "; ids ", with_request_id, " ttl ", with_ttl, "; sync ", sync_always, "/", sync_interval, "/",
+                     "; ids ", with_request_id, hasty ? " hasty" : "", " ttl ", with_ttl, "; sync ", sync_always, "/", sync_interval, "/",
                      sync_never, " interval ", limits.sync_interval.us, " us; lanes ", lane_delay_max.us, " us, turns ",
                      turn_delay_max.us, " us, foggy ", foggy, ", siblings ", limits.siblings_refuse, ", waiting ",
                      limits.requests_in_flight, "; crash ", crash_every.us, " us, stop ", clean_stop_every.us,

@@ -46,6 +46,7 @@ enum class Sabotage : std::uint8_t {
     forget_past_sums,         ///< a counter loses what past actors added
     hire_twice,               ///< a machine is started for each request, whatever its name
     shrink_while_down,        ///< a node that is down does not keep another one from leaving
+    forget_request_records,   ///< entries do not remember who wrote what they replaced, so a late duplicate comes back
 };
 
 /// What keys look like: it matters where their order decides who owns them.
@@ -69,6 +70,8 @@ struct Swarm {
     std::uint64_t merge = 0;       ///< weight of operations on values that merge
     std::uint32_t merged_keys = 0;
     std::uint64_t with_request_id = 0;
+    /// As the libraries do: each write has a request id, and goes to the next node if one does not answer soon.
+    bool hasty = false;
     std::uint64_t with_ttl = 0;
     std::uint64_t sync_always = 0, sync_interval = 0, sync_never = 0;  ///< weights
     std::uint64_t short_deadline = 0;

@@ -27,6 +27,13 @@ public:
         if (sabotage_ == Sabotage::forget_tombstones_early)
             for (const Write& write : batch)
                 if (write.key.token != tables::hint_token) tables_.insert(write.key.table);
+        std::vector<Write> plain;
+        if (sabotage_ == Sabotage::forget_request_records) {
+            plain.assign(batch.begin(), batch.end());
+            for (Write& write : plain)
+                if (write.key.table != tables::hint_table) write.entry = kit::without_records(write.entry);
+            batch = plain;
+        }
         auto applied = engine_.apply(batch);
         if (applied) applied_ = *applied;
         return applied;
@@ -86,7 +93,7 @@ private:
     }
     static bool only_tombstones(View entry) {
         kit::StoredVersion version;
-        for (kit::EntryWalk walk(entry); walk.next(version);) {
+        for (kit::EntryWalk walk(kit::without_records(entry)); walk.next(version);) {
             if (version.kind == VersionKind::value) return false;
         }
         return true;

@@ -239,7 +239,8 @@ Result<void> BackupReader::run(FrameWriter& out) {
         if (const ScanRange& range = plan_.range;
             range.resume && merged.key() <= EntryKey{range.after_token, range.after_table, range.after_key})
             continue;
-        if (auto read = resolvers_.at(resolver->second).get()->read(merged.entry(), now, reading); !read) return read;
+        const tables::DeduplicatingResolver reader(*resolvers_.at(resolver->second).get());
+        if (auto read = reader.read(merged.entry(), now, reading); !read) return read;
         if (reading.values == 0) continue;
         if (!write_key(merged, reading, out)) return fail(Code::closed, "nobody reads the entries any more");
     }

@@ -15,7 +15,7 @@ Content content_of(View key, View settled) {
     content.keys = 1;
     WallTime newest{0};  // of its tombstones: the entry is purged as a whole, once the last of them may be
     bool values = false;
-    kit::EntryWalk walk(settled);
+    kit::EntryWalk walk(kit::without_records(settled));
     for (kit::StoredVersion version; walk.next(version);) {
         values = values || version.kind == VersionKind::value;
         if (version.kind == VersionKind::value && version.expires.us > 0)

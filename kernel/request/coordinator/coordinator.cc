@@ -14,8 +14,8 @@ constexpr Duration early_most = seconds(1);
 }  // namespace
 
 Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works,
-                         tables::GroupCommit& syncs, DotCounters& dots, member::Members& members,
-                         tables::HintStore& hints, Meter& meter, std::uint64_t life)
+                         tables::GroupCommit& syncs, DotCounters& dots, const ledger::Changes& changes,
+                         member::Members& members, tables::HintStore& hints, Meter& meter, std::uint64_t life)
     : context_(context),
       engine_(engine),
       dots_(dots),
@@ -30,6 +30,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
           meter.metric("ashlar_speculative_reads_total",
                        "Reads for which another replica was asked because one was slow.", "request_speculative_reads")},
       ops_(context_, members, meter, life),
+      records_(changes, members, context_.limits),
       reads_(context_, ops_, replica_, meter),
       writes_(context_, ops_, replica_, syncs, hints, recent_, meter),
       contexts_(context_.catalogue, members),

@@ -28,6 +28,7 @@
 #include "request/coordinator/scan_coordinator.h"
 #include "request/replica/local_replica.h"
 #include "request/versions/recent_requests.h"
+#include "request/versions/record_keeping.h"
 #include "tables/hint_store.h"
 
 namespace ashlar::request {
@@ -35,8 +36,8 @@ namespace ashlar::request {
 class Coordinator final : private LocalReplica::Listener, private RequestLifecycle {
 public:
     Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, tables::GroupCommit& syncs,
-                DotCounters& dots, member::Members& members, tables::HintStore& hints, Meter& meter,
-                std::uint64_t life);
+                DotCounters& dots, const ledger::Changes& changes, member::Members& members, tables::HintStore& hints,
+                Meter& meter, std::uint64_t life);
 
     /// Before anything else.
     void begin(const port::Turn& turn);
@@ -127,6 +128,10 @@ private:
     // idempotency.cc
     bool known_retry(const port::Turn& turn, base::SlotId id);
     void finish_held(const port::Turn& turn, base::SlotId id, View held);
+    /// Whether the entry shows that the write was made before. Then the request goes on as that write.
+    bool same_write(const port::Turn& turn, base::SlotId id, const Reading& reading, View held);
+    tables::Recording recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
+                                   const View* held);
     void send_again(const port::Turn& turn, base::SlotId id, View held);
 
     // write.cc
@@ -137,7 +142,6 @@ private:
     void make_version(const port::Turn& turn, base::SlotId id, const View* held, bool is_open = false);
     bool admit_held(const port::Turn& turn, base::SlotId id, View held);
     void note_sum(const port::Turn& turn, Operation& op, View entry);
-    bool same_write(const port::Turn& turn, base::SlotId id, const Reading& reading, View held);
     void ask_writes(const port::Turn& turn, base::SlotId id, View entry);
     void confirm(const port::Turn& turn, base::SlotId id, Sequence sequence);
     void take_write(const port::Turn& turn, base::SlotId id, NodeId from, const LocalWriteResult& answer);
@@ -152,6 +156,7 @@ private:
     Counters counters_;
     Operations ops_;
     RecentRequests recent_;
+    RecordKeeping records_;
     QuorumRead reads_;
     QuorumWrite writes_;
     ContextWriter contexts_;

@@ -1,13 +1,31 @@
 // Coordinator: recognises a retried write by its request id, and answers it as before without applying it again.
 #include "request/coordinator/idempotency.h"
 
+#include <algorithm>
+
 #include "kit/context.h"
+#include "kit/entry.h"
 #include "kit/hash.h"
 #include "request/coordinator/coordinator.h"
 #include "request/coordinator/request_errors.h"
 #include "request/versions/client_context.h"
 
 namespace ashlar::request {
+namespace {
+
+/// Whether a version with the same request id came from another write. Values that merge or have expired cannot tell.
+bool is_another(const Operation& op, const tables::ServedTable& table, const Version& version) {
+    if (version.kind != VersionKind::value || is_operation(table, op)) return false;
+    return op.call == port::Call::remove || version.value != View(op.value);
+}
+
+/// Whether the entry has a record of the write.
+bool is_recorded(const Operation& op, View entry) {
+    return kit::has_records(entry) && tables::RequestRecords(entry).has(tables::fingerprint_of(
+                                          op.request, op.call == port::Call::remove, op.value));
+}
+
+}  // namespace
 
 RecentRequests::Name name_of(const Operation& op) {
     return RecentRequests::Name{op.request, op.table, kit::hash64(op.key)};
@@ -49,6 +67,51 @@ bool Coordinator::known_retry(const port::Turn& turn, base::SlotId id) {
         find_held(turn, id);
     }
     return true;
+}
+
+bool Coordinator::same_write(const port::Turn& turn, base::SlotId id, const Reading& reading, View held) {
+    Operation& op = *ops_.find(id);
+    if (!op.request.given()) return false;
+    const tables::ServedTable& table = *context_.catalogue.find(op.table);
+    const auto version = std::ranges::find(reading.versions, op.request, &Version::request);
+    if (version != reading.versions.end()) {
+        if (is_another(op, table, *version)) {
+            refuse(turn, id, fail(Code::invalid_request, std::string(another_write_words)));
+            return true;
+        }
+        context_after(op.seen, version->dot, false, after_, op.written);
+        op.made = version->dot;
+        if (table.resolver.stamps_decide()) op.stamp = version->wall;
+        note_sum(turn, op, held);
+    } else if (!op.drawn && !reading.versions.empty() && is_recorded(op, held)) {
+        // It was replaced since. What is held is sent on in its place, and the writer gets a context that covers nothing.
+        op.written.clear();
+        op.made = reading.versions.front().dot;
+    } else {
+        return false;
+    }
+    counters_.retries_recognised.add();
+    op.found = op.call == port::Call::remove;
+    if (alone(op))
+        confirm(turn, id, engine_.applied());
+    else
+        ask_writes(turn, id, held);
+    return true;
+}
+
+/// Where stamps decide, a duplicate that arrives late loses by its stamp. An operation cannot be told from the value
+/// that it has become part of.
+tables::Recording Coordinator::recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
+                                            const View* held) {
+    tables::Recording out;
+    out.adds = op.request.given() && !op.drawn && !table.resolver.stamps_decide() && records_.is_on(turn.now.steady) &&
+               !is_operation(table, op);
+    if (out.adds) {
+        out.now = turn.now.wall;
+        out.in_doubt = records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token));
+    }
+    if (held != nullptr && op.past && kit::has_records(*held)) out.horizon = records_.horizon(turn.now);
+    return out;
 }
 
 void Coordinator::send_again(const port::Turn& turn, base::SlotId id, View held) {

@@ -54,6 +54,8 @@ void Coordinator::read_complete(const port::Turn& turn, base::SlotId id, View en
     }
     if (op.doubted) return check_doubted_context(turn, id, reading);
     if (op.call == port::Call::put_if) return check_condition(turn, id, entry, is_own);
+    // Else it would replace its own first try, or what has replaced that.
+    if (reading != nullptr && op.may_be_made() && same_write(turn, id, *reading, entry)) return;
     op.found = reading != nullptr && reading->values > 0;
     // A remove leaves a tombstone also where nothing was found: a restore under way must not bring back an older value.
     op.quorum.settle();

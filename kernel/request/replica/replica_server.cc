@@ -24,7 +24,7 @@ Result<void> check_travels(std::uint64_t bytes) {
 
 /// Whether a version says which request made it. Most do not, and this is cheaper than to open the entry.
 bool names_requests(View entry) {
-    kit::EntryWalk walk(entry);
+    kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)
         if (version.request.given()) return true;
     return false;

@@ -1,0 +1,61 @@
+#include "request/versions/record_keeping.h"
+
+#include <algorithm>
+
+namespace ashlar::request {
+namespace {
+
+constexpr Duration members_look_pause = seconds(1);
+/// For so long after its first try a client may repeat a write: the longest deadline of the libraries.
+constexpr Duration repeated_within = seconds(60);
+/// The libraries turn to another node after half a second. While a key is written, its owners answer far more often.
+constexpr Duration fallen_silent_after = milliseconds(300);
+
+}  // namespace
+
+bool RecordKeeping::is_on(Instant now) {
+    const ledger::State& state = changes_.state();
+    if (!state.keeps_request_records || (state.addresses.empty() && !state.agreed.move.any())) return false;
+    look(now);
+    return !has_older_member_;
+}
+
+bool RecordKeeping::is_in_doubt(Instant now, const Walk& walk) const {
+    for (std::uint32_t i = 0; i < walk.owners; ++i) {
+        if (walk.nodes[i] == changes_.state().node) continue;
+        const Duration silent = now - members_.heard(walk.nodes[i]);
+        if (silent < repeated_within && (silent > fallen_silent_after || !members_.healthy(walk.nodes[i]))) return true;
+    }
+    return false;
+}
+
+WallTime RecordKeeping::horizon(const Now& now) {
+    look(now.steady);
+    if (!delivered_) return WallTime{0};
+    // Records bear the time of other nodes' clocks.
+    const Duration age = (now.steady - *delivered_) + repeated_within + limits_.clock_skew;
+    return WallTime{std::max<std::int64_t>(now.wall.us - age.us, 0)};
+}
+
+void RecordKeeping::look(Instant now) {
+    if (now < look_at_) return;
+    look_at_ = now + members_look_pause;
+    const ledger::State& state = changes_.state();
+    // One that was set back to its former release before it knew that all had been upgraded.
+    has_older_member_ = std::ranges::any_of(state.addresses, [](const ledger::Address& noted) {
+        return noted.protocol != 0 && noted.protocol < ledger::protocol_of_request_records;
+    });
+    if (state.agreed.move.any()) return;
+    Duration oldest{0};
+    for (const Member& member : state.agreed.ring.members) {
+        const wire::RosterEntry* entry = members_.entry(member.node);
+        if (entry == nullptr || !members_.healthy(member.node) || entry->hints != 0 || entry->refilling_milli != 0)
+            return;
+        oldest = std::max(oldest, entry->convergence_age);
+    }
+    // No comparison is older than this node's clock can say.
+    if (oldest.us > now.us) return;
+    delivered_ = Instant{now.us - oldest.us};
+}
+
+}  // namespace ashlar::request

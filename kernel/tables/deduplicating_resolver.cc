@@ -1,0 +1,147 @@
+#include "tables/deduplicating_resolver.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "kit/entry.h"
+
+namespace ashlar::tables {
+namespace {
+
+Error malformed_records() {
+    return fail(Code::corrupt, "the request records of the entry are malformed");
+}
+
+/// `held`: the hashes of the dots of all versions in the entry, sorted.
+bool is_duplicate(const kit::StoredVersion& version, const RequestRecords& records,
+                  const std::vector<std::uint64_t>& held) {
+    if (version.kind != VersionKind::value || !version.request.given()) return false;
+    const std::uint64_t fingerprint = fingerprint_of(version.request, false, version.value);
+    for (std::size_t i = 0; i < records.size(); ++i)
+        if (records[i].fingerprint == fingerprint && !std::ranges::binary_search(held, records[i].dot_hash()))
+            return true;
+    return false;
+}
+
+/// What update() needs to know of the entry that the plugin has made.
+struct MadeEntry {
+    std::size_t versions = 0, values = 0;
+    /// Of the change's version. A resolver that counts per key has chosen it, and for a retry there may be none.
+    std::optional<Dot> dot;
+};
+
+MadeEntry look_through(View plain, const Change& change) {
+    MadeEntry out;
+    kit::EntryWalk walk(plain);
+    for (kit::StoredVersion version; walk.next(version); ++out.versions) {
+        if (version.kind == VersionKind::value) ++out.values;
+        if (version.dot.actor == change.dot.actor && version.request == change.request) out.dot = version.dot;
+    }
+    return out;
+}
+
+void move_view(View& view, View from, View to) {
+    const std::less_equal<const char*> at_most;
+    if (!view.empty() && at_most(from.data(), view.data()) &&
+        at_most(view.data() + view.size(), from.data() + from.size()))
+        view = to.substr(static_cast<std::size_t>(view.data() - from.data()), view.size());
+}
+
+/// Lets a reading of `copy` point into `original`, which has the same versions and lasts longer.
+void move_views(Reading& reading, View copy, View original) {
+    kit::EntryWalk copied(copy), lasting(original);
+    for (kit::StoredVersion from, to; copied.next(from) && lasting.next(to);) {
+        for (Version& version : reading.versions) {
+            move_view(version.value, from.value, to.value);
+            move_view(version.value, from.extra, to.extra);
+        }
+    }
+}
+
+}  // namespace
+
+Bytes DeduplicatingResolver::without_duplicates(const RequestRecords& records, View plain) const {
+    if (records.size() == 0 || kit::EntryWalk(plain).left() < 2) return {};
+    std::optional<kit::EntryParts> parts = kit::open_entry(plain);
+    if (!parts) return {};
+    std::vector<std::uint64_t> held;
+    held.reserve(parts->versions.size());
+    for (const kit::StoredVersion& version : parts->versions) held.push_back(RequestRecord::hash_of(version.dot));
+    std::ranges::sort(held);
+    std::size_t duplicates = 0;
+    for (kit::StoredVersion& version : parts->versions) {
+        if (!is_duplicate(version, records, held)) continue;
+        version = kit::StoredVersion{version.dot, VersionKind::removed, version.wall, {}, {}, version.extra, {}};
+        ++duplicates;
+    }
+    // Two overwrites that were both repeated may each have replaced the other. Then the key must not be left empty.
+    if (duplicates == 0 || duplicates == parts->versions.size()) return {};
+    Bytes out = kit::write_entry(parts->head, parts->context, parts->versions);
+    // What a plugin keeps in `extra` may not fit a tombstone.
+    return plugin_.check(out) ? out : Bytes();
+}
+
+Result<Bytes> DeduplicatingResolver::update(View held, const Change& change,
+                                            const Recording& recording) const noexcept {
+    if (!recording.adds && !kit::has_records(held)) return plugin_.update(held, change);
+    const RequestRecords records(held);
+    // Before, since a value of another kind makes an operation fail; and after, since the change may replace a twin.
+    const Bytes cleared = without_duplicates(records, records.plain());
+    Result<Bytes> plain = plugin_.update(cleared.empty() ? records.plain() : View(cleared), change);
+    if (!plain) return plain;
+    MadeEntry made = look_through(*plain, change);
+    if (made.versions > 1) {
+        if (Bytes single = without_duplicates(records, *plain); !single.empty()) {
+            *plain = std::move(single);
+            made = look_through(*plain, change);
+        }
+    }
+    // Siblings may be one write, of which a client has seen one version only.
+    const WallTime horizon = made.values > 1 ? WallTime{0} : recording.horizon;
+    if (!recording.adds || !made.dot) return records.changed_before(nullptr, horizon, *plain);
+    const NewRecord record{fingerprint_of(change.request, change.remove, change.value), *made.dot, recording.now,
+                           recording.in_doubt};
+    return records.changed_before(&record, horizon, *plain);
+}
+
+Result<Bytes> DeduplicatingResolver::join(View a, View b) const noexcept {
+    if (!kit::has_records(a) && !kit::has_records(b)) return plugin_.join(a, b);
+    const RequestRecords left(a), right(b);
+    if (!left.is_canonical() || !right.is_canonical()) return malformed_records();
+    Result<Bytes> plain = plugin_.join(left.plain(), right.plain());
+    if (!plain) return plain;
+    return left.joined_before(right, *plain);
+}
+
+Result<void> DeduplicatingResolver::read(View entry, WallTime now, Reading& reading) const noexcept {
+    if (!kit::has_records(entry)) return plugin_.read(entry, now, reading);
+    const RequestRecords records(entry);
+    // Most entries have one version, and are walked once.
+    Result<void> opened = plugin_.read(records.plain(), now, reading);
+    if (!opened || reading.versions.size() < 2) return opened;
+    const Bytes cleared = without_duplicates(records, records.plain());
+    if (cleared.empty()) return opened;
+    opened = plugin_.read(cleared, now, reading);
+    move_views(reading, cleared, records.plain());
+    return opened;
+}
+
+Result<Bytes> DeduplicatingResolver::settle(View entry, const Keep& keep) const noexcept {
+    if (!kit::has_records(entry)) return plugin_.settle(entry, keep);
+    const RequestRecords records(entry);
+    const Bytes cleared = without_duplicates(records, records.plain());
+    Result<Bytes> plain = plugin_.settle(cleared.empty() ? records.plain() : View(cleared), keep);
+    if (!plain || plain->empty()) return plain;
+    return records.before(*plain);
+}
+
+Result<void> DeduplicatingResolver::check(View entry) const noexcept {
+    if (!kit::has_records(entry)) return plugin_.check(entry);
+    const RequestRecords records(entry);
+    if (!records.is_canonical()) return malformed_records();
+    return plugin_.check(records.plain());
+}
+
+}  // namespace ashlar::tables

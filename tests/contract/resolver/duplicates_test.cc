@@ -1,0 +1,142 @@
+// A write that two nodes made is one write, with every resolver as the kernel uses it
+// (tables/deduplicating_resolver.h).
+#include "cases.h"
+#include "kit/entry.h"
+#include "random.h"
+#include "tables/deduplicating_resolver.h"
+#include "values.h"
+
+namespace ashlar::contract {
+namespace {
+
+class Duplicates : public ResolverContract {
+protected:
+    using Names = std::vector<std::string>;
+
+    void SetUp() override {
+        if (GetParam().merges() && !GetParam().ours()) GTEST_SKIP() << "where blind puts replace, stamps decide";
+    }
+
+    /// The entry after a change with this request id. As in the kernel, there are no records where stamps decide.
+    Bytes made(View held, Change change, std::uint8_t id, WallTime horizon = WallTime{0}) const {
+        change.request.bytes[0] = id;
+        const Result<Bytes> entry = used_.update(held, change, {!GetParam().merges(), false, change.wall, horizon});
+        EXPECT_TRUE(entry && used_.check(*entry));
+        if (entry && !held.empty()) {
+            EXPECT_EQ(met(held, *entry), *entry);
+        }
+        return entry ? *entry : Bytes();
+    }
+    Bytes met(View a, View b) const {
+        const Result<Bytes> entry = used_.join(a, b);
+        EXPECT_TRUE(entry && used_.check(*entry));
+        return entry ? *entry : Bytes();
+    }
+    Bytes settled(View entry, WallTime forget_before = WallTime{0}) const {
+        const Result<Bytes> left = used_.settle(entry, Keep{WallTime{wall_}, forget_before});
+        EXPECT_TRUE(left);
+        return left ? *left : Bytes();
+    }
+    Reading opened(View entry) const {
+        Reading reading;
+        EXPECT_TRUE(used_.read(entry, WallTime{wall_}, reading));
+        return reading;
+    }
+    Names names(View entry) const {
+        const Reading reading = opened(entry);
+        Names out;
+        for (std::size_t i = 0; i < reading.values; ++i) out.push_back(Values::name_of(reading.versions[i].value));
+        std::ranges::sort(out);
+        return out;
+    }
+    Bytes removed(View held, const Dot& dot, std::uint8_t id) const {
+        return made(held, removal(dot, opened(held).context), id);
+    }
+    Bytes replaced(View held, View value, const Dot& dot, std::uint8_t id) const {
+        return made(held, put(value, dot, opened(held).context), id);
+    }
+
+    tables::DeduplicatingResolver used_{*resolver_};
+    Bytes first_ = made("", put("twice", {actor(1), 1}), 1);
+    Bytes second_ = made("", put("twice", {actor(2), 1}), 1);
+};
+
+TEST_P(Duplicates, DoNotComeBackWhicheverOfThemIsLate) {
+    for (const auto& [seen, late] : {std::pair{first_, second_}, std::pair{second_, first_}}) {
+        EXPECT_EQ(names(met(removed(seen, {actor(3), 1}, 2), late)), Names{});
+        const Bytes newer = replaced(seen, "newer", {actor(3), 1}, 2);
+        EXPECT_EQ(names(met(late, newer)), Names{"newer"});
+        EXPECT_EQ(names(met(late, replaced(newer, "newest", {actor(3), 2}, 3))), Names{"newest"});
+    }
+}
+
+TEST_P(Duplicates, GoTogetherWhenAWriterHasSeenOneOfThem) {
+    const Bytes both = met(first_, second_);
+    EXPECT_EQ(names(both), Names{"twice"});
+    EXPECT_EQ(names(made(both, put("newer", {actor(3), 1}, opened(first_).context), 2)), Names{"newer"});
+    const Bytes elsewhere = made("", put("newer", {actor(3), 1}, opened(second_).context), 2);
+    EXPECT_EQ(names(met(both, elsewhere)), Names{"newer"}) << "its coordinator held neither";
+}
+
+TEST_P(Duplicates, StayAwayWhenTheirRecordsAreGone) {
+    const Bytes hidden = met(replaced(second_, "newer", {actor(3), 1}, 2), first_);
+    const WallTime horizon{wall_ + 10'000'000};
+    const Bytes written = made(hidden, put("newest", {actor(3), 2}, opened(hidden).context), 3, horizon);
+    EXPECT_EQ(names(met(written, first_)), Names{"newest"});
+    const Bytes plain(kit::without_records(settled(hidden)));
+    EXPECT_EQ(names(met(plain, kit::without_records(first_))), Names{"newer"}) << "settling has made a tombstone of it";
+}
+
+TEST_P(Duplicates, DoNotKeepARemovedKeyFromBeingPurged) {
+    const Bytes hidden = met(removed(second_, {actor(3), 1}, 2), first_);
+    EXPECT_FALSE(kit::has_value(settled(hidden)));
+    EXPECT_EQ(settled(hidden, WallTime{wall_ + 1}), "");
+}
+
+TEST_P(Duplicates, AreNotOtherWrites) {
+    const Bytes gone = removed(second_, {actor(3), 1}, 2);
+    EXPECT_EQ(names(met(gone, made("", put("twice", {actor(4), 1}), 3))), Names{"twice"}) << "another id";
+    EXPECT_EQ(names(met(gone, made("", put("other", {actor(4), 1}), 1))), Names{"other"}) << "another value";
+    const Bytes concurrent = made("", put("beside", {actor(4), 1}), 3);
+    EXPECT_EQ(names(met(met(gone, first_), concurrent)), Names{"beside"});
+}
+
+TEST_P(Duplicates, ThatHaveReplacedEachOtherLeaveAValue) {
+    const Bytes other = replaced(first_, "other", {actor(3), 1}, 2);
+    const Bytes again = made("", put("twice", {actor(4), 1}, opened(other).context), 1);
+    EXPECT_EQ(names(met(other, again)), Names{"twice"});
+}
+
+TEST_P(Duplicates, LeaveTheJoinCommutativeAssociativeAndIdempotent) {
+    for (std::uint64_t seed = 1; seed <= rounds(5, 200); ++seed) {
+        sim::SeededRandom random(seed);
+        std::vector<Bytes> replicas(3), pool;
+        for (std::uint64_t counter = 1; counter <= 150; ++counter) {
+            const std::size_t at = random.below(3), from = random.below(3);
+            Bytes& held = replicas[at];
+            if (random.one_in(3) && !replicas[from].empty())
+                held = held.empty() ? replicas[from] : met(held, replicas[from]);
+            // Few ids are in use at a time, so most writes are made more than once.
+            const auto id = static_cast<std::uint8_t>(1 + counter / 3 + random.below(2));
+            const Bytes context = held.empty() || random.one_in(4) ? Bytes() : opened(held).context;
+            const WallTime horizon{random.one_in(30) ? wall_ : 0};
+            held = made(held, put(std::to_string(id), {actor(at + 1), counter}, context), id, horizon);
+            pool.push_back(random.one_in(4) ? settled(held) : held);
+        }
+        for (int round = 0; round < 100; ++round) {
+            const Bytes& a = pool[random.below(pool.size())];
+            const Bytes& b = pool[random.below(pool.size())];
+            const Bytes& c = pool[random.below(pool.size())];
+            const Bytes ab = met(a, b);
+            ASSERT_EQ(ab, met(b, a)) << "seed " << seed;
+            ASSERT_EQ(met(a, a), a) << "seed " << seed;
+            ASSERT_EQ(met(ab, c), met(a, met(b, c))) << "seed " << seed;
+            ASSERT_EQ(names(settled(ab)), names(ab)) << "seed " << seed;
+        }
+    }
+}
+
+INSTANTIATE_TEST_SUITE_P(, Duplicates, testing::ValuesIn(all_resolvers()), resolver_name);
+
+}  // namespace
+}  // namespace ashlar::contract

@@ -1,0 +1,68 @@
+"""A node is cut off from the others, and a program reaches all: what its library repeats at another node is one write."""
+
+import concurrent.futures
+import os
+import sys
+
+from cluster import WholeCluster
+from harness import ROOT, wait_until
+from network import inside
+
+sys.path.append(os.path.join(ROOT, "clients", "python"))
+import ashlar  # noqa: E402
+
+KEYS = 30
+
+
+class RepeatedByTheLibrary(WholeCluster):
+    name = "repeats"
+    cables = True
+
+    def connect(self, **more):
+        store = ashlar.connect([daemon.endpoint for daemon in self.cluster.daemons], **more)
+        self.addCleanup(store.close)
+        return store
+
+    def stays(self, afterwards, expected):
+        """Each key has a program of its own, which has not learned yet that the node fails."""
+        keys = ["%s-%d" % (self._testMethodName, number) for number in range(KEYS)]
+        repeated = set()
+
+        def connected(key):
+            def note(event):
+                if event.call == "put" and event.attempt > 1:
+                    repeated.add(key)
+
+            with inside(self.network.router):
+                table = self.connect(on_call=note).table("default", values="text")
+                table.put(key, "before")
+                return table, table.get(key)
+
+        def write(key, table, entry):
+            with inside(self.network.router):
+                entry.value = "twice"
+                table.save(entry)
+                afterwards(table, key)
+                return table.get(key).value
+
+        with concurrent.futures.ThreadPoolExecutor(KEYS) as threads:
+            tables, entries = zip(*map(connected, keys))
+            self.network.part([2], [0, 1])
+            self.assertEqual(list(threads.map(write, keys, tables, entries)), [expected] * KEYS)
+        self.assertTrue(repeated, "no write went to the node that is cut off")
+        wait_until("the first tries to wait at that node", lambda: self.cluster.hints_owed_by(2) >= len(repeated))
+        self.network.heal()
+        self.cluster.wait_settled()
+        with inside(self.network.router):
+            table = self.connect(consistency="all", timeout=20).table("default", values="text", merge=" and ".join)
+            self.assertEqual({key: table.get(key).value for key in keys}, dict.fromkeys(keys, expected))
+
+    def test_a_removed_value_does_not_come_back(self):
+        self.stays(lambda table, key: table.remove(key), None)
+
+    def test_a_replaced_value_does_not_stand_beside_the_fortieth_after_it(self):
+        def replace(table, key):
+            for number in range(1, 41):
+                table.put(key, str(number))
+
+        self.stays(replace, "40")
