@@ -2,15 +2,12 @@
 
 #include <algorithm>
 
-#include "wire/codec.h"
-
 namespace ashlar::handoff {
 namespace {
 
 constexpr Duration ask_every = milliseconds(200);
 /// Who was not heard for so long after a start is down.
 constexpr Duration heard_within = seconds(10);
-constexpr std::uint8_t protocol_least = 5;
 
 }  // namespace
 
@@ -50,7 +47,7 @@ bool AwaitedHints::is_over(const port::Turn& turn, NodeId node) const {
     if (passed >= longest || catalogue_.ring()->member(node) == nullptr) return true;
     const wire::RosterEntry* entry = members_.entry(node);
     if (entry == nullptr) return passed >= heard_within;
-    return entry->protocol_max < protocol_least || members_.state(node) == PeerState::down;
+    return members_.state(node) == PeerState::down;
 }
 
 void AwaitedHints::pump(const port::Turn& turn) {
@@ -63,10 +60,10 @@ void AwaitedHints::pump(const port::Turn& turn) {
     for (const NodeId node : awaited_) send(turn, node, wire::HintsRequest{wire::Ref{ref_}});
 }
 
-/// Not before it is known which protocol the other one speaks.
+/// Not before the other one's address is known.
 void AwaitedHints::send(const port::Turn& turn, NodeId to, const wire::Message& message) {
-    const port::Peer peer = members_.peer(to, port::Channel::background);
-    if (wire::is_known(message, peer.protocol)) (void)turn.effects.send(peer, port::Channel::background, message);
+    if (members_.entry(to) == nullptr) return;
+    (void)turn.effects.send(members_.peer(to, port::Channel::background), port::Channel::background, message);
 }
 
 void AwaitedHints::hear(const port::Turn& turn, NodeId from, const wire::HintsRequest& asked) {

@@ -3,8 +3,8 @@
 //
 // It asks each member that is up whether that one holds hints for it, and stands aside until all have said no, or for
 // `longest`. It may have been away at a start, after a pause of its process, and when a member that was down for it is
-// up again without having restarted: then the network between them was cut. Who does not know the question (protocol 4)
-// is not waited for. Nothing is sent while nobody was away. Loop only.
+// up again without having restarted: then the network between them was cut. Nothing is sent while nobody was away.
+// Loop only.
 #pragma once
 
 #include <map>

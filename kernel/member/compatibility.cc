@@ -6,6 +6,7 @@
 #include "kit/text.h"
 #include "member/common_plugins.h"
 #include "member/roster.h"
+#include "wire/frame.h"
 
 namespace ashlar::member {
 namespace {
@@ -88,7 +89,8 @@ void leave_out_replicator(wire::RosterEntry& self) {
 std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, const Resolvers& used) {
     std::string out;
     if (theirs.protocol_max < ours.protocol_min || theirs.protocol_min > ours.protocol_max)
-        put_difference(out, "protocol", range(ours), range(theirs));
+        return kit::text("protocol is ", range(ours), " here and ", range(theirs), " there. ",
+                         wire::upgrade_advice(ours.protocol_max, theirs.protocol_max));
     const bool is_new = ours.epoch.value == 0 || theirs.epoch.value == 0;
     // Between members the agreed state says which replicator counts, and they may not be at the same one.
     const std::string here = replicator_name(ours.parts), there = replicator_name(theirs.parts);

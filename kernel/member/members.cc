@@ -103,11 +103,6 @@ std::vector<MemberStatus> Members::standings() const {
     return out;
 }
 
-Duration Members::clock_lead(NodeId node) const {
-    const PeerRecord* known = impl_->roster.find(node);
-    return known == nullptr ? Duration{0} : known->clock.value();
-}
-
 std::string Members::clock_problem() const {
     std::string off;
     std::size_t count = 0, others = 0;

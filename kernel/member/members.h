@@ -97,8 +97,6 @@ public:
     port::Peer peer(NodeId node, port::Channel channel) const;
     /// All known nodes and this one, sorted by node.
     std::vector<MemberStatus> standings() const;
-    /// How far its clock is ahead of this node's. Never more than the true lead, unless a clock was set.
-    Duration clock_lead(NodeId node) const;
     /// Names the nodes whose clocks are far from this node's, for the operator; empty: none.
     std::string clock_problem() const;
     /// The address of another process with this node's identity, for the operator; empty: none is known.

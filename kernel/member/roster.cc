@@ -30,16 +30,15 @@ std::size_t bytes_of(const wire::RosterEntry& entry) {
            entry.kept.size() * kept_bytes;
 }
 
-/// An older node that relays an entry drops the fields it does not know: keep the known ones.
+/// An entry that came in an older protocol lacks the later fields: keep the known ones.
 void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
-    if (newer.protocol_max >= 4 && newer.epoch.value == 0 && newer.join == wire::JoinMode::unset)
-        newer.join = known.join;
-    if (newer.protocol_max >= 5 && newer.settings.empty()) newer.settings = known.settings;
+    if (newer.epoch.value == 0 && newer.join == wire::JoinMode::unset) newer.join = known.join;
+    if (newer.settings.empty()) newer.settings = known.settings;
     if (newer.protocol_max >= 8 && newer.http_at.empty()) newer.http_at = known.http_at;
     // A restart may have changed its plugins.
     if (newer.protocol_max >= 9 && newer.formats.empty() && newer.incarnation == known.incarnation)
         newer.formats = known.formats;
-    if (newer.protocol_max < 2 || newer.disk != wire::DiskRoom::unsaid) return;
+    if (newer.disk != wire::DiskRoom::unsaid) return;
     newer.disk = known.disk;
     newer.disk_free_bytes = known.disk_free_bytes;
 }

@@ -5,14 +5,6 @@
 #include "node/remembered_identity.h"
 
 namespace ashlar::node {
-namespace {
-
-/// The first protocol whose builds can read a ledger with incarnations.
-constexpr std::uint8_t protocol_with_lives = 2;
-/// The same for a ledger with protocols.
-constexpr std::uint8_t protocol_with_protocols = 5;
-
-}  // namespace
 
 std::vector<std::string> AddressBook::seeds(std::vector<std::string> configured, const ledger::State& state) {
     for (const ledger::Address& address : state.addresses)
@@ -45,8 +37,6 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
                                                  entry->counters, entry->protocol_max});
             // A noted incarnation is only replaced by a later one.
             if (old != held.end() && old->life > now.life) now.life = old->life, now.counters = old->counters;
-            all_read_lives = all_read_lives && entry->protocol_max >= protocol_with_lives;
-            all_read_protocols = all_read_protocols && entry->protocol_max >= protocol_with_protocols;
             continue;
         }
         if (old != held.end()) out.push_back(*old);

@@ -10,13 +10,12 @@ namespace ashlar::wire {
 namespace {
 
 constexpr std::size_t kinds = std::variant_size_v<Message>;
-/// How many a protocol has; what was appended since came with protocol 10.
-constexpr std::size_t kinds_of(std::uint8_t protocol) {
-    if (protocol < 2) return 31;
-    if (protocol < 4) return 33;
-    if (protocol < 5) return 35;
-    return protocol < 10 ? 40 : kinds;
-}
+
+constexpr std::uint8_t greeting_kind = 0, digest_kind = 9, delta_kind = 10, rights_kind = 40;
+static_assert(std::is_same_v<std::variant_alternative_t<greeting_kind, Message>, Greeting> &&
+              std::is_same_v<std::variant_alternative_t<digest_kind, Message>, GossipDigest> &&
+              std::is_same_v<std::variant_alternative_t<delta_kind, Message>, GossipDelta> &&
+              std::is_same_v<std::variant_alternative_t<rights_kind, Message>, RightsRequest>);
 
 template <std::size_t I>
 bool decode_as(FieldReader& in, Message& message) {
@@ -33,8 +32,13 @@ constexpr auto decoders(std::index_sequence<I...>) {
 
 }  // namespace
 
+bool is_known_kind(std::size_t kind, std::uint8_t protocol) {
+    if (protocol < protocol_min) return kind == greeting_kind || kind == digest_kind || kind == delta_kind;
+    return kind < (protocol < 10 ? rights_kind : kinds);
+}
+
 bool is_known(const Message& message, std::uint8_t protocol) {
-    return message.index() < kinds_of(protocol);
+    return is_known_kind(message.index(), protocol);
 }
 
 std::size_t encoded_bytes(const Message& message, std::uint8_t protocol) {
@@ -52,7 +56,7 @@ void encode(const Message& message, Bytes& out, std::uint8_t protocol) {
 bool decode(View bytes, Message& message, std::uint8_t protocol) {
     if (bytes.empty()) return false;
     auto kind = static_cast<std::uint8_t>(bytes[0]);
-    if (kind >= kinds_of(protocol)) return false;
+    if (!is_known_kind(kind, protocol)) return false;
     static constexpr auto table = decoders(std::make_index_sequence<kinds>());
     FieldReader in(bytes.substr(1), protocol);
     return table[kind](in, message);

@@ -24,7 +24,9 @@ inline constexpr std::size_t onward_max = 256;
 /// Plugins of one kind that a node tells of.
 inline constexpr std::size_t plugins_max = 256;
 
-/// Whether this kind of message exists in a protocol.
+/// Whether this kind of message exists in a protocol. Below protocol_min only greetings and gossip do: releases up to
+/// 0.6.0 say them in protocol 1 to a node that they do not know yet, and they tell which node is too old.
+bool is_known_kind(std::size_t kind, std::uint8_t protocol);
 bool is_known(const Message& message, std::uint8_t protocol);
 /// So many bytes encode() will append.
 std::size_t encoded_bytes(const Message& message, std::uint8_t protocol = protocol_max);

@@ -20,7 +20,23 @@ std::uint64_t checksum(View frame) {
     return kit::Hasher().add(length).add(rest).value();
 }
 
+/// Whether all messages of a frame's body exist in the protocol.
+bool has_only_known(kit::Reader messages, std::uint8_t protocol) {
+    while (messages.ok() && messages.left() != 0) {
+        const View message = messages.blob();
+        if (!message.empty() && !is_known_kind(static_cast<std::uint8_t>(message[0]), protocol)) return false;
+    }
+    return true;
+}
+
 }  // namespace
+
+std::string upgrade_advice(std::uint8_t ours_max, std::uint8_t theirs_max) {
+    if (theirs_max < protocol_min)
+        return "It runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release";
+    return theirs_max < ours_max ? "Upgrade that node first, by at most two releases at a time"
+                                 : "Upgrade this node first, by at most two releases at a time";
+}
 
 std::uint64_t cluster_mark(View cluster_name) {
     return kit::hash64(cluster_name);
@@ -77,10 +93,12 @@ Result<std::uint32_t> body_length(View head, std::uint32_t bytes_max) {
 
 Result<FrameReader> FrameReader::open(View frame, std::uint64_t cluster) {
     auto out = open_any(frame, cluster);
-    if (out && (out->protocol_ < protocol_min || out->protocol_ > protocol_max))
+    if (!out) return out;
+    const std::uint8_t spoken = out->protocol_;
+    if (spoken > protocol_max || (spoken < protocol_min && (spoken == 0 || !has_only_known(out->in_, spoken))))
         return fail(Code::unsupported,
-                    kit::text("a frame of protocol ", unsigned{out->protocol_}, ", this node speaks ",
-                              unsigned{protocol_min}, " to ", unsigned{protocol_max}));
+                    kit::text("a frame of protocol ", unsigned{spoken}, ", this node speaks ", unsigned{protocol_min},
+                              " to ", unsigned{protocol_max}, ". ", upgrade_advice(protocol_max, spoken)));
     return out;
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "ashlar/result.h"
 #include "wire/codec.h"
@@ -22,6 +23,9 @@ inline constexpr std::uint64_t entry_bytes_max = frame_bytes_max - 64 * 1024;
 
 /// kit::hash64 of cluster.name: what tells clusters apart in every frame.
 std::uint64_t cluster_mark(View cluster_name);
+
+/// What an operator does about another node that has no protocol in common with this one, as a sentence.
+std::string upgrade_advice(std::uint8_t ours_max, std::uint8_t theirs_max);
 
 /// Gathers messages into one frame, all in the protocol that was spoken when it was begun.
 class FrameWriter {

@@ -56,7 +56,7 @@ struct ReadResponse {
     View entry;                ///< empty: nothing is held, or a digest was asked
     std::uint64_t digest = 0;  ///< kit::hash64 of the entry; 0 when nothing is held
     bool complete = true;      ///< an owner that holds all of the range: its "nothing" counts
-    bool returned = false;     ///< since protocol 5: but others may still hold hints for it (handoff/awaited_hints.h)
+    bool returned = false;     ///< but others may still hold hints for it (handoff/awaited_hints.h)
 };
 struct WriteRequest {
     Ref ref;
@@ -101,7 +101,7 @@ struct ScanResponse {
 };
 /// What is known of a write that failed.
 enum class Landed : std::uint8_t {
-    unsaid,  ///< by an older build: its words tell
+    unsaid,  ///< it did not fail, or was refused before it began
     no,      ///< nothing was written, nor will be
     maybe,   ///< it may be there, or come yet
 };
@@ -125,12 +125,9 @@ struct ForwardRequest {
     Consistency read;
     Consistency write;
     Duration left{0};
-    WallTime sent{0};  ///< given: an older build may soon ask another to make it, too; when, by its clock
-    // Since protocol 2.
+    WallTime unused{0};  ///< always 0
     bool waits = false;  ///< answer with ForwardReady, and make nothing before ForwardStart
-    // Since protocol 3.
     WallTime expires{0};  ///< given: exactly then, whatever is left of `ttl`
-    // Since protocol 5.
     WallTime written{0};  ///< given: the value is as old as that
 };
 struct OrderValue {
@@ -156,7 +153,6 @@ struct ForwardResponse {
     std::uint32_t replicas = 0;
     Epoch epoch;
     bool merged = false;
-    // Since protocol 2.
     Landed landed = Landed::unsaid;  ///< of a write with a fault
 };
 
@@ -355,7 +351,7 @@ struct ExplainResponse {
     std::vector<NodeId> owes;  ///< of the owners asked about
 };
 
-/// Since protocol 4: what the partitions cost this node, for a plan that moves load.
+/// What the partitions cost this node, for a plan that moves load.
 struct LoadRequest {
     Ref ref;
 };
@@ -376,8 +372,8 @@ struct LoadResponse {
     Ref ref;
     Duration counted{0};  ///< in so much time
     std::vector<PartitionLoad> partitions;
-    std::vector<TableBytes> tables;        ///< since protocol 5; none: its storage engine cannot tell
-    std::vector<std::string> replicators;  ///< since protocol 6: all that it has loaded (ring/replicators.h)
+    std::vector<TableBytes> tables;        ///< none: its storage engine cannot tell
+    std::vector<std::string> replicators;  ///< all that it has loaded (ring/replicators.h)
 };
 
 // ---- rights (link); since protocol 10 ----
@@ -408,7 +404,7 @@ struct RightsResponse {
     std::vector<std::string> users;  ///< who have connected since it started
 };
 
-// ---- a node that has returned (background); since protocol 5 ----
+// ---- a node that has returned (background) ----
 
 /// Asks whether the receiver still holds hints for the sender.
 struct HintsRequest {
@@ -419,7 +415,7 @@ struct HintsResponse {
     bool none = false;  ///< and the sender finds the other one up, so it takes no more for it
 };
 
-// ---- partitions that the same nodes hold, of all tables, compared together (background); since protocol 5 ----
+// ---- partitions that the same nodes hold, of all tables, compared together (background) ----
 
 /// Some partitions of a group (repair/scheduler/partition_groups.h) in one table, counted in the order of their tokens.
 struct GroupCells {

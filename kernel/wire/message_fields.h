@@ -61,10 +61,7 @@ void fields(Io& io, M& m, const ReadResponse*) {
     io.bytes(m.entry);
     io.word(m.digest);
     io.flag(m.complete);
-    if (io.speaks(5))
-        io.flag(m.returned);
-    else
-        io.lacks(m.returned);
+    io.flag(m.returned);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const WriteRequest*) {
@@ -112,10 +109,7 @@ void fields(Io& io, M& m, const ScanResponse*) {
     lines_fields(io, m.lines);
     io.flag(m.more);
     io.flag(m.complete);
-    if (io.speaks(5))
-        io.flag(m.returned);
-    else
-        io.lacks(m.returned);
+    io.flag(m.returned);
 }
 template <class Io, class C>
 void consistency_fields(Io& io, C& consistency) {
@@ -142,19 +136,10 @@ void fields(Io& io, M& m, const ForwardRequest*) {
     consistency_fields(io, m.read);
     consistency_fields(io, m.write);
     io.span(m.left);
-    io.moment(m.sent);
-    if (io.speaks(2))
-        io.flag(m.waits);
-    else
-        io.lacks(m.waits);
-    if (io.speaks(3))
-        io.moment(m.expires);
-    else
-        io.lacks(m.expires);
-    if (io.speaks(5))
-        io.moment(m.written);
-    else
-        io.lacks(m.written);
+    io.moment(m.unused);
+    io.flag(m.waits);
+    io.moment(m.expires);
+    io.moment(m.written);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ForwardResponse*) {
@@ -176,10 +161,7 @@ void fields(Io& io, M& m, const ForwardResponse*) {
     for (auto* count : {&m.answered, &m.owners, &m.synced, &m.hints, &m.needed, &m.replicas}) io.u32(*count);
     io.number(m.epoch.value);
     io.flag(m.merged);
-    if (io.speaks(2))
-        io.choice(m.landed, Landed::maybe);
-    else
-        io.lacks(m.landed);
+    io.choice(m.landed, Landed::maybe);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ForwardReady*) {
@@ -414,17 +396,11 @@ void fields(Io& io, M& m, const LoadResponse*) {
         one.number(load.written_bytes);
         one.number(load.held_bytes);
     });
-    if (io.speaks(5))
-        io.list(m.tables, table_bytes_least, pieces_max, [](Io& one, auto& table) {
-            one.u32(table.table.value);
-            one.number(table.bytes);
-        });
-    else
-        io.lacks(m.tables);
-    if (io.speaks(6))
-        io.list(m.replicators, 1, plugins_max, [](Io& one, auto& replicator) { one.text(replicator); });
-    else
-        io.lacks(m.replicators);
+    io.list(m.tables, table_bytes_least, pieces_max, [](Io& one, auto& table) {
+        one.u32(table.table.value);
+        one.number(table.bytes);
+    });
+    io.list(m.replicators, 1, plugins_max, [](Io& one, auto& replicator) { one.text(replicator); });
 }
 
 }  // namespace ashlar::wire

@@ -9,8 +9,9 @@
 
 namespace ashlar::wire {
 
-/// Oldest and newest protocol this build speaks. A pair speaks the newest both know.
-inline constexpr std::uint8_t protocol_min = 1;
+/// Oldest and newest protocol this build speaks: those of the last two releases, and its own. A pair speaks the newest
+/// both know. Greetings and gossip are read in older ones, too (codec.h).
+inline constexpr std::uint8_t protocol_min = 6;
 inline constexpr std::uint8_t protocol_max = 10;
 
 /// How much room a node's disk has.

@@ -1,7 +1,7 @@
 """Nodes of released states and of today's in one cluster: rings, orders, contexts, hints, and an upgrade under load.
 
-The released programs are made by tools/released; ASHLAR_RELEASED names a build directory of others. Most cases run the oldest that
-may be beside today's; `Latest` has the release before this one, to which more is said.
+The released programs are made by tools/released. Most cases run the last release; ASHLAR_RELEASED names a build directory of another,
+such as 0.4.0. `TooOld` runs 0.2.0, which is refused.
 """
 
 import contextlib
@@ -20,12 +20,13 @@ from harness import BUILD, PATIENCE_S, READY, ROOT, Cli, Workspace, command_of, 
 from patient_client import Client
 from traffic import ALL, TWO, Traffic, lost, missing, value_of
 
-OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", os.path.join(ROOT, "build-released")))
 LATEST = os.path.join(ROOT, "build-released-latest")
+OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", LATEST))
+TOO_OLD = os.path.join(ROOT, "build-released")
 NEW = BUILD
 QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
 
-# The released programs compare partition by partition, so that 1,024 of them take long in a build that is not optimised.
+# 1,024 partitions take long to move in a build that is not optimised.
 SMALL = {"partitioner__equal_partitions__partitions": "256", **QUICK}
 
 NOT_UNDERSTOOD = ("refused_malformed", "refused_protocol", "refused_parts", "accord_broken_truths")
@@ -33,7 +34,7 @@ NOT_UNDERSTOOD = ("refused_malformed", "refused_protocol", "refused_parts", "acc
 
 def why_not():
     """Why there are no released programs; None if there are."""
-    if all(os.path.exists(program(build)) for build in (OLD, LATEST) for program in (command_of, daemon_of)):
+    if all(os.path.exists(program(build)) for build in (OLD, LATEST, TOO_OLD) for program in (command_of, daemon_of)):
         return None
     with open(os.path.join(ROOT, "tools", "released"), encoding="utf-8") as script:
         commit = re.search(r"^build (\w+) ", script.read(), re.M).group(1)
@@ -107,8 +108,6 @@ class Serving(Mixed):
         self.assertEqual(made.returncode, 0, made.stderr)
         restore = "backup", "restore", "--from", backups, "--table", "by-0", "--into", "again"
         plugins = {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
-        refused = Cli(cluster.daemons[0])(*restore, **plugins)
-        self.assertRegex(refused.stderr, b"nothing was changed: the node at .* runs ashlard 0.2.0, .* Upgrade it first")
         restored = nodes(*restore, **plugins)
         self.assertEqual(restored.returncode, 0, restored.stderr)
         cluster.wait_table("again")
@@ -224,7 +223,7 @@ class Hints(Mixed):
 
 class Healing(Mixed):
     def test_an_empty_node_takes_its_place_again_and_is_filled_by_old_and_new_ones(self):
-        cluster = self.cluster(OLD, NEW, OLD, cluster__take_home_after="2 s")
+        cluster = self.cluster(OLD, NEW, OLD, cluster__replace_dead_node_after="2 s")
         keys = [b"before-%04d" % number for number in range(500)]
         self.fill(cluster, keys)
         for empty in (1, 2):
@@ -258,13 +257,6 @@ class Moving(Mixed):
             with cluster.store(number) as store:
                 wait_until("all of them, without n3", lambda: not missing(store, keys, ALL))
         self.equal(cluster)
-
-        strict = "table", "create", "strict", "--owners-only"
-        refused = ashlar(*strict)
-        self.assertRegex(refused.stderr, b"a version before 0.3.0.*: n2. Start them with 0.3.0 or later first")
-        self.upgrade(cluster, 1)
-        made = ashlar(*strict)
-        self.assertEqual(made.returncode, 0, made.stderr)
 
     def upgrade(self, cluster, number):
         self.assertEqual(cluster.terminate(number), 0)
@@ -338,13 +330,65 @@ class Upgrade(Mixed):
         cluster.wait_settled()
 
 
-class Latest(Upgrade):
-    """The release before this one: its nodes are told more than those before it, but not what is new in this one."""
+class TooOld(Mixed):
+    old = TOO_OLD
 
+    def test_is_refused_with_the_way_out_which_works(self):
+        cluster = self.cluster(OLD, OLD, OLD)
+        keys = [b"kept-%03d" % number for number in range(100)]
+        self.fill(cluster, keys)
+        advice = "It runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first"
+        self.restart(cluster, 0, NEW)
+        wait_until("the advice in the log", lambda: advice in cluster.daemons[0].log())
+        wait_until("the advice in the status", lambda: advice in " ".join(Cli(cluster.daemons[0])("status").stdout.decode().split()))
+        with cluster.store(1) as store:
+            wait_until("the others to serve without it", lambda: not missing(store, keys, TWO))
+        for build in LATEST, NEW:
+            for number in range(3):
+                self.restart(cluster, number, build)
+                cluster.wait_settled()
+        with cluster.store(0) as store:
+            wait_until("all keys at all three", lambda: not missing(store, keys, ALL))
+
+    def restart(self, cluster, number, build):
+        self.assertEqual(cluster.terminate(number), 0)
+        cluster.daemons[number].run_by(build)
+        cluster.restart(number)
+
+
+class Repeats(Mixed):
+    def test_records_are_written_once_the_last_node_is_upgraded_and_then_none_goes_back(self):
+        cluster = self.cluster(OLD, NEW, NEW)
+
+        def put(number):
+            options = RequestOptions(request_id=os.urandom(16), consistency=Consistency(level=constants.LEVEL_ALL))
+            with cluster.store(number) as store:
+                store.put(PutRequest(table="default", key=b"named", value=value_of(b"named"), overwrite=True, options=options))
+
+        def ledger_format(daemon):
+            with open(os.path.join(daemon.data, "ledger"), "rb") as ledger:
+                return int.from_bytes(ledger.read(12)[8:], "little")
+
+        for number in range(3):
+            put(number)
+        self.equal(cluster)
+        self.assertNotIn(700, map(ledger_format, cluster.daemons))
+        first = cluster.daemons[0]
+        self.assertEqual(cluster.terminate(0), 0)
+        first.run_by(NEW)
+        cluster.restart(0)
+        cluster.wait_settled()
+        wait_until("all to know of it", lambda: set(map(ledger_format, cluster.daemons)) == {700})
+        put(1)
+        self.assertEqual(cluster.terminate(0), 0)
+        first.run_by(self.old)
+        first.launch()
+        wait_until("an end", lambda: not first.alive())
+        self.assertRegex(first.log(), "has format 700, .*: use Ashlar 0.7.0 or later")
+
+
+class Latest(Mixed):
     old = LATEST
-
-    def test_a_ring_of_one_node_of_the_last_release_and_two_new_ones(self):
-        self.serves(self.cluster(OLD, NEW, NEW))
 
     def test_nodes_get_their_keys_while_one_knows_none(self):
         cluster = self.cluster(OLD, NEW, NEW)
@@ -379,12 +423,3 @@ class Keys(UnderLoad, Mixed):
         said = cluster.command()("keys", "status", "--dir", workspace.file("keys")).stdout.decode()
         self.assertIn("clients of n1 (it tells them once it runs this release)", said)
         cluster.wait_settled()
-
-
-class Advice(Mixed):
-    def test_only_new_nodes_say_how_many_are_needed(self):
-        cluster = self.cluster(OLD, NEW, NEW)
-        wait_until("advice", lambda: b"3 nodes are enough: " in Cli(cluster.daemons[1])("cluster", "advice").stdout)
-        refused = Cli(cluster.daemons[0])("cluster", "advice")
-        self.assertNotEqual(refused.returncode, 0)
-        self.assertIn(b"'advice' is not", refused.stderr)

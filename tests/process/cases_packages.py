@@ -390,16 +390,16 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
             self.assertIn(" %s\n" % field(today[1], "Version"), node.run("ashlard", "--version").replace("ashlard", " ", 1))
         self.whole(traffic.acknowledged)
 
-        # They agree on what only new ones read now.
-        nodes[0].run("ashlar", "table", "create", "strict", "--owners-only")
-        with Operator(7312, "127.0.0.3") as operator:
-            wait_until("the table strict", lambda: "strict" in [
-                one.name for one in operator.describe_tables(admin.DescribeTablesRequest()).tables])
+        def ledger_format():
+            with open(nodes[2].file("/var/lib/ashlar/ledger"), "rb") as ledger:
+                return int.from_bytes(ledger.read(12)[8:], "little")
+
+        wait_until("a ledger that only today's nodes read, since all of them are", lambda: ledger_format() == 700)
         nodes[2].install(self.released)
         self.assertEqual(nodes[2].stop(), 0)
         nodes[2].launch()
         wait_until("an end", lambda: nodes[2].process.poll() is not None)
-        self.assertRegex(nodes[2].log(), "has format 300, .*: use Ashlar 0.3.0 or later")
+        self.assertRegex(nodes[2].log(), "has format 700, .*: use Ashlar 0.7.0 or later")
         nodes[2].install(today)
         nodes[2].start()
         self.settled(nodes)

@@ -16,7 +16,7 @@ import subprocess
 from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 
 PACKAGES = os.path.join(ROOT, "build-packages")
-RELEASED = os.path.join(PACKAGES, "released")
+RELEASED = os.path.join(PACKAGES, "released-0.6.0")
 BASE = os.path.join(PACKAGES, "root")
 LOWEST = "/" if os.environ.get("ASHLAR_PACKAGES") == "short" else BASE
 CLONE_NEWNS = 0x20000
@@ -101,11 +101,11 @@ def layer(name):
 
 
 def pack_released():
-    """The programs that tools/released has built from the history, with today's packaging."""
+    """The last release, which tools/released has built from the history, with today's packaging and a version below today's."""
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")
-    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.2.0")
+    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0~released")
     # The tests of plugins are not built, so there is no ashlar-dev, and nothing takes the headers.
     with open(source + "/debian/control") as control:
         stanzas = control.read().split("\n\n")
@@ -116,7 +116,7 @@ def pack_released():
     with open(source + "/debian/rules", "a") as rules:
         rules.write("\noverride_dh_missing:\n")
     run("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", cwd=source,
-        env={**os.environ, "ASHLAR_BUILD": os.path.join(ROOT, "build-released"), "ASHLAR_COMPRESSION": "0"})
+        env={**os.environ, "ASHLAR_BUILD": os.path.join(ROOT, "build-released-latest"), "ASHLAR_COMPRESSION": "0"})
     os.rename(RELEASED + ".part", RELEASED)
 
 

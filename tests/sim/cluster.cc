@@ -146,7 +146,9 @@ Seat Cluster::seat_of(std::uint32_t place, const std::vector<Member>& founders, 
         seat.replication.per_datacentre.emplace_back(datacentre(site), storm_.by_site[site]);
     seat.expect = storm_.nodes;
     seat.replace_dead_node_after = storm_.replace_dead_node_after;
-    if (place < storm_.older) seat.protocol = static_cast<std::uint8_t>(1 + place % (wire::protocol_max - 1));
+    if (place < storm_.older)
+        seat.protocol = static_cast<std::uint8_t>(wire::protocol_min +
+                                                  (plan_.seed + place) % (wire::protocol_max - wire::protocol_min));
     seat.joins = place >= storm_.nodes;
     if (storm_.by_vote || seat.joins) return seat;
     seat.node = founders[place].node;

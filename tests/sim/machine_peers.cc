@@ -96,7 +96,9 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
     if (address.empty()) return false;
     if (channel == port::Channel::background) {
         if (seat_.network->loses_hints() && std::holds_alternative<wire::PushHint>(message)) return true;
-        wire::FrameWriter writer(self_, cluster(), to.protocol);
+        // As releases up to 0.6.0 speak to a node that they do not know yet.
+        const bool begins = seat_.protocol < wire::protocol_max && to.node == NodeId{};
+        wire::FrameWriter writer(self_, cluster(), begins ? std::uint8_t{1} : to.protocol);
         writer.add(recipe_.sabotage == Sabotage::vote_twice ? twice_given(message) : message);
         Bytes frame;
         writer.take(frame);

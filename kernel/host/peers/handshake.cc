@@ -42,7 +42,8 @@ Difference difference(const PeerSelf& ours, const HeardGreeting& theirs) {
     if (std::max(a.protocol_min, b.protocol_min) > std::min(a.protocol_max, b.protocol_max))
         return {PeerProblem::refused_protocol,
                 kit::text(who, "speaks protocols ", unsigned{b.protocol_min}, " to ", unsigned{b.protocol_max},
-                          ", this node ", unsigned{a.protocol_min}, " to ", unsigned{a.protocol_max})};
+                          ", this node ", unsigned{a.protocol_min}, " to ", unsigned{a.protocol_max}, ". ",
+                          wire::upgrade_advice(a.protocol_max, b.protocol_max))};
     // Gossip compares the rest: it knows who is a member, and what tables use.
     const std::string differing =
         member::differing_parts(member::without_replicator(a.parts), member::without_replicator(b.parts));

@@ -24,8 +24,6 @@ constexpr Duration joint_patience = seconds(3);
 constexpr std::size_t led_least = 64;
 /// Repair jobs of more partitions compare several in a round.
 constexpr std::size_t single_jobs_most = 256;
-/// The first protocol with comparisons of groups.
-constexpr std::uint8_t group_protocol = 5;
 
 /// "06:05", of a minute of the day.
 std::string clock_text(std::uint16_t minute) {
@@ -126,7 +124,6 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     for (auto& [name, running] : running_groups_) running.exchange->stop();
     running_groups_.clear();
     partitions_.follow(partition_groups(tools_.catalogue, tables), turn.now.steady);
-    look_for_older_owners();
     // The epoch fence ends rounds over tokens with another term, and a round without all present owners proves nothing.
     for (auto& [name, running] : running_) {
         for (const TokenRange& tokens : running.partitions) {
@@ -155,25 +152,13 @@ bool AntiEntropy::holds_still(const Running& running, const TokenRange& tokens) 
            running.owners == partitions_.groups()[group].owners;
 }
 
-/// They cannot compare groups, so their partitions are compared one by one.
-void AntiEntropy::look_for_older_owners() {
-    for (GroupState& group : partitions_.groups()) {
-        const bool has_older = std::ranges::any_of(group.owners, [this](NodeId owner) {
-            const wire::RosterEntry* entry = tools_.members.entry(owner);
-            return entry != nullptr && entry->protocol_max < group_protocol;
-        });
-        partitions_.compare_by_rounds(group, has_older);
-    }
-}
-
 void AntiEntropy::find_unproven_joint() {
     std::set<PartitionSchedule::Place> places;
     std::set<std::uint32_t> groups;
     if (tools_.catalogue.topology().moves()) {
         const std::vector<GroupState>& all = partitions_.groups();
         for (std::uint32_t group = 0; group < all.size(); ++group)
-            if (all[group].of.is_joint && !all[group].by_rounds && all[group].proven_in < all[group].of.term)
-                groups.insert(group);
+            if (all[group].of.is_joint && all[group].proven_in < all[group].of.term) groups.insert(group);
         for (const auto& [place, age] : partitions_.apart())
             if (all[age.group].of.is_joint && age.proven_in < tools_.catalogue.term(age.tokens)) places.insert(place);
     }
@@ -265,8 +250,6 @@ void AntiEntropy::look_who_is_up(Instant now) {
     const bool changed = down != down_;
     down_ = std::move(down);
     if (changed) count_led();
-    look_for_older_owners();
-    // Those of an older owner count one by one.
     if (tools_.catalogue.topology().moves()) find_unproven_joint();
     if (!returned.empty()) partitions_.returned(returned, now);
 }
@@ -365,8 +348,7 @@ std::vector<Job> AntiEntropy::joined(std::vector<Job> jobs) const {
     for (Job& job : jobs) {
         const std::uint32_t group = partitions_.group_of(job.place.first, job.place.second);
         const bool is_whole = partitions_.state_of(job.place)->tokens == job.tokens.front();
-        if (!is_whole || partitions_.groups()[group].by_rounds ||
-            permits_.known(job.place.first, job.tokens.front()).us != 0) {
+        if (!is_whole || permits_.known(job.place.first, job.tokens.front()).us != 0) {
             out.push_back(std::move(job));
             continue;
         }

@@ -142,7 +142,6 @@ private:
     void prioritise_missed(const port::Turn& turn);
     void prioritise_past(const port::Turn& turn);
     void prioritise_missing(const port::Turn& turn);
-    void look_for_older_owners();
     void find_unproven_joint();
     void prioritise_joint(const port::Turn& turn);
     void note_proof(const PartitionSchedule::Place& place, PartitionState& age, Epoch term);

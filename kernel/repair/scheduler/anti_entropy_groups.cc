@@ -135,7 +135,7 @@ void AntiEntropy::note_job_proof(const port::Turn& turn, const Running& running,
         group.job_proven = 0;
     }
     const std::vector<TableId>& tables = partitions_.map().replications[group.of.replication].tables;
-    if (++group.job_proven != tables.size() * group.of.partitions.size() || group.by_rounds) return;
+    if (++group.job_proven != tables.size() * group.of.partitions.size()) return;
     // What is apart has its own proof.
     GroupCells apart;
     for (const auto& [place, age] : partitions_.apart())

@@ -166,22 +166,6 @@ void PartitionSchedule::set_apart(std::uint32_t group, const GroupCells& cells, 
     if (differ) agenda_.clear();
 }
 
-void PartitionSchedule::compare_by_rounds(GroupState& group, bool by_rounds) {
-    if (group.by_rounds == by_rounds) return;
-    const auto index = static_cast<std::uint32_t>(&group - groups_.data());
-    if (by_rounds) {
-        GroupCells all;
-        for (const TableId table : map_.replications[group.of.replication].tables)
-            for (std::uint32_t i = 0; i < group.of.partitions.size(); ++i) all.add(table, i);
-        set_apart(index, all, false);
-    } else {
-        for (const auto& [place, age] : apart_)
-            if (age.group == index) group.equal_at = std::min(group.equal_at, age.equal_at);
-    }
-    group.by_rounds = by_rounds;
-    agenda_.clear();
-}
-
 void PartitionSchedule::proven(std::uint32_t index, Instant began, Epoch epoch, const GroupCells& left_out,
                                Instant now) {
     GroupState& group = groups_[index];
@@ -312,7 +296,7 @@ std::vector<PartitionSchedule::Place> PartitionSchedule::alike(
     std::vector<Place> out;
     const PartitionState& with = apart_.at(first);
     const auto fits = [&](const PartitionState& age) { return !age.has_permit && age.waiting_tombstones == 0; };
-    if (groups_[with.group].by_rounds || !fits(with)) return out;
+    if (!fits(with)) return out;
     std::uint64_t sum = keys(with);
     for (auto at = apart_.lower_bound(Place{first.first, 0}); at != apart_.end() && at->first.first == first.first;
          ++at) {
@@ -330,8 +314,7 @@ std::vector<PartitionSchedule::Place> PartitionSchedule::alike(
 void PartitionSchedule::look(const Wanted& wanted) {
     std::vector<std::pair<const Comparison*, Next>> found;
     for (std::uint32_t group = 0; group < groups_.size(); ++group)
-        if (!groups_[group].by_rounds && wanted(groups_[group], false))
-            found.emplace_back(&groups_[group], Next{group, {}});
+        if (wanted(groups_[group], false)) found.emplace_back(&groups_[group], Next{group, {}});
     for (const auto& [place, age] : apart_)
         if (wanted(age, age.differs)) found.emplace_back(&age, Next{PartitionGroups::none, place});
     const std::size_t most = std::min(found.size(), std::max(agenda_least, apart_.size() / agenda_part));
@@ -349,7 +332,6 @@ void PartitionSchedule::tell(Convergence& out, Instant now) const {
     for (const GroupState& group : groups_) {
         Convergence::Table& all = by_replication[group.of.replication];
         all.partitions += group.of.partitions.size();
-        if (group.by_rounds) continue;
         if (!group.proven) all.never_proven += group.of.partitions.size();
         all.oldest = std::max(all.oldest, now - group.equal_at);
     }
@@ -362,8 +344,7 @@ void PartitionSchedule::tell(Convergence& out, Instant now) const {
     std::set<NodeId> waiting_for;
     for (const auto& [place, age] : apart_) {
         Convergence::Table& table = tables[place.first];
-        const GroupState& group = groups_[age.group];
-        const bool is_counted = !group.by_rounds && !group.proven;
+        const bool is_counted = !groups_[age.group].proven;
         if (!age.proven && !is_counted) ++table.never_proven;
         if (age.proven && is_counted) --table.never_proven;
         table.oldest = std::max(table.oldest, now - age.equal_at);
@@ -380,8 +361,7 @@ void PartitionSchedule::tell(Convergence& out, Instant now) const {
 
 Duration PartitionSchedule::oldest(Instant now) const {
     Instant oldest = now;
-    for (const GroupState& group : groups_)
-        if (!group.by_rounds) oldest = std::min(oldest, group.equal_at);
+    for (const GroupState& group : groups_) oldest = std::min(oldest, group.equal_at);
     for (const auto& [place, age] : apart_) oldest = std::min(oldest, age.equal_at);
     return now - oldest;
 }

@@ -62,7 +62,6 @@ struct PartitionState : Comparison {
 
 struct GroupState : Comparison {
     PartitionGroup of;
-    bool by_rounds = false;  ///< an owner runs an older version: all its partitions are set apart
     /// A repair job compares partition by partition. When it has proven all of them, the group is as young.
     std::uint64_t job = 0;
     Instant job_began{0};
@@ -94,8 +93,6 @@ public:
     /// The group of the partition that holds a token; none: this node does not hold it.
     std::uint32_t group_of(TableId table, Token token) const;
     bool is_held(TableId table, Token token) const { return group_of(table, token) != PartitionGroups::none; }
-    /// All partitions of a group are set apart, since an owner cannot compare groups; or no more.
-    void compare_by_rounds(GroupState& group, bool by_rounds);
     /// An exchange that began then has proven a group equal in this epoch, without some partitions: these stay apart.
     void proven(std::uint32_t group, Instant began, Epoch epoch, const GroupCells& left_out, Instant now);
     /// An owner looks after a group, and after what is apart of it.

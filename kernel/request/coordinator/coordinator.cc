@@ -33,10 +33,9 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       records_(changes, members, context_.limits),
       reads_(context_, ops_, replica_, meter),
       writes_(context_, ops_, replica_, syncs, hints, recent_, meter),
-      contexts_(context_.catalogue, members),
-      scans_(context_, engine, works, ops_, contexts_, *this),
+      scans_(context_, engine, works, ops_, *this),
       forwarder_(context_, members, ops_, *this, meter, life),
-      replies_(context_, ops_, writes_, contexts_, forwarder_, meter) {}
+      replies_(context_, ops_, writes_, forwarder_, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
     recent_.begin(turn.now.steady);

@@ -159,7 +159,6 @@ private:
     RecordKeeping records_;
     QuorumRead reads_;
     QuorumWrite writes_;
-    ContextWriter contexts_;
     ScanCoordinator scans_;
     Forwarder forwarder_;
     Replies replies_;

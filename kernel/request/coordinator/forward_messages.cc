@@ -96,11 +96,6 @@ port::Achieved achieved_of(const wire::ForwardResponse& answer) {
                           answer.needed,   answer.replicas, answer.epoch,  answer.merged};
 }
 
-bool may_have_landed(const wire::ForwardResponse& answer) {
-    if (answer.landed != wire::Landed::unsaid) return answer.landed == wire::Landed::maybe;
-    return !answer.retry_safe || answer.fault.detail.find(may_still_land) != View::npos;
-}
-
 Error error_of(const wire::ForwardResponse& answer) {
     Error error = answer.fault.error();
     if (View(error.detail).ends_with(may_still_land)) error.detail.resize(error.detail.size() - may_still_land.size());

@@ -20,8 +20,6 @@ wire::ForwardResponse to_message(const port::Failure& failure);
 port::Reply reply_of(const wire::ForwardResponse& answer, std::vector<port::ReplyVersion>& values);
 port::Achieved achieved_of(const wire::ForwardResponse& answer);
 
-/// Of a response with a fault: whether the write may have been made all the same.
-bool may_have_landed(const wire::ForwardResponse& answer);
 /// The fault as this node's own refusal, which adds `may_still_land` again.
 Error error_of(const wire::ForwardResponse& answer);
 

@@ -32,6 +32,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
         wire::ForwardResponse answer;
         answer.ref = ask.ref;
         answer.fault = wire::Fault::of(admitted.error());
+        answer.landed = wire::Landed::no;
         (void)ops_.send(turn, from, answer);
         return;
     }
@@ -47,7 +48,6 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     State& state = *states_.find(op.forward);
     state.origin = from;
     state.ref = ask.ref;
-    if (ask.sent.us > 0) state.late_at = turn.now.steady + (late_after - time_under_way(turn, from, ask));
     if (ask.waits) {
         op.stage = Stage::awaiting_start;
         (void)ops_.send(turn, from, wire::ForwardReady{ask.ref, ops_.ref_of(id)});
@@ -89,22 +89,9 @@ NodeId Forwarder::origin_of(const Operation& op) {
     return op.forward.given() ? states_.find(op.forward)->origin : NodeId{};
 }
 
-bool Forwarder::is_late(const port::Turn& turn, const Operation& op) {
-    return op.forward.given() && states_.find(op.forward)->late_at <= turn.now.steady;
-}
-
-/// How long the write has travelled, at least. The other node's clock may be ahead by more than is known here.
-Duration Forwarder::time_under_way(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) const {
-    constexpr std::int64_t sane = 1'000'000'000'000'000;  // 30 years: a peer may say anything about its clock
-    const std::int64_t lead = std::clamp(members_.clock_lead(from).us, -sane, sane);
-    return Duration{std::max<std::int64_t>(0, turn.now.wall.us - ask.sent.us + lead)};
-}
-
 Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
     if (ops_.closed()) return fail(Code::closed, "this node is stopping; ask another");
     if (ops_.away(turn.now.steady)) return fail(Code::unavailable, std::string(was_away_words));
-    if (ask.sent.us > 0 && late_after <= time_under_way(turn, from, ask))
-        return fail(Code::unavailable, std::string(was_late_words));
     if (auto room = ops_.check_room(1); !room) return room.error();
     auto admitted =
         context_.fence.admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});

@@ -66,8 +66,7 @@ bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
                           fail(Code::unavailable, op.written_at.us == 0
                                                       ? "no reachable node can coordinate this write"
                                                       : "no reachable node can coordinate this write, which keeps the "
-                                                        "time of its value (written_us): that takes an owner "
-                                                        "with ashlard 0.3.0 or later"));
+                                                        "time of its value (written_us): that takes an owner"));
     return true;
 }
 
@@ -120,24 +119,16 @@ bool Forwarder::ask_next(const port::Turn& turn, base::SlotId id) {
     ask.ref = ops_.ref_of(id);
     ask.epoch = op.term;
     ask.again = coordinator_of(op).value != 0;
+    ask.waits = !ask.again;
     ask.left = op.deadline - turn.now.steady;
     while (!op.candidates.empty()) {
         const tables::Target target = op.candidates.front();
         op.candidates.erase(op.candidates.begin());
-        if (target.node == context_.catalogue.self()) continue;
-        const port::Peer peer = members_.peer(target.node, port::Channel::link);
-        // A node that speaks protocol 1 makes the write as soon as it is asked, though another may have made it.
-        const bool knows_steps = peer.protocol >= 2;
-        if (ask.again && !knows_steps) continue;
-        // It would take a value that is stored again for a new one, which then replaces newer ones or undoes a removal.
-        if (op.written_at.us != 0 && peer.protocol < 5) continue;
-        ask.waits = knows_steps && !ask.again;
-        if (!turn.effects.send(peer, port::Channel::link, ask)) continue;
+        if (target.node == context_.catalogue.self() || !ops_.send(turn, target.node, ask)) continue;
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.asks.back().finishes = ask.again;
         op.quorum.settle();  // the coordinator counts the answers
         forwards_.add();
-        if (!knows_steps) choose(op, target.node);
         return true;
     }
     return false;
@@ -216,7 +207,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
             const View why = "the coordinator of the write cannot be reached";
             return lifecycle_.refuse(turn, id, fail(Code::unavailable, std::string(why)));
         }
-        if (!may_have_landed(answer)) {
+        if (answer.landed != wire::Landed::maybe) {
             unchoose(*op);
             if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
             const bool elsewhere = may_be_done_elsewhere(static_cast<Code>(answer.fault.code));

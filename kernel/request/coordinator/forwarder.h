@@ -30,8 +30,6 @@ public:
 
     /// Whether another node passed this write on to this one, and gets the answer.
     bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
-    /// Whether another node may have been asked to make this write by now (protocol 1).
-    bool is_late(const port::Turn& turn, const Operation& op);
     void answer(const port::Turn& turn, const Operation& op, const port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure);
     /// Frees what it keeps for a request that ends.
@@ -61,7 +59,6 @@ private:
         NodeId coordinator;  ///< given: of the nodes this one asked, only that one was told to make the write
         NodeId origin;       ///< given: the node that passed the write on to this one
         wire::Ref ref;       ///< its name for the write
-        Instant late_at = port::never;
         void clear() { *this = State{}; }
     };
     struct Admitted {
@@ -80,7 +77,6 @@ private:
 
     // forwarded_writes.cc
     NodeId origin_of(const Operation& op);
-    Duration time_under_way(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) const;
     Result<Admitted> admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask);
 
     const AdmissionContext& context_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "request/versions/client_context.h"
 
 namespace ashlar::request {
 namespace {
@@ -58,7 +59,7 @@ void Replies::write_context(const Operation& op, const Reading* reading) {
     Given seen;
     if (reading != nullptr) seen.causal = reading->context;
     if (reading != nullptr && resolver.stamps_decide()) seen.stamp = tables::latest_of(*reading);
-    contexts_.write(ContextOf{op.table, resolver.tag, op.key}, seen, reply_context_);
+    wrap_context(ContextOf{op.table, resolver.tag, op.key}, seen, reply_context_);
 }
 
 void Replies::send_found(const port::Turn& turn, const Operation& op, const Reading* reading) {
@@ -79,8 +80,8 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
 void Replies::send_written(const port::Turn& turn, const Operation& op) {
     port::Reply reply;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    contexts_.write(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key},
-                    Given{op.written, op.stamp}, reply_context_);
+    wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key},
+                 Given{op.written, op.stamp}, reply_context_);
     reply.item.context = reply_context_;
     reply.found = op.found;
     if (!op.without_values) reply.sum = op.sum;

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "request/coordinator/batch.h"
-#include "request/coordinator/context_writer.h"
 #include "request/coordinator/forwarder.h"
 #include "request/coordinator/operations.h"
 #include "request/coordinator/quorum_write.h"
@@ -15,12 +14,11 @@ namespace ashlar::request {
 
 class Replies {
 public:
-    Replies(const AdmissionContext& context, Operations& ops, const QuorumWrite& writes, ContextWriter& contexts,
-            Forwarder& forwarder, Meter& meter)
+    Replies(const AdmissionContext& context, Operations& ops, const QuorumWrite& writes, Forwarder& forwarder,
+            Meter& meter)
         : context_(context),
           ops_(ops),
           writes_(writes),
-          contexts_(contexts),
           forwarder_(forwarder),
           refusals_(meter.status_only("request_refusals")) {}
 
@@ -51,7 +49,6 @@ private:
     const AdmissionContext& context_;
     Operations& ops_;
     const QuorumWrite& writes_;
-    ContextWriter& contexts_;
     Forwarder& forwarder_;
     Meter::Counter& refusals_;
     base::Slab<Batch> batches_;

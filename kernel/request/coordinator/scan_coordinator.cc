@@ -4,6 +4,7 @@
 
 #include "kit/text.h"
 #include "request/coordinator/request_errors.h"
+#include "request/versions/client_context.h"
 
 namespace ashlar::request {
 namespace {
@@ -153,8 +154,8 @@ void ScanCoordinator::send_page(const port::Turn& turn, base::SlotId id) {
     for (std::size_t i = 0; i < contexts.size(); ++i) {
         OwnedAnswer& entry = plan.entries()[i];
         entry.point();
-        contexts_.write(ContextOf{op.table, resolver.tag, entry.key},
-                        Given{entry.context, resolver.stamps_decide() ? entry.stamp : WallTime{0}}, contexts[i]);
+        wrap_context(ContextOf{op.table, resolver.tag, entry.key},
+                     Given{entry.context, resolver.stamps_decide() ? entry.stamp : WallTime{0}}, contexts[i]);
         items.push_back(port::ReplyItem{entry.key, entry.versions, contexts[i], {}, nullptr});
     }
     port::Reply reply;

@@ -14,7 +14,6 @@
 #include "ashlar/storage_engine.h"
 #include "base/budget.h"
 #include "port/works.h"
-#include "request/coordinator/context_writer.h"
 #include "request/coordinator/operations.h"
 #include "request/coordinator/request_lifecycle.h"
 #include "request/replica/local_replica.h"
@@ -25,12 +24,11 @@ namespace ashlar::request {
 class ScanCoordinator {
 public:
     ScanCoordinator(const AdmissionContext& context, StorageEngine& engine, port::Works& works, Operations& ops,
-                    ContextWriter& contexts, RequestLifecycle& lifecycle)
+                    RequestLifecycle& lifecycle)
         : context_(context),
           engine_(engine),
           works_(works),
           ops_(ops),
-          contexts_(contexts),
           lifecycle_(lifecycle),
           memory_(context.limits.scan_bytes) {}
 
@@ -93,7 +91,6 @@ private:
     StorageEngine& engine_;
     port::Works& works_;
     Operations& ops_;
-    ContextWriter& contexts_;
     RequestLifecycle& lifecycle_;
     base::Budget memory_;  ///< bytes; outlives the shares that pages have of it
     base::Slab<PageState> pages_;

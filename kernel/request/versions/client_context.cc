@@ -18,18 +18,14 @@ constexpr std::size_t sum_bytes = 8;
 
 }  // namespace
 
-void wrap_context(const ContextOf& of, const Given& given, bool names_key, Bytes& out) {
+void wrap_context(const ContextOf& of, const Given& given, Bytes& out) {
     out.clear();
-    if (given.causal.empty() && !names_key) return;
     const bool stamped = given.stamp.us != 0;
     kit::Writer writer(out);
-    if (names_key)
-        writer.u8(stamped ? format_of_key_stamped : format_of_key);
-    else
-        writer.u8(stamped ? format_stamped : format);
+    writer.u8(stamped ? format_of_key_stamped : format_of_key);
     writer.u32(of.table.value);
     writer.u32(of.tag);
-    if (names_key) writer.u64(kit::hash64(of.key));
+    writer.u64(kit::hash64(of.key));
     if (stamped) writer.i64(given.stamp.us);
     writer.bytes(given.causal.empty() ? nothing : given.causal);
     writer.u64(kit::hash64(out));

@@ -2,8 +2,7 @@
 //
 // Format 3: u8 3, u32 table id, u32 resolver tag, u64 hash of the key, the causal context, u64 checksum of all before
 // it. Format 4, where the latest stamp wins: u8 4, and after the hash an i64 with the latest stamp seen. Formats 1 and
-// 2 are the same without the hash. They are always accepted, and are issued while a member of the ring reads nothing
-// else.
+// 2 are the same without the hash. Clients may still hold them, so they are accepted.
 //
 // After a read that found nothing, the causal context covers nothing. No bytes at all mean that the client gave no
 // context. Clients are not trusted: a context for another key, table or resolver is refused. The checksum detects
@@ -29,9 +28,8 @@ struct ContextOf {
     View key;
 };
 
-/// Replaces `out`. A stamp of 0 means none. `names_key` false: uses format 1 or 2, in which a context that covers
-/// nothing has no bytes.
-void wrap_context(const ContextOf& of, const Given& given, bool names_key, Bytes& out);
+/// Replaces `out`. A stamp of 0 means none.
+void wrap_context(const ContextOf& of, const Given& given, Bytes& out);
 
 /// Fails with invalid_request.
 Result<Given> open_context(View bytes, const ContextOf& of);

@@ -28,7 +28,7 @@ struct ClusterOptions {
     std::uint32_t datacentres = 1;  ///< dc1 has the first nodes, dc2 the next ones
     port::Limits limits = {};
     bool by_claims = false;              ///< owners depend on the token, even in one data centre
-    std::set<std::uint32_t> older = {};  ///< these nodes speak only protocol 1
+    std::set<std::uint32_t> older = {};  ///< these nodes speak only the oldest protocol
 };
 
 class TestCluster {

@@ -27,7 +27,15 @@ TEST(CompatibilityCheck, NamesBothSidesOfEveryDifference) {
     theirs.protocol_max = wire::protocol_max + 2;
     EXPECT_EQ(member::difference(ours, theirs),
               kit::text("protocol is ", int{wire::protocol_min}, " to ", int{wire::protocol_max}, " here and ",
-                        wire::protocol_max + 1, " to ", wire::protocol_max + 2, " there"));
+                        wire::protocol_max + 1, " to ", wire::protocol_max + 2,
+                        " there. Upgrade this node first, by at most two releases at a time"));
+    theirs.protocol_min = 1;
+    theirs.protocol_max = 4;
+    EXPECT_EQ(member::difference(ours, theirs),
+              kit::text("protocol is 6 to ", int{wire::protocol_max}, " here and 1 to 4 there. It runs a release ",
+                        "before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release"));
+    theirs.protocol_max = 6;
+    EXPECT_EQ(member::difference(ours, theirs), "") << "0.4.0";
 }
 
 TEST(CompatibilityCheck, OnlyWhatATableUsesCountsAndItsFormat) {

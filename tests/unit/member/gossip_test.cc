@@ -53,25 +53,21 @@ TEST(Gossip, WhatANodeSaysOfItselfReachesAll) {
 TEST(Gossip, WhatAnOlderNodeCannotPassOnStaysAsItWasKnown) {
     GossipCluster cluster(7);
     wire::RosterEntry older = GossipCluster::entry(1);
-    older.protocol_max = 1;
+    older.protocol_max = wire::protocol_min;
     cluster.add_node(older);
     cluster.add_node(2);
     cluster.add_node(3);
-    for (std::uint64_t node : {2u, 3u}) {
-        cluster.at(node).members.self().disk = wire::DiskRoom::little;
-        cluster.at(node).members.self().disk_free_bytes = node;
-    }
+    cluster.at(3).members.self().http_at = "n3:7315";
     ASSERT_TRUE(cluster.until([&] { return cluster.all_well(); }, seconds(10)));
     cluster.run(seconds(10));
-    EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->disk, wire::DiskRoom::little);
-    EXPECT_EQ(cluster.at(1).members.entry(NodeId{3})->disk, wire::DiskRoom::unsaid) << "it is told in its own protocol";
+    EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->http_at, "n3:7315");
+    EXPECT_EQ(cluster.at(1).members.entry(NodeId{3})->http_at, "") << "it is told in its own protocol";
     // From now on node 2 hears of node 3 only through node 1.
     cluster.cut_both(2, 3);
     for (int second = 0; second < 5; ++second) {
         cluster.run(seconds(1));
-        EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->disk_free_bytes, 3u);
+        EXPECT_EQ(cluster.at(2).members.entry(NodeId{3})->http_at, "n3:7315");
     }
-    EXPECT_EQ(cluster.at(2).members.entry(NodeId{1})->disk, wire::DiskRoom::unsaid);
 }
 
 TEST(Gossip, WhoComesBackIsAnsweredByAnySeedThatLives) {

@@ -189,8 +189,7 @@ TEST(NodeWrites, AContextBeyondTheLeaseIsRefused) {
     Bytes causal, wrapped;
     kit::Writer writer(causal);
     context.encode(writer);
-    request::wrap_context({TableId{1}, kit::resolver_tag("dotted_version_vector"), "key"}, request::Given{causal}, true,
-                          wrapped);
+    request::wrap_context({TableId{1}, kit::resolver_tag("dotted_version_vector"), "key"}, request::Given{causal}, wrapped);
     Answer answer = stage.put("k", "v", wrapped);
     ASSERT_FALSE(answer.ok());
     EXPECT_EQ(answer.failure->error.code, Code::invalid_request);

@@ -235,19 +235,6 @@ TEST(PartitionSchedule, NothingIsProvenAboutANewOwner) {
     EXPECT_FALSE(schedule.state_of({other_table, 100})->proven);
 }
 
-/// An owner of an older version is asked about each partition of each table.
-TEST(PartitionSchedule, AGroupThatAnOwnerCannotCompareIsComparedByRounds) {
-    PartitionSchedule schedule = two();
-    schedule.compare_by_rounds(schedule.groups()[0], true);
-    EXPECT_EQ(schedule.apart().size(), 4u);
-    schedule.groups()[1].running = true;
-    EXPECT_EQ(schedule.next(after(30), interval, false, always), alone(0));
-    for (const auto& [place, state] : schedule.apart()) PartitionSchedule::equal(*schedule.find(place), after(25));
-    schedule.compare_by_rounds(schedule.groups()[0], false);
-    schedule.proven(0, after(50), Epoch{1}, {}, after(50));
-    EXPECT_TRUE(schedule.apart().empty());
-}
-
 TEST(PartitionSchedule, ToldByTable) {
     PartitionSchedule schedule = two();
     GroupCells written;

@@ -4,6 +4,7 @@
 #include "kit/bytes.h"
 #include "kit/context.h"
 #include "kit/hash.h"
+#include "kit/hash.h"
 #include "request/scan/page_token.h"
 #include "request/versions/client_context.h"
 
@@ -22,15 +23,25 @@ Bytes causal() {
 
 const ContextOf cup{TableId{3}, 77, "cup"};
 
+/// Without the key it has the form that 0.1.0 gave out, which a client may still hold.
+void wrap_cup(const Given& given, bool names_key, Bytes& out) {
+    wrap_context(cup, given, out);
+    if (names_key) return;
+    out[0] = static_cast<char>(out[0] - 2);
+    out.erase(9, 8);
+    out.resize(out.size() - 8);
+    kit::Writer(out).u64(kit::hash64(out));
+}
+
 TEST(ClientContext, ComesBackAsItWasGiven) {
     for (bool names_key : {false, true}) {
         Bytes plain, stamped;
-        wrap_context(cup, Given{causal()}, names_key, plain);
+        wrap_cup(Given{causal()}, names_key, plain);
         auto opened = open_context(plain, cup);
         ASSERT_TRUE(opened) << opened.error().detail;
         EXPECT_EQ(opened->causal, causal());
         EXPECT_EQ(opened->stamp.us, 0);
-        wrap_context(cup, Given{causal(), WallTime{-5}}, names_key, stamped);
+        wrap_cup(Given{causal(), WallTime{-5}}, names_key, stamped);
         EXPECT_EQ(stamped.size(), plain.size() + 8);
         opened = open_context(stamped, cup);
         ASSERT_TRUE(opened) << opened.error().detail;
@@ -41,21 +52,19 @@ TEST(ClientContext, ComesBackAsItWasGiven) {
 
 TEST(ClientContext, OfAReadThatFoundNothingCoversNothingAndIsNotNone) {
     Bytes wrapped;
-    wrap_context(cup, {}, true, wrapped);
+    wrap_context(cup, {}, wrapped);
     auto opened = open_context(wrapped, cup);
     ASSERT_TRUE(opened) << opened.error().detail;
     EXPECT_FALSE(opened->causal.empty());
     EXPECT_TRUE(saw_nothing(opened->causal));
     EXPECT_FALSE(saw_nothing(causal()));
     EXPECT_TRUE(open_context({}, cup)->causal.empty()) << "none was given";
-    wrap_context(cup, {}, false, wrapped);
-    EXPECT_TRUE(wrapped.empty()) << "older members take it for what it covers";
 }
 
 TEST(ClientContext, OfAnotherKeyTableOrResolverOrDamagedIsRefused) {
     for (bool names_key : {false, true}) {
         Bytes wrapped;
-        wrap_context(cup, Given{causal()}, names_key, wrapped);
+        wrap_cup(Given{causal()}, names_key, wrapped);
         EXPECT_FALSE(open_context(wrapped, ContextOf{TableId{4}, 77, "cup"}));
         EXPECT_FALSE(open_context(wrapped, ContextOf{TableId{3}, 78, "cup"}));
         auto other = open_context(wrapped, ContextOf{TableId{3}, 77, "mug"});
@@ -68,7 +77,7 @@ TEST(ClientContext, OfAnotherKeyTableOrResolverOrDamagedIsRefused) {
             EXPECT_FALSE(open_context(View(wrapped).substr(0, i == 0 ? 1 : i), cup)) << i;
         }
         Bytes garbage;
-        wrap_context(cup, Given{"no causal context at all"}, names_key, garbage);
+        wrap_cup(Given{"no causal context at all"}, names_key, garbage);
         auto opened = open_context(garbage, cup);
         ASSERT_FALSE(opened) << "a right checksum does not make wrong bytes right";
         EXPECT_EQ(opened.error().code, Code::invalid_request);

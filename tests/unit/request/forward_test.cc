@@ -102,22 +102,6 @@ TEST(Forwarding, AnOperationIsNeverAppliedTwice) {
     }
 }
 
-TEST(Forwarding, AnOlderBuildIsAskedInOneStepAndNobodyElseMakesTheWrite) {
-    TestCluster cluster(ClusterOptions{.nodes = 5, .older = {1}});
-    cluster.hold_back("write_request");
-    port::Ticket ticket = cluster.at(5).send(TestNode::put_request("key", "value"));
-    cluster.run(soon);
-    EXPECT_EQ(cluster.said("forward_ready"), 0u);
-    EXPECT_EQ(cluster.said("forward_request"), 3u) << "the others are asked whether they hold it";
-    EXPECT_FALSE(cluster.at(5).take(ticket));
-    cluster.let_go();
-    cluster.run(milliseconds(20));
-    auto put = cluster.at(5).take(ticket);
-    ASSERT_TRUE(put);
-    EXPECT_TRUE(put->ok()) << put->value();
-    EXPECT_EQ(versions(cluster, "key"), 1u);
-}
-
 TEST(Forwarding, AMomentOfExpiryIsKeptByWhoeverMakesTheWrite) {
     for (const bool older : {false, true}) {
         TestCluster cluster(
@@ -129,10 +113,7 @@ TEST(Forwarding, AMomentOfExpiryIsKeptByWhoeverMakesTheWrite) {
         EXPECT_EQ(cluster.said("forward_request"), 1u);
         const Answer got = cluster.get(3, "key", all);
         ASSERT_EQ(got.value(), "value");
-        if (older)
-            EXPECT_LT(got.item.versions[0].expires, expires + seconds(1)) << "it is told how long the value lives";
-        else
-            EXPECT_EQ(got.item.versions[0].expires, expires);
+        EXPECT_EQ(got.item.versions[0].expires, expires);
     }
 }
 
@@ -156,23 +137,24 @@ TEST(Forwarding, AValueThatIsStoredAgainNeverReplacesALaterOne) {
     }
 }
 
-TEST(Forwarding, AValueThatIsStoredAgainUndoesNoRemovalAmongOlderOwners) {
+TEST(Forwarding, AValueThatIsStoredAgainUndoesNoRemovalWhileItsOwnersAreDown) {
     for (const std::string resolver : {"dotted_version_vector", "last_write_wins"}) {
-        TestCluster cluster(ClusterOptions{.nodes = 5, .resolver = resolver, .older = {1, 2, 3}});
+        TestCluster cluster(ClusterOptions{.nodes = 5, .resolver = resolver});
         const WallTime before = cluster.at(5).now.wall;
         cluster.run(seconds(1));
         ASSERT_TRUE(cluster.call(5, TestNode::order_of(port::Call::remove, "key")).ok());
         port::Request old = TestNode::put_request("key", "old");
         old.item.written = before;
-        // Owners would take it for new. A stand-in knows of no removal, which matters unless stamps decide.
+        // A stand-in knows of no removal, which matters unless stamps decide.
+        cluster.lose({1, 2, 3});
         EXPECT_EQ(cluster.call(5, old).ok(), resolver == "last_write_wins");
+        for (const std::uint32_t owner : {1u, 2u, 3u}) cluster.bring_back(owner);
         EXPECT_EQ(cluster.get(3, "key", all).value(), "(none)") << resolver;
     }
 }
 
-TEST(Forwarding, ForAnOlderBuildThatAsksTwoOwnersOnlyTheFirstMakesTheWrite) {
+TEST(Forwarding, WhoIsAskedToFinishAWriteDoesNotMakeIt) {
     TestCluster cluster(5);
-    // What such a build sends: the write in one step, then the same with `again` to the next owner.
     wire::ForwardRequest ask;
     ask.ref.value = 1;
     ask.epoch = cluster.at(2).node->ring().epoch;

@@ -147,17 +147,6 @@ TEST(Reading, InATableForOwnersOnlyNoStandInCounts) {
     EXPECT_EQ(ask(port::Call::get, "owned", false).value(), "value");
 }
 
-TEST(Reading, SettingsThatAnOlderMemberCannotReadAreRefusedWithItsName) {
-    ClusterOptions options;
-    options.older = {3};
-    TestCluster cluster(options);
-    const Answer refused = create_table(cluster, "owned", true);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.failure->error.code, Code::unsupported);
-    EXPECT_NE(refused.failure->error.detail.find("node 3"), std::string::npos) << refused.value();
-    EXPECT_TRUE(create_table(cluster, "plain", false).table);
-}
-
 TEST(Reading, ARefusalSaysWhatIsWrongWithThoseThatLack) {
     TestCluster cluster(3);
     cluster.hold_back_comparisons();

@@ -175,20 +175,32 @@ TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].disk, DiskRoom::unsaid);
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].disk_free_bytes, 0u);
     EXPECT_FALSE(decode(bytes, heard, 2)) << "within a protocol the bytes are exact";
-    ForwardRequest order;
-    order.expires.us = 5;
-    bytes.clear();
-    encode(order, bytes, 2);
-    heard = order;
-    ASSERT_TRUE(decode(bytes, heard, 2));
-    EXPECT_EQ(std::get<ForwardRequest>(heard).expires.us, 0);
-    order.written.us = 6;
-    for (const std::uint8_t protocol : {4, 5}) {
-        bytes.clear();
-        encode(order, bytes, protocol);
-        heard = order;
-        ASSERT_TRUE(decode(bytes, heard, protocol));
-        EXPECT_EQ(std::get<ForwardRequest>(heard).written.us, protocol < 5 ? 0 : 6);
+}
+
+/// Releases up to 0.6.0 begin in protocol 1, whichever they go on in.
+TEST(WireFrame, OfAProtocolBeforeTheOldestIsReadIfItHasOnlyGreetingsAndGossip) {
+    for (const Message& message : one_of_each()) {
+        const bool is_gossip = std::holds_alternative<Greeting>(message) ||
+                               std::holds_alternative<GossipDigest>(message) ||
+                               std::holds_alternative<GossipDelta>(message);
+        for (const std::uint8_t protocol : {1, 5}) {
+            Bytes frame, said;
+            FrameWriter(Sender{NodeId{7}, 3}, 9, protocol).take(frame);
+            encode(message, said, protocol);
+            kit::Writer(frame).blob(said);
+            const auto length = static_cast<std::uint32_t>(frame.size() - head_bytes);
+            std::memcpy(frame.data() + 4, &length, sizeof length);
+            const std::uint64_t sum =
+                kit::Hasher().add(View(frame).substr(4, 4)).add(View(frame).substr(head_bytes)).value();
+            std::memcpy(frame.data() + 8, &sum, sizeof sum);
+            auto reader = FrameReader::open(frame, 9);
+            ASSERT_EQ(reader.has_value(), is_gossip) << name_of(message);
+            Message heard;
+            if (is_gossip)
+                EXPECT_TRUE(reader->next(heard) && heard.index() == message.index());
+            else
+                EXPECT_TRUE(reader.error().detail.ends_with("to 0.6.0 first, and then to this release"));
+        }
     }
 }
 
