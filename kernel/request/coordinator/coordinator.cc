@@ -127,9 +127,9 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
     }
     if (op.call == port::Call::scan) return scans_.advance_page(turn, id);
     if (forwarder_.forward(turn, id) || ops_.wait_for_key(id)) return;
-    if (op.doubted && !op.only_finishes) return ask_reads(turn, id);
+    if (op.doubted && !op.forwarding.only_finishes) return ask_reads(turn, id);
     if (op.request.given() && !op.drawn && op.writes() && known_retry(turn, id)) return;
-    if (op.reads_first() && !op.only_finishes)
+    if (op.reads_first() && !op.forwarding.only_finishes)
         ask_reads(turn, id);
     else
         find_held(turn, id);
@@ -142,7 +142,7 @@ void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& 
 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
     const Operation& op = *ops_.find(id);
-    if (op.segment.given()) return scans_.end_segment(turn, id, error);
+    if (op.scanning.segment.given()) return scans_.end_segment(turn, id, error);
     replies_.refuse(turn, op, error);
     answered(turn, id);
 }
@@ -158,8 +158,8 @@ void Coordinator::look_at(const port::Turn& turn, base::SlotId id) {
         if (ops_.find(id) != nullptr) finish(turn, id);
         return;
     }
-    if (op.again_at <= turn.now.steady) return ask_again(turn, id);
-    if (op.count_returned_at <= turn.now.steady) return go_on_with_returned(turn, id);
+    if (op.epoch_wait.until <= turn.now.steady) return ask_again(turn, id);
+    if (op.reading.count_returned_at <= turn.now.steady) return go_on_with_returned(turn, id);
     if (Operations::may_speculate(op))
         speculate(turn, id);
     else
@@ -169,8 +169,8 @@ void Coordinator::look_at(const port::Turn& turn, base::SlotId id) {
 
 void Coordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {
     Operation& op = *ops_.find(id);
-    op.count_returned_at = port::never;
-    if (op.stage == Stage::reading && !op.read_done && ops_.count_returned(op))
+    op.reading.count_returned_at = port::never;
+    if (op.stage == Stage::reading && !op.reading.done && ops_.count_returned(op))
         advance_read(turn, id);
     else if (op.stage == Stage::reading_segment)
         scans_.go_on_with_returned(turn, id);

@@ -58,7 +58,7 @@ bool QuorumWrite::write_by_relay(const port::Turn& turn, Operation& op, const st
         }
         if (!ops_.send(turn, relay.node, ask)) continue;
         far_copies_.add();
-        op.applied = true;
+        op.writing.applied = true;
         for (std::size_t other : places)
             if (other != place) op.asks[other].relay = relay.node;
         return true;

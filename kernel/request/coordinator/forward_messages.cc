@@ -56,7 +56,7 @@ void from_message(const wire::ForwardRequest& ask, Operation& op) {
     op.drawn = ask.drawn;
     op.read_level = ask.read;
     op.write_level = ask.write;
-    op.only_finishes = ask.again;
+    op.forwarding.only_finishes = ask.again;
 }
 
 wire::ForwardResponse to_message(const port::Reply& reply) {

@@ -44,8 +44,8 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     op.write_needs = std::move(admitted->write);
     op.began = turn.now.steady;
     op.deadline = turn.now.steady + std::min(ask.left, left_most);
-    op.forward = states_.take();
-    State& state = *states_.find(op.forward);
+    op.forwarding.state = states_.take();
+    State& state = *states_.find(op.forwarding.state);
     state.origin = from;
     state.ref = ask.ref;
     if (ask.waits) {
@@ -86,7 +86,7 @@ void Forwarder::drop_unstarted(NodeId from) {
 }
 
 NodeId Forwarder::origin_of(const Operation& op) {
-    return op.forward.given() ? states_.find(op.forward)->origin : NodeId{};
+    return op.forwarding.state.given() ? states_.find(op.forwarding.state)->origin : NodeId{};
 }
 
 Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
@@ -114,14 +114,14 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
 }
 
 void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::Reply& reply) {
-    const State& state = *states_.find(op.forward);
+    const State& state = *states_.find(op.forwarding.state);
     wire::ForwardResponse answer = to_message(reply);
     answer.ref = state.ref;
     (void)ops_.send(turn, state.origin, answer);
 }
 
 void Forwarder::refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure) {
-    const State& state = *states_.find(op.forward);
+    const State& state = *states_.find(op.forwarding.state);
     wire::ForwardResponse answer = to_message(failure);
     answer.ref = state.ref;
     (void)ops_.send(turn, state.origin, answer);

@@ -73,7 +73,7 @@ bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
 bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why) {
     Operation& op = *ops_.find(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (came_from_peer(op) || op.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
+    if (came_from_peer(op) || op.writing.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
     const Walk& walk = table->placement->walk(op.token);
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
     std::erase_if(op.candidates, [&](const tables::Target& target) {
@@ -81,7 +81,7 @@ bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why
     });
     if (op.candidates.empty()) return false;
     ops_.release_key(id);
-    op.read_done = false;  // without a context the other node reads the key itself
+    op.reading.done = false;  // without a context the other node reads the key itself
     if (!begin(turn, id, *table)) return false;
     ops_.park(id);
     return true;
@@ -90,7 +90,7 @@ bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why
 bool Forwarder::begin(const port::Turn& turn, base::SlotId id, const tables::ServedTable& table) {
     Operation& op = *ops_.find(id);
     op.stage = Stage::forwarded;
-    if (!op.forward.given()) op.forward = states_.take();
+    if (!op.forwarding.state.given()) op.forwarding.state = states_.take();
     draw_request_id(table, op);
     if (table.resolver.stamps_decide()) op.stamp = context_.stamps.next(turn.now.wall, op.stamp);
     const Walk& walk = table.placement->walk(op.token);
@@ -137,7 +137,7 @@ bool Forwarder::ask_next(const port::Turn& turn, base::SlotId id) {
 /// From now on no other node makes the write. The other owners may finish what they hold of it.
 void Forwarder::choose(Operation& op, NodeId node) {
     coordinator_of(op) = node;
-    op.applied = true;
+    op.writing.applied = true;
     op.candidates.clear();
     for (ReplicaRequest& ask : op.asks)
         if (ask.target.node != node) ask.state = ReplicaRequest::State::no;
@@ -153,7 +153,7 @@ void Forwarder::choose(Operation& op, NodeId node) {
 /// The chosen node did not make the write and never will: another may, if it was not asked yet.
 void Forwarder::unchoose(Operation& op) {
     coordinator_of(op) = {};
-    op.applied = false;
+    op.writing.applied = false;
     std::erase_if(op.candidates, [&op](const tables::Target& target) {
         return std::any_of(op.asks.begin(), op.asks.end(),
                            [&target](const ReplicaRequest& ask) { return ask.target.node == target.node; });

@@ -33,7 +33,7 @@ public:
     void answer(const port::Turn& turn, const Operation& op, const port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure);
     /// Frees what it keeps for a request that ends.
-    void release(const Operation& op) { states_.give_back(op.forward); }
+    void release(const Operation& op) { states_.give_back(op.forwarding.state); }
     /// Ends the writes that `from` passed on and has not started; of every node if it is not given.
     void drop_unstarted(NodeId from);
 
@@ -68,7 +68,7 @@ private:
     };
 
     // forwarder.cc
-    NodeId& coordinator_of(const Operation& op) { return states_.find(op.forward)->coordinator; }
+    NodeId& coordinator_of(const Operation& op) { return states_.find(op.forwarding.state)->coordinator; }
     bool begin(const port::Turn& turn, base::SlotId id, const tables::ServedTable& table);
     void draw_request_id(const tables::ServedTable& table, Operation& op);
     bool ask_next(const port::Turn& turn, base::SlotId id);

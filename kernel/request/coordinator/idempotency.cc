@@ -38,7 +38,7 @@ std::uint64_t what_of(const Operation& op) {
 /// A client does not know the request ids that nodes draw, so it never repeats them.
 void remember(RecentRequests& recent, const Operation& op, Sequence sequence, Instant now) {
     if (!op.request.given() || op.drawn) return;
-    recent.add(name_of(op), {sequence, op.made, op.written, op.found, op.stamp, what_of(op)}, now);
+    recent.add(name_of(op), {sequence, op.writing.made, op.written, op.writing.found, op.stamp, what_of(op)}, now);
 }
 
 bool Coordinator::known_retry(const port::Turn& turn, base::SlotId id) {
@@ -52,18 +52,18 @@ bool Coordinator::known_retry(const port::Turn& turn, base::SlotId id) {
         return true;
     }
     counters_.retries_recognised.add();
-    op.made = outcome->dot;
+    op.writing.made = outcome->dot;
     if (made_here)
         op.written.assign(outcome->context);
     else
         context_after(op.seen, outcome->dot, false, after_, op.written);
-    op.found = outcome->found;
+    op.writing.found = outcome->found;
     op.stamp = outcome->stamp;
     if (alone(op)) {
         confirm(turn, id, outcome->sequence);
     } else {
         // Other replicas may lack the write: the stored entry is sent to them again.
-        op.again = true;
+        op.writing.again = true;
         find_held(turn, id);
     }
     return true;
@@ -80,18 +80,18 @@ bool Coordinator::same_write(const port::Turn& turn, base::SlotId id, const Read
             return true;
         }
         context_after(op.seen, version->dot, false, after_, op.written);
-        op.made = version->dot;
+        op.writing.made = version->dot;
         if (table.resolver.stamps_decide()) op.stamp = version->wall;
         note_sum(turn, op, held);
     } else if (!op.drawn && !reading.versions.empty() && is_recorded(op, held)) {
         // It was replaced since. What is held is sent on in its place, and the writer gets a context that covers nothing.
         op.written.clear();
-        op.made = reading.versions.front().dot;
+        op.writing.made = reading.versions.front().dot;
     } else {
         return false;
     }
     counters_.retries_recognised.add();
-    op.found = op.call == port::Call::remove;
+    op.writing.found = op.call == port::Call::remove;
     if (alone(op))
         confirm(turn, id, engine_.applied());
     else
@@ -110,7 +110,7 @@ tables::Recording Coordinator::recording_of(const port::Turn& turn, const Operat
         out.now = turn.now.wall;
         out.in_doubt = records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token));
     }
-    if (held != nullptr && op.past && kit::has_records(*held)) out.horizon = records_.horizon(turn.now);
+    if (held != nullptr && op.lookup.past && kit::has_records(*held)) out.horizon = records_.horizon(turn.now);
     return out;
 }
 
@@ -120,10 +120,11 @@ void Coordinator::send_again(const port::Turn& turn, base::SlotId id, View held)
         note_sum(turn, op, held);
         return ask_writes(turn, id, held);
     }
-    op.again = false;
+    op.writing.again = false;
     // To remove the same versions again changes nothing else.
-    if (op.call == port::Call::remove && !op.replaces_found && !op.only_finishes) return make_version(turn, id, &held);
-    op.applied = true;
+    if (op.call == port::Call::remove && !op.replaces_found && !op.forwarding.only_finishes)
+        return make_version(turn, id, &held);
+    op.writing.applied = true;
     refuse(turn, id,
            fail(Code::unavailable,
                 "an earlier attempt made the write, but it is not stored here any more: it was replaced and purged, or "
@@ -152,7 +153,7 @@ bool Coordinator::still_held(const port::Turn& turn, const Operation& op, View h
     const tables::LoadedResolver& resolver = table->resolver;
     if (!resolver.resolver->read(held, turn.now.wall, reading_)) return false;
     if (resolver.stamps_decide()) return tables::latest_of(reading_) >= op.stamp;
-    return reading_.truncated || kit::context_holds(reading_.context, op.made);
+    return reading_.truncated || kit::context_holds(reading_.context, op.writing.made);
 }
 
 }  // namespace ashlar::request

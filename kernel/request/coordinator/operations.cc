@@ -67,7 +67,7 @@ Result<void> Operations::check_room(std::size_t more) const {
 void Operations::park(base::SlotId id) {
     Operation* op = slots_.find(id);
     if (op == nullptr) return;
-    Instant look = std::min({op->deadline, op->again_at, op->count_returned_at});
+    Instant look = std::min({op->deadline, op->epoch_wait.until, op->reading.count_returned_at});
     // Each slow replica is covered once, by one of the candidates that are left.
     if (may_speculate(*op)) {
         const Duration after = timings_.speculative_read_after(op->table, read_kind(*op));
@@ -78,7 +78,7 @@ void Operations::park(base::SlotId id) {
     if (const ReplicaRequest* silent = next_silent(*op)) look = std::min(look, silent->sent + silent_after);
     deadlines_.set(id.index, look);
     // What is only sent again makes no version, and another write may hold the key by now.
-    const bool prepares = (op->stage == Stage::reading || op->stage == Stage::looking_up) && !op->again;
+    const bool prepares = (op->stage == Stage::reading || op->stage == Stage::looking_up) && !op->writing.again;
     if (op->writes() && prepares && !op->holds_lock) {
         key_locks_.hold(op->table, op->key, id);
         op->holds_lock = true;
@@ -172,8 +172,8 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
 bool Operations::count_returned(Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return false;  // it was dropped meanwhile
-    op.counts_returned = true;
-    op.count_returned_at = port::never;
+    op.reading.counts_returned = true;
+    op.reading.count_returned_at = port::never;
     bool any = false;
     for (ReplicaRequest& ask : op.asks) {
         if (!std::exchange(ask.returned, false)) continue;
@@ -187,8 +187,8 @@ bool Operations::count_returned(Operation& op) {
 bool Operations::await_others(const port::Turn& turn, Operation& op) const {
     const bool any = std::ranges::any_of(op.asks, [](const ReplicaRequest& ask) { return ask.returned; });
     if (!any || !op.awaits_replicas()) return false;
-    if (op.count_returned_at == port::never)
-        op.count_returned_at = turn.now.steady + timings_.speculative_read_after(op.table, read_kind(op));
+    if (op.reading.count_returned_at == port::never)
+        op.reading.count_returned_at = turn.now.steady + timings_.speculative_read_after(op.table, read_kind(op));
     return true;
 }
 
@@ -210,9 +210,10 @@ Error Operations::told_by(NodeId node, Error error) const {
 bool Operations::wait_for_epoch(const port::Turn& turn, base::SlotId id) {
     Operation& op = *slots_.find(id);
     if (op.answered) return false;
-    if (op.again_at == port::never) {
-        op.epoch_pause = std::clamp(op.epoch_pause + op.epoch_pause, epoch_pause_least, epoch_pause_most);
-        op.again_at = turn.now.steady + op.epoch_pause;
+    if (op.epoch_wait.until == port::never) {
+        op.epoch_wait.pause =
+            std::clamp(op.epoch_wait.pause + op.epoch_wait.pause, epoch_pause_least, epoch_pause_most);
+        op.epoch_wait.until = turn.now.steady + op.epoch_wait.pause;
     }
     park(id);
     return true;

@@ -40,8 +40,8 @@ void QuorumRead::begin(Operation& op, tables::ServedTable& table) {
     op.term = context_.catalogue.term(TokenRange{op.token, op.token});
     op.quorum.init(op.read_needs, walk.owners, table.placement->ring().epoch, !op.strict);
     op.asks.clear();
-    op.counts_returned = false;
-    op.count_returned_at = port::never;
+    op.reading.counts_returned = false;
+    op.reading.count_returned_at = port::never;
     op.candidates = ops_.readers(op, table, walk);
     op.trouble = {};
 }
@@ -83,7 +83,7 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
                              LocalRead{op.id, key, true, complete, op.deadline, context_.catalogue.stands_aside()});
     }
     // If this node has an entry already, a hash tells whether the other replica holds the same.
-    op.asks.back().digest = op.gathered_hash != 0;
+    op.asks.back().digest = op.reading.gathered_hash != 0;
     wire::ReadRequest ask{ops_.ref_of(op.id), op.term, key, op.asks.back().digest, op.deadline - turn.now.steady};
     if (ops_.send(turn, target.node, ask)) return std::nullopt;
     return LocalReadResult{false, not_asked(), {}, false, 0};
@@ -94,7 +94,7 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
     // version than it acknowledged. A stand-in holds only the hints it was given.
     bool holds = !answer.entry.empty() || answer.hash != 0;
     bool counts = answer.ok && (ask.target.owner() ? answer.complete : holds);
-    ask.returned = counts && ask.target.owner() && answer.returned && !op.counts_returned;
+    ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
     if (!answer.ok) op.trouble = answer.error;
     ask.hash = answer.hash;
     // If other replicas are asked too, this node's own copy is compared with theirs.
@@ -132,13 +132,13 @@ Result<void> QuorumRead::keep(Operation& op, const tables::ServedTable& table, c
     if (!answer.ok || answer.entry.empty() || View(op.gathered) == answer.entry) return {};
     if (op.gathered.empty()) {
         op.gathered.assign(answer.entry);
-        op.gathered_hash = hash != 0 ? hash : kit::hash64(op.gathered);
+        op.reading.gathered_hash = hash != 0 ? hash : kit::hash64(op.gathered);
         return {};
     }
     auto joined = table.resolver.resolver->join(op.gathered, answer.entry);
     if (!joined) return joined.error();
     op.gathered = std::move(*joined);
-    op.gathered_hash = kit::hash64(op.gathered);
+    op.reading.gathered_hash = kit::hash64(op.gathered);
     op.quorum.mark_merged();
     return {};
 }
@@ -148,7 +148,7 @@ Result<bool> QuorumRead::take(const port::Turn& turn, Operation& op, NodeId from
     if (table == nullptr) return table_dropped();
     ReplicaRequest* ask = op.awaited(from);
     if (ask == nullptr) return false;
-    bool other = answer.ok && ask->digest && answer.hash != 0 && answer.hash != op.gathered_hash;
+    bool other = answer.ok && ask->digest && answer.hash != 0 && answer.hash != op.reading.gathered_hash;
     if (other) {
         // It holds another version: ask for the entry itself.
         ask->digest = false;
@@ -166,7 +166,7 @@ void QuorumRead::repair_replicas(const port::Turn& turn, Operation& op, View ent
     EntryKey key{op.token, op.table, op.key};
     for (const ReplicaRequest& ask : op.asks) {
         const bool holds = ask.state == ReplicaRequest::State::yes || ask.returned;
-        if (!holds || !ask.target.owner() || !is_behind(ask.hash, op.gathered_hash, shows_value)) continue;
+        if (!holds || !ask.target.owner() || !is_behind(ask.hash, op.reading.gathered_hash, shows_value)) continue;
         repairs_.add();
         if (ask.target.node == context_.catalogue.self()) {
             (void)replica_.write(turn, LocalWrite{op.id, key, entry, Sync::interval, {}});

@@ -41,9 +41,9 @@ Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::s
     context_.catalogue.loads().write(key, entry.size());
     // If this node is a stand-in, it also stores a hint.
     auto answer =
-        replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.seen_at});
+        replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.lookup.seen_at});
     if (answer && !answer->ok) return answer->error;
-    op.applied = true;
+    op.writing.applied = true;
     remember(recent_, op, replica_.applied(), turn.now.steady);
     ops_.release_key(op.id);
     if (answer) count(op, op.asks[place], *answer);
@@ -66,7 +66,7 @@ wire::WriteRequest QuorumWrite::to_message(const port::Turn& turn, const Operati
 void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t place) {
     const tables::Target target = op.asks[place].target;
     if (ops_.send(turn, target.node, to_message(turn, op, target))) {
-        op.applied = true;
+        op.writing.applied = true;
         if (!context_.health.near(target.node, context_.catalogue.self())) far_copies_.add();
         return;
     }
@@ -95,7 +95,7 @@ std::optional<LocalWriteResult> QuorumWrite::confirm(const port::Turn& turn, Ope
                                                      Sequence sequence) {
     ops_.release_key(op.id);
     op.stage = Stage::writing;
-    op.applied = true;
+    op.writing.applied = true;
     const Walk& walk = table.placement->writers(op.token);
     op.term = context_.catalogue.term(TokenRange{op.token, op.token});
     const NodeId self = context_.catalogue.self();
@@ -129,7 +129,7 @@ bool QuorumWrite::take(const port::Turn& turn, Operation& op, NodeId from, const
 std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) const {
     std::vector<NodeId> out;
     tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (op.stage != Stage::writing || !op.applied || op.entry.empty() || table == nullptr) return out;
+    if (op.stage != Stage::writing || !op.writing.applied || op.entry.empty() || table == nullptr) return out;
     const Walk& walk = table->placement->writers(op.token);
     for (std::uint32_t i = 0; i < walk.owners; ++i) {
         const NodeId owner = walk.nodes[i];

@@ -38,8 +38,8 @@ void Coordinator::observe_stamps(const port::Turn& turn, Operation& op, const ta
 void Coordinator::read_complete(const port::Turn& turn, base::SlotId id, View entry, bool is_own) {
     Operation& op = *ops_.find(id);
     tables::ServedTable& table = *context_.catalogue.find(op.table);
-    op.read_done = true;
-    op.again_at = port::never;
+    op.reading.done = true;
+    op.epoch_wait.until = port::never;
     if (!entry.empty()) {
         auto opened = table.resolver.resolver->read(entry, turn.now.wall, reading_);
         if (!opened) return refuse(turn, id, opened.error());
@@ -56,7 +56,7 @@ void Coordinator::read_complete(const port::Turn& turn, base::SlotId id, View en
     if (op.call == port::Call::put_if) return check_condition(turn, id, entry, is_own);
     // Else it would replace its own first try, or what has replaced that.
     if (reading != nullptr && op.may_be_made() && same_write(turn, id, *reading, entry)) return;
-    op.found = reading != nullptr && reading->values > 0;
+    op.writing.found = reading != nullptr && reading->values > 0;
     // A remove leaves a tombstone also where nothing was found: a restore under way must not bring back an older value.
     op.quorum.settle();
     if (reading != nullptr) op.seen.assign(reading->context);
@@ -72,7 +72,7 @@ void Coordinator::check_doubted_context(const port::Turn& turn, base::SlotId was
         return refuse(turn, was, proven.error());
     const base::SlotId id = ops_.rename(was);
     Operation& op = *ops_.find(id);
-    op.doubted = op.read_done = false;
+    op.doubted = op.reading.done = false;
     proceed(turn, id);
     ops_.park(id);
 }

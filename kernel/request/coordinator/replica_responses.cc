@@ -9,7 +9,7 @@ namespace ashlar::request {
 void Coordinator::hear(const port::Turn& turn, NodeId from, const wire::ReadResponse& answer) {
     const base::SlotId id = ops_.id_of(answer.ref);
     Operation* op = ops_.find(id);
-    if (op == nullptr || op->stage != Stage::reading || op->read_done) return;
+    if (op == nullptr || op->stage != Stage::reading || op->reading.done) return;
     ops_.note_response_time(turn, *op, from);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
     LocalReadResult read{answer.fault.none(), {}, answer.entry, answer.complete, answer.digest, answer.returned};
@@ -36,7 +36,7 @@ void Coordinator::lost(const port::Turn& turn, NodeId peer) {
         base::SlotId id = ops_.tenant(index);
         Operation* op = ops_.find(id);
         if (op == nullptr || op->awaited(peer) == nullptr) continue;
-        if (op->stage == Stage::reading && !op->read_done) {
+        if (op->stage == Stage::reading && !op->reading.done) {
             take_read(turn, id, peer, LocalReadResult{false, error, {}, true, 0});
             ops_.park(id);
         } else if (op->stage == Stage::writing) {
@@ -105,7 +105,7 @@ void Coordinator::ask_again(const port::Turn& turn, base::SlotId was) {
     }
     const base::SlotId id = ops_.rename(was);
     Operation& op = *ops_.find(id);
-    op.again_at = port::never;
+    op.epoch_wait.until = port::never;
     ask_anew(turn, id);
     ops_.park(id);
 }
@@ -115,7 +115,7 @@ void Coordinator::ring_changed(const port::Turn& turn) {
         const base::SlotId id = ops_.tenant(index);
         const Operation* op = ops_.find(id);
         if (op == nullptr || op->answered || context_.catalogue.find(op->table) == nullptr) continue;
-        const bool asks = op->stage == Stage::writing || (op->stage == Stage::reading && !op->read_done);
+        const bool asks = op->stage == Stage::writing || (op->stage == Stage::reading && !op->reading.done);
         if (asks && op->term != context_.catalogue.term(TokenRange{op->token, op->token})) ask_again(turn, id);
         if (op->stage == Stage::reading_segment && scans_.is_outdated(*op)) ask_again(turn, id);
     }
@@ -125,7 +125,7 @@ void Coordinator::ask_anew(const port::Turn& turn, base::SlotId id) {
     Operation& op = *ops_.find(id);
     if (op.stage == Stage::writing && op.entry.empty()) {
         // While this node was alone it kept no second copy of the entry.
-        op.again = true;
+        op.writing.again = true;
         return find_held(turn, id);
     }
     if (op.stage == Stage::writing) {
@@ -134,7 +134,7 @@ void Coordinator::ask_anew(const port::Turn& turn, base::SlotId id) {
     }
     if (op.stage == Stage::reading_segment) return scans_.read_segment(turn, id);
     if (op.stage == Stage::forwarded) return proceed(turn, id);
-    if (op.stage == Stage::reading && !op.read_done) ask_reads(turn, id);
+    if (op.stage == Stage::reading && !op.reading.done) ask_reads(turn, id);
 }
 
 /// A write stays until its last replica has answered, or its deadline.
@@ -142,9 +142,9 @@ void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
     Operation& op = *ops_.find(id);
     ops_.release_key(id);
     ops_.mark_answered(op);
-    op.again_at = port::never;  // replicas that know another epoch get a hint
+    op.epoch_wait.until = port::never;  // replicas that know another epoch get a hint
     op.batch = {};
-    if (op.stage != Stage::writing || !op.applied || !op.awaits_replicas()) return finish(turn, id);
+    if (op.stage != Stage::writing || !op.writing.applied || !op.awaits_replicas()) return finish(turn, id);
     await_last_replicas(turn, id);
 }
 

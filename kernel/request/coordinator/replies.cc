@@ -27,7 +27,7 @@ port::Failure plain_failure(const Error& error) {
 /// versions is safe, and only where stamps do not decide: a repeated put would add a sibling or replace what others
 /// wrote since.
 bool Replies::retry_safe(const Operation& op) const {
-    if (!op.applied) return true;
+    if (!op.writing.applied) return true;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     return op.call == port::Call::remove && !op.replaces_found && table != nullptr && !table->resolver.stamps_decide();
 }
@@ -36,13 +36,13 @@ bool Replies::retry_safe(const Operation& op) const {
 port::Failure Replies::failure_of(const Operation& op, const Error& error) const {
     port::Failure failure = plain_failure(error);
     failure.retry_safe = retry_safe(op);
-    failure.may_have_landed = op.applied;
+    failure.may_have_landed = op.writing.applied;
     failure.achieved = achieved(op);
     const auto lack = op.quorum.lack();
     if (error.code == Code::unavailable && lack && lack->can < lack->must)
         failure.error.detail +=
             kit::text(": ", lack->must, " must answer", lack->place(), ", ", lack->can, " of ", lack->of, " can");
-    if (op.applied) failure.error.detail.append(may_still_land);
+    if (op.writing.applied) failure.error.detail.append(may_still_land);
     return failure;
 }
 
@@ -83,8 +83,8 @@ void Replies::send_written(const port::Turn& turn, const Operation& op) {
     wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key},
                  Given{op.written, op.stamp}, reply_context_);
     reply.item.context = reply_context_;
-    reply.found = op.found;
-    if (!op.without_values) reply.sum = op.sum;
+    reply.found = op.writing.found;
+    if (!op.without_values) reply.sum = op.writing.sum;
     reply.stored = true;
     send(turn, op, reply);
 }

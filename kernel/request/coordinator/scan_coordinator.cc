@@ -52,10 +52,10 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
         request.limit == 0 ? limits.page_entries : std::min(request.limit, limits.page_entries);
     const std::uint64_t bytes = std::max(page_bytes_least, std::uint64_t{entries} * limits.entry_bytes);
     const Duration half{(request.deadline - turn.now.steady).us / 2};
-    op.page = pages_.take();
-    pages_.find(op.page)->plan.emplace(std::move(from),
-                                       ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
-                                       ScanFilter{Bytes(request.prefix), request.keys_only}, turn.now.steady + half);
+    op.scanning.page = pages_.take();
+    pages_.find(op.scanning.page)
+        ->plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
+                       ScanFilter{Bytes(request.prefix), request.keys_only}, turn.now.steady + half);
     return id;
 }
 
@@ -113,7 +113,7 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, base::SlotId page, S
     // A page that has something to show does not wait until the client has given up.
     op.deadline = plan.moved() ? plan.until : whole.deadline;
     op.stage = Stage::reading_segment;
-    op.segment = segments_.take();
+    op.scanning.segment = segments_.take();
     SegmentState& state = segment_of(op);
     state.page = page;
     state.place = segment.place;
@@ -133,15 +133,15 @@ void ScanCoordinator::end_segment(const port::Turn& turn, base::SlotId id, Resul
 }
 
 void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
-    if (op.segment.given()) segments_.give_back(op.segment);
-    if (!op.page.given()) return;
+    if (op.scanning.segment.given()) segments_.give_back(op.scanning.segment);
+    if (!op.scanning.page.given()) return;
     for (const ScanPlan::Segment& segment : plan_of(op).segments()) {
         Operation* reading = ops_.find(segment.request);
         if (reading == nullptr) continue;
         reading->asks.clear();  // their silence counts against no replica
         lifecycle_.finish(turn, segment.request);
     }
-    pages_.give_back(op.page);
+    pages_.give_back(op.scanning.page);
 }
 
 void ScanCoordinator::send_page(const port::Turn& turn, base::SlotId id) {

@@ -73,7 +73,7 @@ private:
         void clear() { *this = SegmentState{}; }
     };
     ScanPlan& plan_of(const Operation& page) { return *pages_.find(page.page)->plan; }
-    SegmentState& segment_of(const Operation& op) { return *segments_.find(op.segment); }
+    SegmentState& segment_of(const Operation& op) { return *segments_.find(op.scanning.segment); }
 
     // scan_coordinator.cc
     bool reserve_memory(const port::Turn& turn, base::SlotId id);

@@ -22,8 +22,8 @@ void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
     state.range = ScanRange{tokens, op.table, from.reverse, !from.key.empty(), from.token, op.table, from.key};
     state.parts.clear();
     op.asks.clear();
-    op.counts_returned = false;
-    op.count_returned_at = port::never;
+    op.reading.counts_returned = false;
+    op.reading.count_returned_at = port::never;
     const Walk& walk = table->placement->walk(from.token);
     auto needs = table->placement->needs(op.read_level, from.token);
     if (!needs) return lifecycle_.refuse(turn, id, needs.error());
@@ -122,7 +122,7 @@ void ScanCoordinator::take_part(const port::Turn& turn, base::SlotId id, NodeId 
     using State = ReplicaRequest::State;
     const bool complete = answer.ok && answer.complete;
     if (complete) state.parts.push_back(std::move(part));
-    ask->returned = complete && ask->target.owner() && answer.returned && !op.counts_returned;
+    ask->returned = complete && ask->target.owner() && answer.returned && !op.reading.counts_returned;
     const bool counts = ask->target.owner() && !ask->returned;
     ops_.count_read(op, *ask, !complete ? State::no : counts ? State::yes : State::lacks);
     if (!state.joining) advance_segment(turn, id, answer.error);
@@ -133,7 +133,7 @@ void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
     SegmentState& state = segment_of(op);
     state.joining = true;
     op.candidates.clear();
-    op.again_at = port::never;
+    op.epoch_wait.until = port::never;
     const ConflictResolver& resolver = *context_.catalogue.find(op.table)->resolver.resolver;
     auto merged = std::make_unique<MergedCursor>(std::move(state.parts), op.table, state.range.reverse, resolver);
     auto work = std::make_unique<ScanWork>(std::move(merged), state.range, resolver, turn.now.wall, state.bounds,
