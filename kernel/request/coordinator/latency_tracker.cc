@@ -34,6 +34,10 @@ Duration LatencyTracker::speculative_read_after(TableId id, Read what) const {
     return std::min(most, std::max(speculate_least, at->second.p99));
 }
 
+void LatencyTracker::forget(const std::function<bool(TableId)>& is_dropped) {
+    std::erase_if(tables_, [&is_dropped](const auto& kept) { return is_dropped(kept.first.first); });
+}
+
 void LatencyTracker::pump(Instant now) {
     if (now < look_at_) return;
     look_at_ = now + look_each;

@@ -6,6 +6,7 @@
 // Paper: Dean and Barroso, "The Tail at Scale", CACM 2013 (hedged requests).
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "ashlar/host.h"
@@ -24,6 +25,8 @@ public:
     /// A replica answered a read of a table, or had not after so long.
     void replica(TableId table, Read what, Duration took);
     Duration speculative_read_after(TableId table, Read what) const;
+    /// Frees what is kept of tables that were dropped.
+    void forget(const std::function<bool(TableId)>& is_dropped);
 
     /// A client's request for a key was answered.
     void client(Duration took) { clients_.add(took); }

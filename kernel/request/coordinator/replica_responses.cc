@@ -111,6 +111,8 @@ void Coordinator::ask_again(const port::Turn& turn, base::SlotId was) {
 }
 
 void Coordinator::ring_changed(const port::Turn& turn) {
+    // What a late answer adds after this goes with the next epoch.
+    ops_.timings().forget([this](TableId table) { return context_.catalogue.find(table) == nullptr; });
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         const base::SlotId id = ops_.tenant(index);
         const Operation* op = ops_.find(id);
