@@ -18,33 +18,60 @@ Duration used(clockid_t clock) {
     return seconds(time.tv_sec) + Duration{time.tv_nsec / 1000};
 }
 
+struct Quota {
+    std::int64_t us = 0, period_us = 0;
+};
+
+/// Without a limit version 2 says "max 100000", and version 1 has a quota of -1.
+std::optional<Quota> quota_of(const std::string& group) {
+    Quota out;
+    const bool is_read = std::ifstream(group + "/cpu.max") >> out.us >> out.period_us ||
+                         (std::ifstream(group + "/cpu.cfs_quota_us") >> out.us &&
+                          std::ifstream(group + "/cpu.cfs_period_us") >> out.period_us);
+    return is_read && out.us > 0 && out.period_us > 0 ? std::optional(out) : std::nullopt;
+}
+
+std::int64_t throttled_periods(const std::string& group) {
+    std::ifstream figures(group + "/cpu.stat");
+    std::string name;
+    for (std::int64_t figure = 0; figures >> name >> figure;)
+        if (name == "nr_throttled") return figure;
+    return 0;
+}
+
 }  // namespace
 
-std::uint32_t processors_milli(const std::string& root) {
+ProcessorLimit processor_limit(const std::string& root) {
     cpu_set_t bound;
     CPU_ZERO(&bound);
     const bool is_known = ::sched_getaffinity(0, sizeof bound, &bound) == 0;
     const long count = is_known ? CPU_COUNT(&bound) : ::sysconf(_SC_NPROCESSORS_ONLN);
-    auto out = static_cast<std::uint32_t>(std::max(count, 1L)) * 1000;
-    for (const std::string& directory : cgroup_directories(root, "cpu")) {
-        std::uint64_t quota = 0, period = 0;  // "max 100000": no limit
-        if (std::ifstream(directory + "/cpu.max") >> quota >> period && period != 0)
-            out = std::min(out, static_cast<std::uint32_t>(std::max<std::uint64_t>(quota * 1000 / period, 1)));
+    ProcessorLimit out{static_cast<std::uint32_t>(std::max(count, 1L)) * 1000};
+    for (const std::string& group : cgroup_directories(root, "cpu")) {
+        const std::optional<Quota> quota = quota_of(group);
+        if (!quota) continue;
+        const std::int64_t milli = quota->us * 1000 / quota->period_us;
+        out.milli = static_cast<std::uint32_t>(std::clamp<std::int64_t>(milli, 1, out.milli));
+        out.throttled.us += throttled_periods(group) * quota->period_us;
     }
     return out;
 }
 
 std::optional<std::uint32_t> BusyShare::measure(Instant now) {
     if (now - last_ < pause) return std::nullopt;
+    // Each time, since a container's limits are changed while it runs. The kernel answers from memory.
+    const ProcessorLimit limit = processor_limit(root_);
     const Duration passed = now - last_, loop = used(CLOCK_THREAD_CPUTIME_ID), process = used(CLOCK_PROCESS_CPUTIME_ID);
     const std::int64_t of_loop = (loop - loop_).us * 1000 / passed.us;
-    const std::int64_t of_process = (process - process_).us * 1'000'000 / passed.us / processors_milli_;
+    const std::int64_t of_process = (process - process_).us * 1'000'000 / passed.us / limit.milli;
+    const std::int64_t throttled = (limit.throttled - throttled_).us * 1000 / passed.us;
     const bool is_first = last_ == Instant{0};
     last_ = now;
     loop_ = loop;
     process_ = process;
+    throttled_ = limit.throttled;
     if (is_first) return std::nullopt;
-    return static_cast<std::uint32_t>(std::clamp<std::int64_t>(std::max(of_loop, of_process), 0, 1000));
+    return static_cast<std::uint32_t>(std::clamp<std::int64_t>(std::max({of_loop, of_process, throttled}), 0, 1000));
 }
 
 }  // namespace ashlar::host

@@ -1,5 +1,6 @@
 #include "host/startup/cgroup.h"
 
+#include <filesystem>
 #include <fstream>
 
 namespace ashlar::host {
@@ -13,8 +14,14 @@ std::vector<std::string> cgroup_directories(const std::string& root, const std::
         const std::size_t second = line.find(':', first + 1);
         if (first == std::string::npos || second == std::string::npos) continue;
         const std::string controllers = line.substr(first + 1, second - first - 1);
-        if (!controllers.empty() && controllers != controller) continue;
-        const std::string mount = root + "/sys/fs/cgroup" + (controllers.empty() ? "" : "/" + controller);
+        // Several may share a tree, as "cpu,cpuacct" do. It is mounted by their names, in any order, and has a link for
+        // each.
+        if (!controllers.empty() && ("," + controllers + ",").find("," + controller + ",") == std::string::npos)
+            continue;
+        std::string mount = root + "/sys/fs/cgroup";
+        std::error_code unknown;
+        if (!controllers.empty())
+            mount += "/" + (std::filesystem::exists(mount + "/" + controller, unknown) ? controller : controllers);
         for (std::string group = line.substr(second + 1);;) {
             if (group == "/") group.clear();
             out.push_back(mount + group);

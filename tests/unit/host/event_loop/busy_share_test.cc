@@ -1,0 +1,83 @@
+// How busy a node is that control groups limit, with the files that their two versions have.
+#include "host/event_loop/busy_share.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "scratch.h"
+
+namespace ashlar::host {
+namespace {
+
+class ProcessorGroups : public testing::Test {
+protected:
+    void put(const std::string& file, const std::string& text) {
+        const std::filesystem::path path = root_.path() + file;
+        std::filesystem::create_directories(path.parent_path());
+        std::ofstream(path) << text << "\n";
+    }
+    void limit_version_1(const std::string& group, const char* quota_us) {
+        put("/sys/fs/cgroup/" + group + "/cpu.cfs_quota_us", quota_us);
+        put("/sys/fs/cgroup/" + group + "/cpu.cfs_period_us", "100000");
+    }
+    std::uint32_t milli() const { return processor_limit(root_.path()).milli; }
+
+    test::Scratch root_;
+    const std::uint32_t all_ = milli();
+};
+
+TEST_F(ProcessorGroups, TheLowestLimitOfVersion2Counts) {
+    put("/proc/self/cgroup", "0::/pods/a");
+    put("/sys/fs/cgroup/pods/a/cpu.max", "max 100000");
+    EXPECT_EQ(milli(), all_);
+    put("/sys/fs/cgroup/pods/a/cpu.max", "429496729600 100000");
+    EXPECT_EQ(milli(), all_) << "more than the machine has";
+    put("/sys/fs/cgroup/pods/cpu.max", "25000 50000");
+    EXPECT_EQ(milli(), 500u);
+}
+
+TEST_F(ProcessorGroups, Version1CountsWhateverSharesItsTree) {
+    for (const std::string controllers : {"cpu,cpuacct", "cpuacct,cpu", "cpu"}) {
+        put("/proc/self/cgroup", "5:cpuset:/other\n4:" + controllers + ":/box\n0::/");
+        limit_version_1(controllers + "/box", "-1");
+        EXPECT_EQ(milli(), all_) << controllers;
+        limit_version_1(controllers + "/box", "5000");
+        EXPECT_EQ(milli(), 50u) << controllers;
+    }
+}
+
+TEST_F(ProcessorGroups, AContainerHasItsGroupAtTheTopBehindALink) {
+    put("/proc/self/cgroup", "4:cpuacct,cpu:/docker/0123");
+    limit_version_1("cpu,cpuacct", "20000");
+    std::filesystem::create_directory_symlink("cpu,cpuacct", root_.path() + "/sys/fs/cgroup/cpu");
+    EXPECT_EQ(milli(), 200u);
+}
+
+TEST_F(ProcessorGroups, ControllersWithALikeNameAreOthers) {
+    put("/proc/self/cgroup", "3:cpuset:/box\n2:cpuacct:/box\n1:cpu:/");
+    for (const char* group : {"cpu/box", "cpuset/box", "cpuacct/box"}) limit_version_1(group, "5000");
+    EXPECT_EQ(milli(), all_);
+}
+
+TEST_F(ProcessorGroups, ANodeIsAsBusyAsItIsThrottledAlsoByALimitThatCameLater) {
+    put("/proc/self/cgroup", "4:cpu,cpuacct:/pod/box");
+    BusyShare share(root_.path());
+    // So far apart that what this test itself uses is nothing.
+    const auto after_hours = [&share](int hours) { return share.measure(Instant{0} + seconds(3600 * hours)); };
+    EXPECT_EQ(after_hours(1), std::nullopt);
+    EXPECT_EQ(after_hours(2), 0u);
+    limit_version_1("cpu,cpuacct/pod", "50000");
+    const auto throttled = [this](const std::string& periods) {
+        put("/sys/fs/cgroup/cpu,cpuacct/pod/cpu.stat", "nr_periods 99999\nnr_throttled " + periods);
+    };
+    throttled("36000");
+    EXPECT_EQ(after_hours(3), 1000u);
+    throttled("45000");
+    EXPECT_EQ(after_hours(4), 250u);
+    EXPECT_EQ(after_hours(5), 0u);
+}
+
+}  // namespace
+}  // namespace ashlar::host
