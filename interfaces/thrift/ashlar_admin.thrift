@@ -340,11 +340,22 @@ struct CapacityAdvice {
   /** members that have no share of the keys once all has moved, by name */
   10: list<string> leaving
 }
+/** What `ashlar cluster autoscale` leaves with a node, which keeps the last one until it stops. At most 64 KiB. */
+struct AutoscaleNote {
+  /** what has failed, for people, by the data centre of an advice; shown for `lasts_s` seconds */
+  1: map<string, string> sentences
+  2: i32 lasts_s
+  /** for the next autoscale; the node does not read it */
+  3: string memory
+  /** seconds since 1970, by the clock of autoscale */
+  4: i64 written_s
+}
 /** What an operator asks of the ring. Lists are for "plan". */
 struct ChangeRingRequest {
   /**
    * "status": how far a move is. "plan": what a change would do; nothing changes. "commit": begins a planned change, asked of
-   * the node that made the plan. "pause", "resume". "cancel": what has moved goes back. "advice": how many nodes are needed
+   * the node that made the plan. "pause", "resume". "cancel": what has moved goes back. "advice": how many nodes are needed.
+   * "note": the node keeps `autoscale`
    */
   1: string action
   /** new nodes, which wait; members that leave; members that never come back */
@@ -372,6 +383,8 @@ struct ChangeRingRequest {
   15: optional string replicator
   /** "advice" */
   16: optional CapacityRules rules
+  /** "note" */
+  17: optional AutoscaleNote autoscale
 }
 /** One node before and after a plan. Shares are parts of a million of one copy of all data; bytes are estimates. */
 struct PlannedNode {
@@ -450,6 +463,8 @@ struct ChangeRingResponse {
   25: string evens_out
   /** "advice": one for each data centre */
   27: optional list<CapacityAdvice> advice
+  /** "status" and "advice": the last note, without sentences whose time is over */
+  28: optional AutoscaleNote autoscale
 }
 struct DescribeTablesRequest {
   /** empty: all */

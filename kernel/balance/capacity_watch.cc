@@ -10,6 +10,8 @@
 namespace ashlar::balance {
 namespace {
 
+constexpr std::size_t note_bytes_max = 64 * 1024;
+
 CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const std::string& datacentre,
                          Instant now) {
     CapacitySample out;
@@ -46,6 +48,7 @@ bool CapacityWatch::has_datacentres() const {
 
 void CapacityWatch::pump(const port::Turn& turn) {
     if (turn.now.steady < look_at_) return;
+    if (turn.now.steady - noted_at_ >= note_.lasts) note_.sentences.clear();
     const Ring& ring = agreed().ring;
     look_at_ = turn.now.steady + (ring.members.empty() ? seconds(1) : CapacityHistory::pause);
     if (ring.members.empty()) return;
@@ -116,6 +119,25 @@ std::vector<port::CapacityAdvice> CapacityWatch::advice(const port::CapacityRule
     std::vector<port::CapacityAdvice> out;
     for (const auto& [datacentre, watched] : watched_) out.push_back(advise(group(datacentre), watched.history, rules));
     return out;
+}
+
+std::vector<port::CapacityAdvice> CapacityWatch::status() const {
+    std::vector<port::CapacityAdvice> out = advice({});
+    for (port::CapacityAdvice& one : out)
+        if (const auto said = note_.sentences.find(one.datacentre); said != note_.sentences.end())
+            one.sentence += "; " + said->second;
+    return out;
+}
+
+Result<void> CapacityWatch::keep(port::AutoscaleNote note, Instant now) {
+    std::size_t bytes = note.memory.size();
+    for (const auto& [datacentre, sentence] : note.sentences) bytes += datacentre.size() + sentence.size();
+    if (bytes > note_bytes_max)
+        return fail(Code::invalid_request,
+                    kit::text("a note of autoscale has at most ", note_bytes_max, " bytes, and this one ", bytes));
+    note_ = std::move(note);
+    noted_at_ = now;
+    return {};
 }
 
 }  // namespace ashlar::balance

@@ -27,6 +27,12 @@ public:
     Instant due() const { return look_at_; }
     /// One for each data centre; none before there is a ring.
     std::vector<port::CapacityAdvice> advice(const port::CapacityRules& rules) const;
+    /// The advice by the usual rules, each with what autoscale says there.
+    std::vector<port::CapacityAdvice> status() const;
+
+    /// In place of the last one. Only this node knows it.
+    Result<void> keep(port::AutoscaleNote note, Instant now);
+    const port::AutoscaleNote& note() const { return note_; }
 
 private:
     struct Watched {
@@ -47,6 +53,8 @@ private:
     NamedEdits names_;
     std::map<std::string, Watched> watched_;  ///< by data centre; "": the whole cluster
     Instant look_at_{0};
+    port::AutoscaleNote note_;
+    Instant noted_at_{0};
 };
 
 }  // namespace ashlar::balance

@@ -310,6 +310,10 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                           });
         case Action::cancel:
             return cancel(turn, request);
+        case Action::note:
+            if (auto kept = capacity_.keep(asked.note, turn.now.steady); !kept)
+                return port::refuse(turn, request.ticket, kept.error());
+            return tell(turn, request, status());
         case Action::advice:
             port::RingReport report = status();
             report.advice = capacity_.advice(asked.rules);
@@ -337,6 +341,7 @@ port::RingReport RingChanges::status() const {
     port::RingReport out;
     out.epoch = agreed().epoch();
     out.hot_keys = hot_keys();
+    out.note = capacity_.note();
     const MoveProgress progress = mover_.progress();
     out.plan = progress.plan;
     out.partitions_moving = progress.partitions;

@@ -26,7 +26,7 @@ namespace ashlar::balance {
 
 class RingChanges {
 public:
-    RingChanges(RingMover::Parts parts, const RingMover& mover, LoadSurvey& survey, const CapacityWatch& capacity,
+    RingChanges(RingMover::Parts parts, const RingMover& mover, LoadSurvey& survey, CapacityWatch& capacity,
                 access::Guard& guard)
         : parts_(std::move(parts)),
           names_(parts_.changes, parts_.members),
@@ -85,7 +85,7 @@ private:
     AgreementCheck agreement_;
     const RingMover& mover_;
     LoadSurvey& survey_;
-    const CapacityWatch& capacity_;
+    CapacityWatch& capacity_;
     access::Guard& guard_;
     std::deque<Planned> planned_;  ///< oldest first
 };

@@ -66,6 +66,8 @@ Need ChangeRing::need() const {
             return {kit::right::operate, "pause the change of the ring"};
         case RingRequest::Action::resume:
             return {kit::right::operate, "resume the change of the ring"};
+        case RingRequest::Action::note:
+            return {kit::right::operate, "leave a note of autoscale"};
         case RingRequest::Action::cancel:
             break;
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,14 @@ struct CapacityAdvice {
     std::string leave;                 ///< ample: the node that could leave
     std::vector<std::string> down;     ///< members that were not given up, by name
     std::vector<std::string> leaving;  ///< members, by name
+};
+
+/// What `ashlar cluster autoscale` leaves with a node.
+struct AutoscaleNote {
+    std::map<std::string, std::string> sentences;  ///< what has failed, by the data centre of an advice
+    Duration lasts{0};                             ///< of the sentences: an autoscale that has ended takes none back
+    std::string memory;                            ///< for the next autoscale
+    std::int64_t written_s = 0;                    ///< by its clock; 0: there is no note
 };
 
 /// Whether an operator who did not ask should hear of it: neither what passes by itself nor what is said elsewhere.

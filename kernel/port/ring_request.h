@@ -21,6 +21,7 @@ struct RingRequest {
         resume,
         cancel,  ///< what has moved goes back
         advice,  ///< how many nodes the traffic needs
+        note,    ///< autoscale leaves one
     };
     Action action = Action::status;
     // plan; nodes by node.name or 16 hex digits
@@ -40,6 +41,7 @@ struct RingRequest {
     std::uint32_t imagined_leave = 0;
     std::uint64_t plan = 0;  ///< commit
     CapacityRules rules;     ///< advice
+    AutoscaleNote note;      ///< note
 };
 
 /// What the loss of nodes or racks does.
@@ -107,6 +109,7 @@ struct RingReport {
     std::string waits_for;
     std::vector<std::string> waiting;    ///< nodes that wait to be taken in, by name
     std::vector<CapacityAdvice> advice;  ///< advice
+    AutoscaleNote note;
 };
 
 }  // namespace ashlar::port

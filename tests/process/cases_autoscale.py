@@ -47,17 +47,18 @@ class ScalingCluster(unittest.TestCase):
     def members(self):
         return sorted(node.name for node in self.cluster.status(0).nodes if node.member)
 
-    def run_autoscale(self, *words):
+    def run_autoscale(self, *words, **environment):
         log = self.workspace.file("autoscale.log")
         with open(log, "wb") as out:
             process = subprocess.Popen([command_of(BUILD), "--admin", self.admin, "cluster", "autoscale", *words],
-                                       stdout=out, stderr=out, env=self.environment)
+                                       stdout=out, stderr=out, env={**self.environment, **environment})
 
         def end():
             process.terminate()
             process.wait(PATIENCE_S)
 
         self.addCleanup(end)
+        self.end_autoscale = end
 
         def said():
             with open(log, encoding="utf-8") as lines:
@@ -113,6 +114,75 @@ class Autoscale(ScalingCluster):
                                   "--add-command", "exit 1", "--dry-run")
         wait_until("a sentence", lambda: "the cluster needs 5 nodes, has 3: asks for node-1 in rack " in said(), 2 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
+
+
+# For autoscale alone a minute passes in a second. Its limits are minutes, and no option shortens them.
+QUICK_CLOCK = """
+#define _GNU_SOURCE
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t which, struct timespec* time) {
+    if (syscall(SYS_clock_gettime, which, time) != 0) return -1;
+    if (which != CLOCK_MONOTONIC) return 0;
+    long nanoseconds = time->tv_nsec * 60;
+    time->tv_sec = time->tv_sec * 60 + nanoseconds / 1000000000;
+    time->tv_nsec = nanoseconds % 1000000000;
+    return 0;
+}
+"""
+
+
+class AutoscaleWithZonesThatFail(ScalingCluster):
+    """Each node stands in a rack of its own. In the first the command fails, in the second its machines never join."""
+
+    def setUp(self):
+        super().setUp()
+        self.admin = ",".join("127.0.0.1:%d" % daemon.admin_port for daemon in self.cluster.daemons)
+        self.racks = sorted(node.rack for node in self.cluster.status(0).nodes)
+        self.assertEqual(len(set(self.racks)), 3)
+        self.clock = self.workspace.file("clock.so")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", self.clock, self.workspace.file("clock.c", QUICK_CLOCK)], check=True)
+        self.calls = self.workspace.file("calls", "\n")
+        self.machine = "sh " + shlex.quote(self.workspace.file("machine", """
+            echo "$1 $ASHLAR_NODE $ASHLAR_RACK" >> %s
+            case "$1 $ASHLAR_RACK" in "add %s") exit 3 ;; "add %s" | remove*) exit 0 ;; esac
+            exec env -u LD_PRELOAD %s add
+            """ % (shlex.quote(self.calls), *self.racks[:2], shlex.quote(SCRIPT))))
+        self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-2"}, check=False)
+
+    def start(self, **environment):
+        return self.run_autoscale("--most", "4", "--least", "4", "--short-for", "5s", "--machine-time", "0s", "--timeout", "10m",
+                                  "--every", "30" if environment else "1", "--add-command", self.machine + " add",
+                                  "--remove-command", self.machine + " remove", **environment)
+
+    def called(self):
+        with open(self.calls, encoding="utf-8") as lines:
+            return lines.read().strip().splitlines()
+
+    def test_the_third_zone_is_found_and_the_next_autoscale_knows_why(self):
+        first, second, third = self.racks
+        said = self.start(LD_PRELOAD=self.clock)
+        wait_until("the broken machine is returned", lambda: "add node-2 " + third in self.called(), 3 * PATIENCE_S)
+        wait_until("the nodes know it", lambda: "racks %s, %s" % (first, second) in self.ashlar("cluster", "status"))
+        self.end_autoscale()
+        self.assertEqual(self.called(), ["add node-1 " + first] * 3 + ["add node-1 " + second, "remove node-1 " + second,
+                                                                       "add node-2 " + third], said())
+        sentence = ("autoscale gets no nodes in racks %s, %s (node-1 does not wait to be taken in, 15 min after its command), "
+                    "and asks in the others first" % (first, second))
+        self.assertIn(sentence + "\n", said())
+        self.assertIn(sentence + "\n", self.ashlar("cluster", "advice"))
+        self.assertIn(sentence + "\n", self.ashlar("status"))
+        self.assertEqual(json.loads(self.ashlar("cluster", "status", "--json"))["autoscale"], [{"datacentre": "", "sentence": sentence}])
+
+        # The node that is asked first has forgotten it.
+        self.cluster.terminate(0)
+        self.cluster.restart(0)
+        said = self.start()
+        wait_until("a fourth member", lambda: self.members() == ["n1", "n2", "n3", "node-2"], 3 * PATIENCE_S)
+        wait_until("it is told again", lambda: sentence in self.ashlar("status"))
+        self.assertIn(sentence, said())
+        self.assertLessEqual(set(self.called()[6:]), {"add node-2 " + third})
 
 
 class AutoscaleOfFourNodes(ScalingCluster):

@@ -137,18 +137,6 @@ bool Autoscale::bring_back(const Seen& seen, std::vector<Step>& out) {
     return false;
 }
 
-void Autoscale::ask_for(const std::string& name, const thrift::CapacityAdvice& advice, const Place& where,
-                        const std::string& why, std::int64_t now, std::vector<Step>& out) {
-    if (!machines_.order(name, where, now)) return;
-    Step step;
-    step.kind = Step::Kind::add;
-    step.datacentre = where.first;
-    step.rack = where.second;
-    step.nodes = {name};
-    step.sentence = name_of(advice) + " " + why + ": asks for " + name + " in rack " + where.second;
-    out.push_back(std::move(step));
-}
-
 /// Asks for machines where fewer nodes wait than are missing. Returns whether any is on its way.
 bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, const Lack& lack, std::size_t waiting,
                       std::int64_t now, std::vector<Step>& out) {
@@ -159,17 +147,30 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
                 ": mend its node.datacentre, or stop it. Until then no more machines are asked for");
         return false;
     }
-    const std::set<std::string> kept = machines_.awaited();
-    std::set<std::string> taken = given_up_;
-    bool is_any_awaited = false;
-    for (std::size_t i = waiting; i < lack.machines; ++i) {
-        const std::string name = free_name(seen, advice.datacentre, taken, kept);
-        taken.insert(name);
-        const Place where = lack.where ? *lack.where : machines_.emptiest_rack(seen, advice.datacentre);
-        ask_for(name, advice, where, lack.why, now, out);
-        is_any_awaited = is_any_awaited || machines_.is_awaited(name);
+    std::size_t coming = machines_.count_coming(seen, advice.datacentre);
+    for (; waiting + coming < std::min(lack.nodes, lack.machines); ++coming) {
+        const std::optional<Place> where = machines_.place(seen, advice.datacentre, lack.where, now);
+        if (!where) break;
+        std::set<std::string> taken = given_up_;
+        taken.merge(machines_.awaited());
+        taken.merge(machines_.set_aside());
+        std::string name = free_name(seen, advice.datacentre, taken);
+        // With no room for one more machine a broken one's name costs none, and people may have stopped it since.
+        const std::vector<std::string> broken = machines_.unreturned(advice.datacentre);
+        if (waiting + coming + broken.size() >= lack.machines) {
+            name = broken.front();
+            if (machines_.is_given_back(name)) break;
+        }
+        machines_.order(name, *where, now);
+        Step step;
+        step.kind = Step::Kind::add;
+        step.datacentre = where->first;
+        step.rack = where->second;
+        step.nodes = {name};
+        step.sentence = name_of(advice) + " " + lack.why + ": asks for " + name + " in rack " + where->second;
+        out.push_back(std::move(step));
     }
-    return is_any_awaited;
+    return coming != 0;
 }
 
 /// Those that one plan can take in: data shall move only once, so there are none while any is on its way.
@@ -185,6 +186,7 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
                (!twins_.contains(node.name) || now - twins_.at(node.name).since < former_s);
     };
     if (std::ranges::any_of(seen.nodes, is_coming)) return std::nullopt;
+    std::erase_if(known, [this](const std::string& name) { return machines_.is_given_back(name); });
     // Nobody waits for a command that has failed.
     if (known.size() < lack.nodes && rules_.adds && order(seen, advice, lack, known.size(), now, out))
         return std::nullopt;
@@ -204,7 +206,7 @@ void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std
     // Somebody pays for these, too.
     const std::vector<std::string> idle = find_idle(seen, advice.datacentre, machines_.awaited());
     const auto room = static_cast<std::size_t>(rules_.most - advice.have);
-    lack.machines = std::min(lack.nodes, room - std::min(room, idle.size()));
+    lack.machines = room - std::min(room, idle.size());
     const auto newcomers = find_newcomers(seen, advice, lack, now, out);
     if (!newcomers) return;
     if (newcomers->size() < lack.nodes && lack.machines < lack.nodes && rules_.adds)
@@ -265,7 +267,8 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
     step.sentence = dead->name + " is down while it leaves: gives it up";
     if (std::ranges::count(advice.leaving, dead->name) == 0) {
         // Under another name: a command that finds the machine of the dead node would start none.
-        const Lack lack{1, 1, Place{dead->datacentre, dead->rack}, "lacks " + dead->name + ", which is down"};
+        const auto room = static_cast<std::size_t>(std::max(rules_.most - advice.have, 0) + 1);
+        const Lack lack{1, room, Place{dead->datacentre, dead->rack}, "lacks " + dead->name + ", which is down"};
         const auto newcomers = find_newcomers(seen, advice, lack, now, out);
         if (!newcomers) return;
         if (newcomers->empty())
@@ -278,8 +281,34 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
     out.push_back(std::move(step));
 }
 
+std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::int64_t now) const {
+    std::vector<std::string> dead;
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if (is_dead(seen, node)) dead.push_back(node.name);
+    const auto is_overdue = [&](const std::string& name) {
+        const auto since = silent_since_.find(name);
+        return since != silent_since_.end() && now - since->second >= rules_.replace_dead_after;
+    };
+    std::map<std::string, std::string> out;
+    for (const thrift::CapacityAdvice& advice : seen.advice) {
+        std::vector<std::string> parts = machines_.troubles(seen, advice.datacentre, now);
+        if (rules_.replace_dead_after != 0 && dead.size() > 1 && std::ranges::any_of(advice.down, is_overdue))
+            parts.push_back("replaces none of " + kit::joined(dead) +
+                            ", since several nodes that are down look like a network that is cut: start them, or give "
+                            "them up");
+        if (const auto refusal = refusals_.find(advice.datacentre); refusal != refusals_.end())
+            parts.push_back("is refused: " + refusal->second);
+        for (const std::string& part : parts) {
+            std::string& sentence = out[advice.datacentre];
+            sentence += (sentence.empty() ? "autoscale " : "; it ") + part;
+        }
+    }
+    return out;
+}
+
 std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     std::vector<Step> out;
+    refusals_.clear();
     // A node that has not heard of the last step would ask for it again, and takes who has joined for one that has
     // left.
     if (seen.epoch < epoch_) {
@@ -292,6 +321,8 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
         step.sentence = std::move(sentence);
         out.push_back(std::move(step));
     }
+    for (const auto& [name, where] : machines_.to_return(now))
+        out.push_back({Step::Kind::remove, where.first, where.second, {name}, "", true, "returns the machine " + name});
     look_for_twins(seen, now);
     note_silent(seen, now);
     let_go(seen, now, out);

@@ -23,6 +23,7 @@ struct Rules {
     std::int32_t least = 0;               ///< that stay in any case; the advice keeps as many as replicas
     bool adds = false;                    ///< there is a command that starts a machine
     std::int64_t replace_dead_after = 0;  ///< seconds; 0: never
+    bool returns = false;                 ///< there is a command that returns a machine
 };
 
 struct Step {
@@ -32,7 +33,7 @@ struct Step {
         join,    ///< take these nodes in with one plan; none: only give up `dead`
         leave,   ///< let this node go
         cancel,  ///< of a node that leaves and is needed
-        remove,  ///< the node has left
+        remove,  ///< the node has left, or never came
     };
     Kind kind = Kind::none;
     std::string datacentre;
@@ -45,12 +46,14 @@ struct Step {
 
 class Autoscale {
 public:
-    explicit Autoscale(const Rules& rules) : rules_(rules) {}
+    explicit Autoscale(const Rules& rules) : rules_(rules), machines_(rules.returns) {}
 
     /// A sentence that changes nothing is said once, until its reason has passed.
     std::vector<Step> next(const Seen& seen, std::int64_t now);
     /// The command for this machine has ended. `how`: "with exit code 3 after 12 s".
     Step added(const std::string& node, bool well, const std::string& how, std::int64_t now);
+    /// The command that returns this machine has ended.
+    void returned(const std::string& node, bool well, std::int64_t now) { machines_.returned(node, well, now); }
     /// Nobody was asked for it after all.
     void forget(const std::string& node) { machines_.forget(node); }
     /// A step was agreed on: nodes that have not heard of this ring are not listened to.
@@ -62,13 +65,22 @@ public:
         given_up_.insert(dead);
         leaving_.erase(dead);
     }
+    /// The cluster has refused a step, and this sentence says why.
+    void refused(const std::string& datacentre, const std::string& sentence) { refusals_[datacentre] = sentence; }
+
+    /// One sentence for each data centre in which something has failed, for the status of the cluster. Call it when the
+    /// steps of next() are taken.
+    std::map<std::string, std::string> troubles(const Seen& seen, std::int64_t now) const;
+    const Memory& memory() const { return machines_.memory(); }
+    /// What a former autoscale knew; before the first step.
+    void recall(Memory memory) { machines_.recall(std::move(memory)); }
 
 private:
     /// What a data centre lacks.
     struct Lack {
         std::size_t nodes = 0;
-        std::size_t machines = 0;    ///< so many of the nodes may be new machines, or wait already
-        std::optional<Place> where;  ///< else in the emptiest racks
+        std::size_t machines = 0;    ///< so many may run beside those of members: new, waiting or broken ones
+        std::optional<Place> where;  ///< if it gives machines; else in the emptiest racks
         std::string why;
     };
     /// New nodes of one name: a command has worked twice.
@@ -91,8 +103,6 @@ private:
     void grow(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out);
     void shrink(const Seen& seen, const thrift::CapacityAdvice& advice, std::vector<Step>& out);
     void replace_dead(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out);
-    void ask_for(const std::string& name, const thrift::CapacityAdvice& advice, const Place& where,
-                 const std::string& why, std::int64_t now, std::vector<Step>& out);
     void say(std::vector<Step>& out, const std::string& datacentre, std::string sentence);
 
     Rules rules_;
@@ -103,6 +113,7 @@ private:
     std::map<std::string, std::int64_t> silent_since_;   ///< members that are down
     std::set<std::string> given_up_;                     ///< were down: people may still have their machines
     std::map<std::string, std::int64_t> returned_;       ///< still up: when it was told to go
+    std::map<std::string, std::string> refusals_;        ///< by data centre: of the last steps
     std::map<std::string, std::set<std::string>> said_;  ///< by data centre: sentences that changed nothing
 };
 

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "ashlar_constants.h"
+#include "autoscale/memory.h"
 #include "connection/admin_call.h"
 
 namespace ashlar::cli::autoscale {
@@ -14,6 +16,34 @@ constexpr std::int32_t agree_ms = 10'000;
 std::int64_t now() {
     return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::steady_clock::now().time_since_epoch())
         .count();
+}
+
+/// How long a node may take to note what autoscale says. The next look is more urgent.
+constexpr std::int64_t note_ms = 2000;
+/// What has not changed is told again after so long, for nodes that have started since.
+constexpr std::int64_t noted_for_s = 60;
+
+std::int64_t time_of_day() {
+    return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
+        .count();
+}
+
+/// Each node that --admin names, since each keeps a note of its own. Those that do not answer are left out, as are
+/// older ones, which know no notes.
+std::vector<thrift::ChangeRingResponse> ask_each(const Session& session, const thrift::ChangeRingRequest& request) {
+    std::vector<thrift::ChangeRingResponse> out;
+    for (const Endpoint& endpoint : session.admin_route.endpoints) {
+        Route route = session.admin_route;
+        route.endpoints = {endpoint};
+        route.timeout_ms = note_ms;
+        auto answer = Connection<thrift::AshlarAdminClient>(route).ask(Repeat::never, [&](auto& client) {
+            thrift::ChangeRingResponse told;
+            client.change_ring(told, request);
+            return told;
+        });
+        if (answer) out.push_back(std::move(*answer));
+    }
+    return out;
 }
 
 Result<thrift::ChangeRingResponse> change(Session& session, const thrift::ChangeRingRequest& asked) {
@@ -43,20 +73,25 @@ Operator::Operator(const Wanted& wanted, Session& session, Say say, Return give_
       session_(session),
       say_(std::move(say)),
       give_back_(std::move(give_back)),
-      next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s}) {}
+      next_(Rules{wanted.most, wanted.rules.least, !wanted.add_command.empty(), wanted.replace_dead_after_s,
+                  !wanted.remove_command.empty()}),
+      clocks_(now(), time_of_day()) {}
 
 std::optional<Seen> Operator::look() {
     for (const auto& ended : commands_.ended()) {
-        if (ended.adds)
+        if (ended.adds) {
             say(next_.added(ended.node, ended.well, ended.how, now()).sentence);
-        else
-            say("the command that returns " + ended.node + " ended " + ended.how);
+            continue;
+        }
+        next_.returned(ended.node, ended.well, now());
+        say("the command that returns " + ended.node + " ended " + ended.how);
     }
     auto seen = see(session_, wanted_.rules);
     if (!seen) {
         say("cannot ask the cluster: " + seen.failure().sentence);
         return std::nullopt;
     }
+    if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
     const std::vector<Step> steps = next_.next(*seen, now());
     if (wanted_.dry_run) {
         only_tell(steps);
@@ -66,7 +101,37 @@ std::optional<Seen> Operator::look() {
         say(step.sentence);
         carry_out(step);
     }
+    leave_note(*seen);
     return *seen;
+}
+
+void Operator::recall() {
+    thrift::ChangeRingRequest request;
+    request.action = "status";
+    for (const thrift::ChangeRingResponse& answer : ask_each(session_, request))
+        if (answer.autoscale.written_s > noted_.written_s) noted_ = answer.autoscale;
+    next_.recall(memory_of(noted_.memory, now(), now() - clocks_.first + clocks_.second));
+    noted_.sentences.clear();  // they are new to this log
+}
+
+/// One with nothing to say leaves the note of a second autoscale alone.
+void Operator::leave_note(const Seen& seen) {
+    thrift::AutoscaleNote note;
+    note.sentences = next_.troubles(seen, now());
+    note.written_s = time_of_day();
+    note.memory = memory_text(next_.memory(), clocks_.first, clocks_.second);
+    note.lasts_s = static_cast<std::int32_t>(3 * (noted_for_s + wanted_.look_every_s));
+    for (const auto& [datacentre, sentence] : note.sentences)
+        if (!noted_.sentences.contains(datacentre) || noted_.sentences.at(datacentre) != sentence) say(sentence);
+    const bool is_same = note.sentences == noted_.sentences && note.memory == noted_.memory;
+    const bool is_empty = note.sentences.empty() && note.memory.empty();
+    if (is_same && (is_empty || now() < note_again_)) return;
+    thrift::ChangeRingRequest request;
+    request.action = "note";
+    request.__set_autoscale(note);
+    ask_each(session_, request);
+    noted_ = std::move(note);
+    note_again_ = now() + noted_for_s;
 }
 
 /// Nothing comes of them, so that they are due again at each look until their reason has passed.
@@ -110,8 +175,11 @@ void Operator::carry_out(const Step& step) {
 void Operator::run_command(const std::string& command, bool adds, const Step& step) {
     if (command.empty()) return say(step.nodes.front() + " may be stopped");
     const auto started = commands_.start(command, adds, step.nodes.front(), step.datacentre, step.rack);
-    if (!started && adds)
-        say(next_.added(step.nodes.front(), false, "at once: " + started.failure().sentence, now()).sentence);
+    if (started) return;
+    const std::string how = "at once: " + started.failure().sentence;
+    if (adds) return say(next_.added(step.nodes.front(), false, how, now()).sentence);
+    next_.returned(step.nodes.front(), false, now());
+    say("the command that returns " + step.nodes.front() + " ended " + how);
 }
 
 void Operator::change_members(const Step& step) {
@@ -129,7 +197,12 @@ void Operator::change_members(const Step& step) {
     }
     const std::string& node = step.nodes.empty() ? step.dead : step.nodes.front();
     const char* refused = leaves ? " stays: " : step.nodes.empty() ? " cannot be given up: " : " cannot be taken in: ";
-    if (!planned) return say(node + refused + planned.failure().sentence);
+    if (!planned) {
+        // What passes by itself, such as the plan of a second autoscale, is nothing for the status.
+        const std::string sentence = node + refused + planned.failure().sentence;
+        if (planned.failure().error_code != thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return say(sentence);
+        return next_.refused(step.datacentre, sentence);
+    }
     next_.agreed(planned->epoch);
     if (leaves) next_.leaves(node);
     if (!step.dead.empty()) next_.gave_up(step.dead);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "autoscale/machine_commands.h"
@@ -42,6 +43,10 @@ public:
 
 private:
     void say(const std::string& sentence);
+    /// Takes over what a former autoscale has left with the nodes.
+    void recall();
+    /// Gives the nodes what they shall show in their status, and keep for the next autoscale.
+    void leave_note(const Seen& seen);
     void only_tell(const std::vector<Step>& steps);
     void carry_out(const Step& step);
     void run_command(const std::string& command, bool adds, const Step& step);
@@ -52,7 +57,12 @@ private:
     Say say_;
     Return give_back_;
     Autoscale next_;
+    /// Its own clock and the time of day at one moment, so that the same memory always has the same text.
+    const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;
+    bool has_recalled_ = false;
+    thrift::AutoscaleNote noted_;  ///< the last one
+    std::int64_t note_again_ = 0;
     std::string said_;
     std::set<std::string> due_;  ///< a dry run: what it told at the last look
 };

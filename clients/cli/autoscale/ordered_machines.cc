@@ -1,13 +1,35 @@
 #include "autoscale/ordered_machines.h"
 
 #include <algorithm>
+#include <limits>
+#include <tuple>
+
+#include "kit/joined.h"
 
 namespace ashlar::cli::autoscale {
 namespace {
 
+using BrokenState = Memory::Broken::State;
+
 /// A machine whose command ended well has so long to wait in the cluster.
 constexpr std::int64_t patience_s = 15 * 60;
 constexpr std::int64_t retry_most_s = 30 * 60;
+/// A rack is passed over after so many tries, or after one that took so long: the cluster lacks a node meanwhile.
+constexpr std::int64_t tries_most = 3, slow_try_s = 5 * 60;
+constexpr std::int64_t passed_over_s = 30 * 60;
+/// A rack whose last node was replaced elsewhere is known by nothing else.
+constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
+/// Names come back, since each may need a certificate that was made before.
+constexpr std::int64_t name_rests_s = 3600;
+
+bool is_in(const Place& where, const std::string& datacentre) {
+    return datacentre.empty() || where.first == datacentre;
+}
+
+/// 1, 2, 4 up to 30 minutes.
+std::int64_t pause_after(std::int64_t tries) {
+    return std::min<std::int64_t>(60 << std::clamp<std::int64_t>(tries - 1, 0, 10), retry_most_s);
+}
 
 }  // namespace
 
@@ -15,71 +37,175 @@ std::string time_text(std::int64_t seconds) {
     return seconds < 60 ? std::to_string(seconds) + " s" : std::to_string((seconds + 30) / 60) + " min";
 }
 
-/// Returns the pause: 1, 2, 4 up to 30 minutes.
-std::int64_t OrderedMachines::fail(Order& order, std::int64_t now) {
-    order.runs = false;
-    order.ended = 0;
-    const std::int64_t pause = std::min<std::int64_t>(60 << std::min<std::int64_t>(order.failures, 10), retry_most_s);
-    ++order.failures;
-    order.again = now + pause;
-    return pause;
+std::int64_t OrderedMachines::next_try(const Place& where) const {
+    const auto rack = memory_.racks.find(where);
+    if (rack == memory_.racks.end()) return std::numeric_limits<std::int64_t>::min();
+    return rack->second.failed + pause_after(rack->second.tries);
 }
 
-bool OrderedMachines::order(const std::string& node, const Place& where, std::int64_t now) {
-    Order& order = orders_[node];
-    if (order.is_awaited() || now < order.again) return false;
-    order.runs = true;
-    order.where = where;
-    return true;
+/// The time counts from the last failure of any rack there. Else two that take long to fail would be asked in turn, and
+/// the third never.
+bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const {
+    const auto rack = memory_.racks.find(where);
+    if (rack == memory_.racks.end() || !rack->second.is_hopeless) return false;
+    return std::ranges::any_of(memory_.racks, [&](const auto& other) {
+        return other.first.first == where.first && now - other.second.failed < passed_over_s;
+    });
+}
+
+/// Those that are yet to come count, too.
+std::map<Place, int> OrderedMachines::count_nodes(const Seen& seen, const std::string& datacentre) const {
+    std::map<Place, int> out;
+    for (const auto& [where, rack] : memory_.racks)
+        if (is_in(where, datacentre)) out[where] = 0;
+    for (const thrift::NodeStanding& node : seen.nodes)
+        if ((node.member || is_new(node)) && is_in(node, datacentre)) ++out[{node.datacentre, node.rack}];
+    for (const auto& [name, order] : memory_.orders)
+        if (is_in(order.where, datacentre) && !is_in_use(seen, name)) ++out[order.where];
+    return out;
+}
+
+std::optional<Place> OrderedMachines::place(const Seen& seen, const std::string& datacentre,
+                                            const std::optional<Place>& wished, std::int64_t now) const {
+    const std::map<Place, int> racks = count_nodes(seen, datacentre);
+    // Where all are passed over, the one that may be asked first.
+    const auto best = std::ranges::min_element(racks, {}, [&](const auto& rack) {
+        const bool is_last = is_passed_over(rack.first, now);
+        return std::tuple(is_last, is_last ? next_try(rack.first) : 0, rack.first != wished, rack.second);
+    });
+    if (best == racks.end()) return Place{};
+    return now < next_try(best->first) ? std::nullopt : std::optional(best->first);
+}
+
+void OrderedMachines::order(const std::string& node, const Place& where, std::int64_t now) {
+    memory_.orders[node] = {where, now, true};
+    memory_.broken.erase(node);
+}
+
+std::string OrderedMachines::fail(const Memory::Order& order, std::string why, std::int64_t now) {
+    // Machines that were asked for together are one try.
+    const bool is_another_try = now >= next_try(order.where);
+    Memory::Rack& rack = memory_.racks[order.where];
+    if (is_another_try) ++rack.tries;
+    rack.failed = now;
+    rack.why = std::move(why);
+    rack.is_hopeless = rack.is_hopeless || rack.tries >= tries_most || now - order.since >= slow_try_s;
+    const std::string tried = " (try " + std::to_string(rack.tries) + " in rack " + order.where.second + "): ";
+    const std::string again = "next try there in " + time_text(pause_after(rack.tries));
+    return tried + (rack.is_hopeless ? "other racks are asked first, or else " + again : again);
 }
 
 std::string OrderedMachines::ended(const std::string& node, bool well, const std::string& how, std::int64_t now) {
-    Order& order = orders_[node];
-    order.runs = false;
+    const auto order = memory_.orders.find(node);
+    if (order == memory_.orders.end()) return "";
     if (well) {
-        order.ended = std::max<std::int64_t>(now, 1);
+        order->second = {order->second.where, now, false};
         return "";
     }
-    const std::int64_t failure = order.failures + 1;
-    return "the command for " + node + " ended " + how + " (try " + std::to_string(failure) + "): next try in " +
-           time_text(fail(order, now));
+    const std::string why = "the command for " + node + " ended " + how;
+    std::string out = why + fail(order->second, why, now);
+    memory_.orders.erase(order);
+    return out;
 }
 
 std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t now) {
     std::vector<std::string> out;
-    for (auto& [name, order] : orders_) {
-        if (order.ended == 0) continue;
-        if (is_in_use(seen, name)) {
-            order = Order{};
-        } else if (now - order.ended >= patience_s) {
-            out.push_back(name + " does not wait to be taken in, " + time_text(patience_s) +
-                          " after its command: see the log of that machine. Next try in " +
-                          time_text(fail(order, now)));
+    for (auto at = memory_.orders.begin(); at != memory_.orders.end();) {
+        const auto& [name, order] = *at;
+        const bool has_come = is_in_use(seen, name);
+        if (order.runs || (!has_come && now - order.since < patience_s)) {
+            ++at;
+            continue;
         }
+        if (has_come) {
+            memory_.racks.erase(order.where);
+        } else {
+            const std::string why =
+                name + " does not wait to be taken in, " + time_text(patience_s) + " after its command";
+            out.push_back(why + fail(order, why, now) +
+                          (returns_ ? "" : ". See the log of that machine, and then stop it"));
+            // Due to be returned at once.
+            memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s};
+        }
+        at = memory_.orders.erase(at);
+    }
+    std::erase_if(memory_.broken, [&](const auto& one) {
+        const auto& [name, broken] = one;
+        if (is_member(seen, name)) return true;
+        if (broken.state == BrokenState::runs_on) return is_in_use(seen, name);
+        return broken.state == BrokenState::was_returned && now - broken.since >= name_rests_s;
+    });
+    std::erase_if(memory_.racks, [now](const auto& rack) { return now - rack.second.failed >= rack_known_s; });
+    return out;
+}
+
+std::vector<std::pair<std::string, Place>> OrderedMachines::to_return(std::int64_t now) {
+    std::vector<std::pair<std::string, Place>> out;
+    for (auto& [name, broken] : memory_.broken) {
+        // Also one whose command was run by a former autoscale, which never learnt how that ended.
+        if (!returns_ || broken.state == BrokenState::was_returned || now - broken.since < retry_most_s) continue;
+        broken = {broken.where, BrokenState::is_returned_now, now};
+        out.emplace_back(name, broken.where);
     }
     return out;
 }
 
-bool OrderedMachines::is_awaited(const std::string& node) const {
-    const auto order = orders_.find(node);
-    return order != orders_.end() && order->second.is_awaited();
+void OrderedMachines::returned(const std::string& node, bool well, std::int64_t now) {
+    const auto broken = memory_.broken.find(node);
+    if (broken == memory_.broken.end()) return;
+    broken->second.state = well ? BrokenState::was_returned : BrokenState::runs_on;
+    broken->second.since = now;
 }
 
 std::set<std::string> OrderedMachines::awaited() const {
     std::set<std::string> out;
-    for (const auto& [name, order] : orders_)
-        if (order.is_awaited()) out.insert(name);
+    for (const auto& [name, order] : memory_.orders) out.insert(name);
     return out;
 }
 
-Place OrderedMachines::emptiest_rack(const Seen& seen, const std::string& datacentre) const {
-    std::map<Place, int> racks;
-    for (const thrift::NodeStanding& node : seen.nodes)
-        if ((node.member || is_new(node)) && is_in(node, datacentre)) ++racks[{node.datacentre, node.rack}];
-    for (const auto& [name, order] : orders_)
-        if (order.is_awaited() && (datacentre.empty() || order.where.first == datacentre)) ++racks[order.where];
-    const auto least = std::ranges::min_element(racks, {}, [](const auto& rack) { return rack.second; });
-    return least == racks.end() ? Place{} : least->first;
+std::size_t OrderedMachines::count_coming(const Seen& seen, const std::string& datacentre) const {
+    return static_cast<std::size_t>(std::ranges::count_if(memory_.orders, [&](const auto& one) {
+        return is_in(one.second.where, datacentre) && !is_in_use(seen, one.first);
+    }));
+}
+
+std::set<std::string> OrderedMachines::set_aside() const {
+    std::set<std::string> out;
+    for (const auto& [name, broken] : memory_.broken) out.insert(name);
+    return out;
+}
+
+std::vector<std::string> OrderedMachines::unreturned(const std::string& datacentre) const {
+    std::vector<std::string> out;
+    for (const auto& [name, broken] : memory_.broken)
+        if (broken.state != BrokenState::was_returned && is_in(broken.where, datacentre)) out.push_back(name);
+    return out;
+}
+
+bool OrderedMachines::is_given_back(const std::string& node) const {
+    const auto broken = memory_.broken.find(node);
+    return broken != memory_.broken.end() && broken->second.state != BrokenState::runs_on;
+}
+
+std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::string& datacentre,
+                                                   std::int64_t now) const {
+    std::vector<std::string> out, racks, left;
+    const Memory::Rack* last = nullptr;
+    for (const auto& [where, rack] : memory_.racks) {
+        if (!is_in(where, datacentre) || !is_passed_over(where, now)) continue;
+        racks.push_back(where.second);
+        if (last == nullptr || rack.failed > last->failed) last = &rack;
+    }
+    if (last != nullptr) {
+        const bool has_others = racks.size() < count_nodes(seen, datacentre).size();
+        out.push_back("gets no nodes in " + std::string(racks.size() == 1 ? "rack " : "racks ") + kit::joined(racks) +
+                      " (" + last->why + "), and " +
+                      (has_others ? "asks in the others first" : "has no other rack: see its log"));
+    }
+    for (const std::string& name : unreturned(datacentre))
+        if (!is_given_back(name)) left.push_back(name);
+    if (!left.empty()) out.push_back("has not returned machines that never joined: stop " + kit::joined(left));
+    return out;
 }
 
 }  // namespace ashlar::cli::autoscale

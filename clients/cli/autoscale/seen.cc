@@ -34,13 +34,11 @@ bool is_in_use(const Seen& seen, const std::string& name) {
                                [&](const auto& node) { return node.name == name && (node.member || is_new(node)); });
 }
 
-std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken,
-                      const std::set<std::string>& awaited) {
+std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken) {
     const auto is_taken = [&](const std::string& name) {
-        return taken.contains(name) || is_in_use(seen, name) ||
-               (!awaited.contains(name) && std::ranges::any_of(seen.nodes, [&](const auto& node) {
+        return taken.contains(name) || is_in_use(seen, name) || std::ranges::any_of(seen.nodes, [&](const auto& node) {
                    return node.name == name && node.state != "down";
-               }));
+               });
     };
     for (int number = 1;; ++number) {
         std::string name = kit::given_name_begins(datacentre) + std::to_string(number);

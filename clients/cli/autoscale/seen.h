@@ -29,10 +29,8 @@ bool is_own_name(const thrift::NodeStanding& node);
 /// Whether a node of this name is in the ring or waits to be taken in. Gossip knows a former one of its name for a
 /// while, and a node that has just started takes that for alive.
 bool is_in_use(const Seen& seen, const std::string& name);
-/// "east-5": the lowest number that nobody has. Gossip still knows those that have left for a while, but a machine that
-/// is awaited under their name keeps it.
-std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken,
-                      const std::set<std::string>& awaited);
+/// "east-5": the lowest number that nobody has. Gossip still knows those that have left for a while.
+std::string free_name(const Seen& seen, const std::string& datacentre, const std::set<std::string>& taken);
 /// Machines that were asked for and run on, although their nodes have left.
 std::vector<std::string> find_idle(const Seen& seen, const std::string& datacentre,
                                    const std::set<std::string>& awaited);

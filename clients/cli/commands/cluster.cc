@@ -67,6 +67,12 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
     auto document = json_document();
     document["epoch"] = ring.epoch;
     document["plan"] = ring.plan;
+    if (!ring.autoscale.sentences.empty()) {
+        json::array said;
+        for (const auto& [datacentre, sentence] : ring.autoscale.sentences)
+            said.push_back({{"datacentre", datacentre}, {"sentence", sentence}});
+        document["autoscale"] = std::move(said);
+    }
     if (is_plan) {
         json::array nodes;
         for (const auto& node : ring.nodes)
@@ -185,6 +191,11 @@ void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
     print_ending(ring, session);
 }
 
+void print_autoscale(const thrift::ChangeRingResponse& ring, Session& session) {
+    for (const auto& [datacentre, sentence] : ring.autoscale.sentences)
+        session.out.line(escape((datacentre.empty() ? "" : datacentre + ": ") + sentence));
+}
+
 void print_status(const thrift::ChangeRingResponse& ring, Session& session) {
     const std::string epoch = " (epoch " + std::to_string(ring.epoch) + ")";
     if (ring.partitions_moving == 0 && ring.plan.empty()) {
@@ -197,12 +208,14 @@ void print_status(const thrift::ChangeRingResponse& ring, Session& session) {
     }
     for (const std::string& name : ring.waiting)
         session.out.line(escape(name) + " waits to be taken in: ashlar cluster plan --join " + escape(name));
+    print_autoscale(ring, session);
     print_hot_keys(ring, session);
 }
 
 void print_advice(const thrift::ChangeRingResponse& ring, Session& session) {
     for (const thrift::CapacityAdvice& one : ring.advice) session.out.line(escape(one.sentence));
     if (ring.advice.empty()) session.out.line("no advice yet: this node has just heard of its ring, or there is none");
+    print_autoscale(ring, session);
 }
 
 /// Makes it a verb that asks for the action of its name.
@@ -284,16 +297,15 @@ Exit change_ring(const thrift::ChangeRingRequest& asked, Session& session) {
     request.__set_timeout_ms(static_cast<std::int32_t>(session.admin_route.timeout_ms));
     const std::string& action = request.action;
     const bool only_looks = action == "status" || action == "plan" || action == "advice";
-    auto ring =
-        ask_admin(session, only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
+    auto ring = ask_admin(session, only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
     if (!ring) return session.fail(ring.failure());
     if (session.json)
         print_json(*ring, action == "plan", session);
     else
-        action == "advice"       ? print_advice(*ring, session)
-        : action != "plan"       ? print_status(*ring, session)
-        : request.balance ? print_balance(*ring, session)
-                                 : print_plan(*ring, session);
+        action == "advice" ? print_advice(*ring, session)
+        : action != "plan" ? print_status(*ring, session)
+        : request.balance  ? print_balance(*ring, session)
+                           : print_plan(*ring, session);
     return Exit::ok;
 }
 

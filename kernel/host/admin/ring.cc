@@ -89,12 +89,15 @@ Result<void> take_ring(const thrift::ChangeRingRequest& from, port::RingRequest&
     using Action = port::RingRequest::Action;
     constexpr std::pair<View, Action> actions[] = {
         {"status", Action::status}, {"plan", Action::plan},     {"commit", Action::commit}, {"pause", Action::pause},
-        {"resume", Action::resume}, {"cancel", Action::cancel}, {"advice", Action::advice}};
+        {"resume", Action::resume}, {"cancel", Action::cancel}, {"advice", Action::advice}, {"note", Action::note}};
     const auto action = std::ranges::find(actions, View(from.action), &std::pair<View, Action>::first);
     if (action == std::end(actions))
-        return fail(Code::invalid_request, kit::text("action '", View(from.action).substr(0, 32),
-                                                     "' is not status, plan, commit, pause, resume, cancel or advice"));
+        return fail(Code::invalid_request,
+                    kit::text("action '", View(from.action).substr(0, 32),
+                              "' is not status, plan, commit, pause, resume, cancel, advice or note"));
     into.action = action->second;
+    into.note = {from.autoscale.sentences, seconds(from.autoscale.lasts_s), from.autoscale.memory,
+                 from.autoscale.written_s};
     if (from.__isset.rules)
         if (auto taken = take_rules(from.rules, into.rules); !taken) return taken;
     into.join = from.join;
@@ -167,6 +170,10 @@ void tell_ring(const port::RingReport& report, thrift::ChangeRingResponse& answe
     for (const port::HotKeyReport& hot : report.hot_keys) answer.hot_keys.push_back(described(hot));
     for (const port::CapacityAdvice& advice : report.advice) answer.advice.push_back(described(advice));
     answer.__isset.advice = !report.advice.empty();
+    answer.autoscale.sentences = report.note.sentences;
+    answer.autoscale.memory = report.note.memory;
+    answer.autoscale.written_s = report.note.written_s;
+    answer.__isset.autoscale = report.note.written_s != 0;
 }
 
 constexpr AskedOfNode ring_method{"change_ring", &Api::change_ring, &ring_call, &tell_ring};

@@ -193,6 +193,20 @@ TEST_F(RingChangesTest, TheAdviceCountsNodesWhateverTheirCapacity) {
     EXPECT_EQ(advice.busy_milli, 600u) << "node 1 does half of the work";
 }
 
+TEST_F(RingChangesTest, ANoteOfAutoscaleIsShownForItsTimeAndKeptForLonger) {
+    port::RingRequest request, status;
+    request.action = Action::note;
+    request.note = {{{"", "autoscale gets no nodes"}}, seconds(60), "a memory", 7};
+    ASSERT_TRUE(ask(request).ring);
+    cluster_.run(seconds(50));
+    EXPECT_EQ(ask(status).ring->note.sentences, request.note.sentences);
+    cluster_.run(seconds(20));
+    EXPECT_TRUE(ask(status).ring->note.sentences.empty()) << "that autoscale has ended";
+    request.note.memory.resize(64 * 1024);
+    EXPECT_TRUE(ask(request).failure) << "too long with its sentence";
+    EXPECT_EQ(ask(status).ring->note.memory, "a memory");
+}
+
 TEST_F(RingChangesTest, APlanIsCommittedOnceAndOnlyWhileItHolds) {
     port::RingRequest request = plan();
     request.leave = {"node 2"};

@@ -31,6 +31,7 @@ TEST(AutoscaleMachines, AsksForMachinesThatAreMissingAndWaitsForAll) {
 
 TEST(AutoscaleMachines, ACommandThatFailsIsRepeatedForTheSameNameAfterLongerPauses) {
     East east(3);
+    for (thrift::NodeStanding& node : east.seen.nodes) node.rack = "r1";
     Autoscale scale(growing);
     east.says("short", 3, 4);
     std::int64_t now = 0;
@@ -40,7 +41,7 @@ TEST(AutoscaleMachines, ACommandThatFailsIsRepeatedForTheSameNameAfterLongerPaus
         EXPECT_EQ(steps[0].kind, Kind::add);
         EXPECT_EQ(steps[0].nodes.front(), "east-4");
         const std::string said = scale.added("east-4", false, "with exit code 3 after 12 s", now).sentence;
-        EXPECT_NE(said.find("next try in " + time_text(pause)), std::string::npos) << said;
+        EXPECT_NE(said.find("next try there in " + time_text(pause)), std::string::npos) << said;
         for (const Step& step : scale.next(east.seen, now + pause - 1)) EXPECT_EQ(step.kind, Kind::none);
         now += pause;
     }
@@ -67,8 +68,8 @@ TEST(AutoscaleMachines, NobodyComesThoughTheCommandEndedWell) {
     const std::vector<Step> steps = scale.next(east.seen, 910);
     ASSERT_FALSE(steps.empty());
     EXPECT_EQ(steps[0].sentence,
-              "east-4 does not wait to be taken in, 15 min after its command: see the log of that machine. Next try in "
-              "1 min");
+              "east-4 does not wait to be taken in, 15 min after its command (try 1 in rack r1): other racks are asked "
+              "first, or else next try there in 1 min. See the log of that machine, and then stop it");
 }
 
 TEST(AutoscaleMachines, WhatWaitsIsTakenInThoughACommandFails) {

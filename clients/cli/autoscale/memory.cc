@@ -1,0 +1,55 @@
+#include "autoscale/memory.h"
+
+#include <algorithm>
+#include <iomanip>
+#include <sstream>
+
+#include "kit/given_name.h"
+
+namespace ashlar::cli::autoscale {
+
+/// A line for each thing: its kind, its place, its time, and what else it has.
+std::string memory_text(const Memory& memory, std::int64_t now, std::int64_t time_of_day) {
+    std::ostringstream out;
+    const auto begin = [&](const char* kind, const Place& where, std::int64_t time) -> std::ostream& {
+        return out << kind << ' ' << std::quoted(where.first) << ' ' << std::quoted(where.second) << ' '
+                   << time - now + time_of_day << ' ';
+    };
+    for (const auto& [name, order] : memory.orders)
+        if (!order.runs) begin("order", order.where, order.since) << std::quoted(name) << '\n';
+    for (const auto& [where, rack] : memory.racks)
+        begin("rack", where, rack.failed)
+            << std::quoted(rack.why) << ' ' << rack.tries << ' ' << rack.is_hopeless << '\n';
+    for (const auto& [name, broken] : memory.broken)
+        begin("broken", broken.where, broken.since)
+            << std::quoted(name) << ' ' << static_cast<int>(broken.state) << '\n';
+    return out.str();
+}
+
+Memory memory_of(const std::string& text, std::int64_t now, std::int64_t time_of_day) {
+    Memory out;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream in(line);
+        std::string kind, word;
+        Place where;
+        std::int64_t time = 0;
+        if (!(in >> kind >> std::quoted(where.first) >> std::quoted(where.second) >> time >> std::quoted(word)))
+            continue;
+        // The clock of another machine may be ahead.
+        time = std::clamp<std::int64_t>(time, 0, time_of_day) - time_of_day + now;
+        // A machine that people have named is never returned.
+        const bool is_own = kit::is_given_name(word, where.first);
+        int number = 0;
+        bool is_hopeless = false;
+        using State = Memory::Broken::State;
+        if (kind == "order" && is_own) out.orders[word] = {where, time, false};
+        if (kind == "rack" && in >> number >> is_hopeless) out.racks[where] = {number, time, is_hopeless, word};
+        if (kind == "broken" && is_own && in >> number && number >= 0 &&
+            number <= static_cast<int>(State::was_returned))
+            out.broken[word] = {where, static_cast<State>(number), time};
+    }
+    return out;
+}
+
+}  // namespace ashlar::cli::autoscale
