@@ -1,13 +1,11 @@
-// How long things took lately: a histogram of fixed size that forgets. Integers only, so equal on every machine.
-//
-// Four buckets to an octave of microseconds: a quantile is right within a quarter. Old samples fade by halving, by
-// their number or when whoever holds it says that time has passed. One thread.
+// How long things took lately, within a quarter. Old samples fade by halving, by their number or when whoever holds
+// it says that time has passed. One thread.
 #pragma once
 
-#include <array>
 #include <cstdint>
 
 #include "ashlar/types.h"
+#include "base/histogram.h"
 
 namespace ashlar::base {
 
@@ -16,20 +14,18 @@ public:
     /// More samples than this are halved, so that the last few thousand count.
     static constexpr std::uint32_t remembered = 4096;
 
-    void add(Duration took);
+    void add(Duration took) {
+        times_.add(took.us);
+        if (times_.count() > remembered) fade();
+    }
     /// No less than `permille` of the samples took; 0 when there are none.
-    Duration quantile(std::uint32_t permille) const;
-    std::uint32_t samples() const { return total_; }
+    Duration quantile(std::uint32_t permille) const { return Duration{times_.at_most(permille)}; }
+    std::uint32_t samples() const { return times_.count(); }
     /// Every sample counts half of what it did.
-    void fade();
+    void fade() { times_.halve(); }
 
 private:
-    static std::size_t bucket_of(std::uint64_t us);
-    static std::uint64_t end_of(std::size_t bucket);
-
-    /// The last one takes all that took half an hour and more.
-    std::array<std::uint32_t, 4 * 30> counts_{};
-    std::uint32_t total_ = 0;
+    Histogram<2, std::uint32_t> times_;
 };
 
 }  // namespace ashlar::base

@@ -37,7 +37,10 @@ public:
         get_.key = key;
         return framed([this] { client_.send_get(get_); });
     }
-    std::string_view put(const std::string& key, const std::string& value, const std::string& context) override {
+    std::string_view put(const std::string& key, const std::string& value, const std::string& context,
+                         const std::string& id) override {
+        put_.options.__isset.request_id = !id.empty();
+        put_.options.request_id = id;
         put_.key = key;
         put_.value = value;
         put_.__isset.context = !context.empty();
@@ -71,6 +74,7 @@ public:
             out.is_done = true;
         } catch (const thrift::StoreError& error) {
             out.refusal = error.detail;
+            out.error_code = error.error_code;
             out.may_have_landed = error.__isset.may_have_landed ? error.may_have_landed : !error.retry_safe;
             out.retry_after_ms = error.__isset.retry_after_ms ? error.retry_after_ms : 0;
         } catch (const apache::thrift::TException& problem) {

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cstdio>
 #include <numeric>
 #include <utility>
 
 #include <poll.h>
 #include <sys/epoll.h>
 #include <unistd.h>
+
+#include "import/patience.h"
 
 namespace ashlar::cli::bench {
 namespace {
@@ -24,17 +25,15 @@ constexpr auto pause_after_refusal = 20ms;
 constexpr auto grace = 1s;
 constexpr int reach_ms = 2000;
 
-constexpr std::string_view key_begins = "bench:";
+/// Applications ask again for so long.
+constexpr auto insist_for = 15s;
 
-std::string key_of(std::int64_t number) {
-    std::array<char, 32> text{};
-    const int size = std::snprintf(text.data(), text.size(), "%s%012lld", key_begins.data(),  // NOLINT: ends with a 0
-                                   static_cast<long long>(number));
-    return {text.data(), static_cast<std::size_t>(size)};
+Clock::duration length(double seconds) {
+    return std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds));
 }
 
 /// Nothing: another application's key.
-std::optional<std::int64_t> number_of(std::string_view key) {
+std::optional<std::int64_t> number_of(std::string_view key, std::string_view key_begins) {
     if (!key.starts_with(key_begins)) return std::nullopt;
     key.remove_prefix(key_begins.size());
     std::int64_t out = 0;
@@ -104,14 +103,10 @@ Tally Driver::work(Work kind, double rate, double seconds, const EachSecond& eac
     kind_ = kind;
     tally_ = {};
     const auto began = Clock::now();
-    const auto length = [](double s) {
-        return std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(s));
-    };
     const auto end = kind == Work::fills ? Clock::time_point::max() : began + length(seconds);
     const auto distance = rate > 0 ? length(1 / rate) : Clock::duration::zero();
     auto next_due = began, next_second = began + 1s, next_look = began + tick;
     bool goes_on = true;
-    std::array<epoll_event, 256> events{};
     while (true) {
         auto now = Clock::now();
         while (goes_on && now < end && !idle_.empty() && (rate <= 0 || next_due <= now)) {
@@ -137,15 +132,7 @@ Tally Driver::work(Work kind, double rate, double seconds, const EachSecond& eac
         }
         const bool is_full = kind == Work::fills && filled_ == workload_.keys && again_.empty();
         if (busy_ == 0 && (!goes_on || is_full || now >= end)) break;
-        const auto wakes =
-            std::min({next_look, next_second, rate > 0 && now < end && !idle_.empty() ? next_due : next_look});
-        const auto waits = std::max(std::chrono::duration_cast<std::chrono::nanoseconds>(wakes - now), 0ns);
-        const timespec pause{static_cast<time_t>(waits / 1s), static_cast<long>((waits % 1s).count())};
-        // epoll_wait counts in milliseconds, too coarse for requests that are due.
-        pollfd ready{poll_, POLLIN, 0};
-        if (::ppoll(&ready, 1, &pause, nullptr) <= 0) continue;
-        const int count = ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), 0);
-        for (int i = 0; i < count; ++i) hear(events.at(static_cast<std::size_t>(i)).data.u64);
+        wait(std::min({next_look, next_second, rate > 0 && now < end && !idle_.empty() ? next_due : next_look}));
     }
     const auto ended = std::min(Clock::now(), end);
     if (rate > 0 && next_due < ended) tally_.unsent = (ended - next_due) / distance;
@@ -154,7 +141,65 @@ Tally Driver::work(Work kind, double rate, double seconds, const EachSecond& eac
     return std::exchange(tally_, {});
 }
 
+void Driver::apply(const Steer& steer) {
+    kind_ = Work::applies;
+    turns_.resize(static_cast<std::size_t>(workload_.keys));
+    std::iota(turns_.begin(), turns_.end(), 0);
+    unread_.assign(turns_.size(), false);
+    auto next_due = Clock::now(), next_look = next_due;
+    Clock::duration distance{};
+    for (std::size_t at = 0;;) {
+        const auto now = Clock::now();
+        if (now >= next_look) {
+            look_after(now);
+            idle_.clear();  // a request that finds no link waits for one here, or it could never fail
+            const std::optional<double> rate = steer(std::exchange(tally_, {}));
+            if (!rate || (busy_ == 0 && turns_.empty())) return;
+            if (*rate == 0) kind_ = Work::reads_back;
+            distance = *rate == 0 ? Clock::duration() : length(2 / *rate);
+            next_due = std::clamp(next_due, now - 1s, now + distance);
+            next_look = now + tick;
+        }
+        if (kind_ == Work::reads_back)
+            while (!turns_.empty() && !unread_[static_cast<std::size_t>(turns_.front())]) turns_.pop_front();
+        const bool may_begin = busy_ < connections_.size() && !turns_.empty();
+        if (!may_begin || now < next_due) {
+            wait(may_begin ? std::min(next_due, next_look) : next_look);
+            continue;
+        }
+        do at = (at + 1) % connections_.size();
+        while (connections_[at].is_busy);
+        begin(at, now);
+        next_due += distance;
+    }
+}
+
+void Driver::wait(Clock::time_point until) {
+    const auto waits = std::max(std::chrono::duration_cast<std::chrono::nanoseconds>(until - Clock::now()), 0ns);
+    const timespec pause{static_cast<time_t>(waits / 1s), static_cast<long>((waits % 1s).count())};
+    // epoll_wait counts in milliseconds, too coarse for requests that are due.
+    pollfd ready{poll_, POLLIN, 0};
+    if (::ppoll(&ready, 1, &pause, nullptr) <= 0) return;
+    std::array<epoll_event, 256> events{};
+    const int count = ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), 0);
+    for (int i = 0; i < count; ++i) hear(events.at(static_cast<std::size_t>(i)).data.u64);
+}
+
+std::string Driver::key_of(std::int64_t number) const {
+    constexpr std::size_t width = 12;
+    const std::string digits = std::to_string(number);
+    std::string out = workload_.key_begins;
+    out.append(width - std::min(width, digits.size()), '0').append(digits);
+    return out;
+}
+
 void Driver::choose(Request& request) {
+    if (insists()) {
+        request.step = kind_ == Work::applies ? Step::modify : Step::read;
+        request.key = turns_.front();
+        turns_.pop_front();
+        return;
+    }
     if (kind_ == Work::fills) {
         request.step = Step::insert;
         if (filled_ < workload_.keys) {
@@ -174,34 +219,38 @@ void Driver::choose(Request& request) {
 
 void Driver::begin(std::size_t at, Clock::time_point due) {
     Connection& connection = connections_[at];
-    connection.request = {};
-    connection.request.due = due;
-    choose(connection.request);
+    Request& request = connection.request = {};
+    request.due = due;
+    choose(request);
     connection.is_busy = true;
     ++busy_;
-    const bool writes_first = connection.request.step == Step::update || connection.request.step == Step::insert;
-    if (!(writes_first ? write(connection, {}) : read(connection))) lose(at, "the connection broke");
-}
-
-bool Driver::read(Connection& connection) {
-    Request& request = connection.request;
-    request.sent = Clock::now();
-    if (request.step == Step::scan) {
-        request.call = Call::scan;
-        return connection.link->send(protocol_.scan(connection.page, chooser_.scan_entries()));
-    }
-    request.call = Call::get;
+    if (request.step == Step::update || request.step == Step::insert) return write(at, {});
+    request.call = request.step == Step::scan ? Call::scan : Call::get;
     request.oldest = history_.oldest(request.key);
-    return connection.link->send(protocol_.get(key_of(request.key)));
+    send(at);
 }
 
-bool Driver::write(Connection& connection, const std::string& context) {
+void Driver::write(std::size_t at, const std::string& context) {
+    Request& request = connections_[at].request;
+    request.call = Call::put;
+    request.version = history_.begin(request.key);
+    request.context = context;
+    if (insists()) request.id = import::new_request_id();
+    send(at);
+}
+
+void Driver::send(std::size_t at) {
+    Connection& connection = connections_[at];
     Request& request = connection.request;
     request.sent = Clock::now();
-    request.call = Call::put;
-    request.writes = true;
-    values_.make(request.key, history_.begin(request.key), value_);
-    return connection.link->send(protocol_.put(key_of(request.key), value_, context));
+    request.waits_for = connection.link ? "" : "no node can be reached";
+    if (!connection.link) return;
+    if (request.call == Call::put) values_.make(request.key, request.version, value_);
+    const std::string_view bytes = request.call == Call::scan ? protocol_.scan(connection.page, chooser_.scan_entries())
+                                   : request.call == Call::get
+                                       ? protocol_.get(key_of(request.key))
+                                       : protocol_.put(key_of(request.key), value_, request.context, request.id);
+    if (!connection.link->send(bytes)) lose(at, "the connection broke");
 }
 
 void Driver::hear(std::size_t at) {
@@ -222,6 +271,7 @@ void Driver::take(std::size_t at, const Answer& answer) {
     using Outcome = History::Outcome;
     Connection& connection = connections_[at];
     Request& request = connection.request;
+    if (!answer.is_done && insists() && import::is_worth_repeating(answer.error_code)) return lose(at, answer.refusal);
     if (!answer.is_done) {
         connection.rests_until =
             Clock::now() +
@@ -234,8 +284,8 @@ void Driver::take(std::size_t at, const Answer& answer) {
         connection.page = answer.page;
     }
     if (request.call == Call::get && request.step == Step::modify) {
-        if (!write(connection, answer.context)) lose(at, "the connection broke");
-        return;
+        if (insists()) tally_.add_answer(Step::read, microseconds_since(std::exchange(request.due, Clock::now())));
+        return write(at, answer.context);
     }
     finish(at, Outcome::written, {});
 }
@@ -258,7 +308,7 @@ std::optional<std::uint32_t> Driver::newest_of(std::int64_t key, const std::vect
 /// Of a scan. Which write is the newest that it may find is known only of single keys.
 void Driver::check(const std::vector<Found>& entries) {
     for (const Found& entry : entries) {
-        const auto number = number_of(entry.key);
+        const auto number = number_of(entry.key, workload_.key_begins);
         if (number && newest_of(*number, entry.values)) ++tally_.checks.right;
     }
 }
@@ -266,8 +316,15 @@ void Driver::check(const std::vector<Found>& entries) {
 void Driver::check(const Request& request, const std::vector<std::string>& values) {
     Checks& checks = tally_.checks;
     const auto newest = newest_of(request.key, values);
+    const bool is_right = newest && *newest >= request.oldest;
+    if (!is_right) checks.bad_key = key_of(request.key);
+    if (insists()) {
+        const auto key = static_cast<std::size_t>(request.key);
+        if (unread_[key] && is_right) ++checks.proven;
+        unread_[key] = false;
+    }
     if (!newest) return;
-    if (*newest < request.oldest)
+    if (!is_right)
         ++(values.empty() ? checks.missing : checks.outdated);
     else
         ++(values.empty() ? checks.absent : checks.right);
@@ -276,7 +333,13 @@ void Driver::check(const Request& request, const std::vector<std::string>& value
 void Driver::finish(std::size_t at, History::Outcome outcome, const std::string& why) {
     Connection& connection = connections_[at];
     const Request& request = connection.request;
-    if (request.writes) history_.end(request.key, outcome);
+    // A write of an application that comes late replaces only what its context has seen, and so hides no later one.
+    const bool is_harmless = insists() && outcome == History::Outcome::unknown;
+    if (request.version != 0) history_.end(request.key, is_harmless ? History::Outcome::refused : outcome);
+    if (insists() && request.step == Step::modify) {
+        if (outcome == History::Outcome::written) unread_[static_cast<std::size_t>(request.key)] = true;
+        turns_.push_back(request.key);
+    }
     if (outcome == History::Outcome::written)
         tally_.add_answer(request.step, microseconds_since(request.due));
     else
@@ -292,7 +355,10 @@ void Driver::lose(std::size_t at, const std::string& why) {
     Connection& connection = connections_[at];
     connection.link.reset();
     connection.endpoint = (connection.endpoint + 1) % target_.endpoints.size();
-    if (connection.is_busy) finish(at, History::Outcome::unknown, why);
+    if (connection.is_busy && insists())
+        connection.request.waits_for = why.empty() ? "refused" : why;
+    else if (connection.is_busy)
+        finish(at, History::Outcome::unknown, why);
     connection.rests_until = Clock::now() + pause_after_refusal;
 }
 
@@ -301,10 +367,13 @@ void Driver::look_after(Clock::time_point now) {
     const auto patience = std::chrono::milliseconds(target_.timeout_ms) + grace;
     for (std::size_t i = 0; i < connections_.size(); ++i) {
         Connection& connection = connections_[i];
-        if (connection.is_busy) {
-            if (now - connection.request.sent > patience) lose(i, "no answer");
+        const Request& request = connection.request;
+        if (connection.is_busy && request.waits_for.empty()) {
+            if (now - request.sent > patience) lose(i, "no answer");
             continue;
         }
+        if (connection.is_busy && now - request.due > insist_for)
+            finish(i, History::Outcome::unknown, request.waits_for);
         if (connection.link || now < connection.rests_until) {
             if (now >= connection.rests_until && std::exchange(connection.rests_until, {}) != Clock::time_point())
                 idle_.push_back(i);
@@ -323,7 +392,10 @@ void Driver::look_after(Clock::time_point now) {
             connection.link = std::move(*link);
             connection.page.clear();
             watch(i);
-            idle_.push_back(i);
+            if (connection.is_busy)
+                send(i);
+            else
+                idle_.push_back(i);
         }
     }
 }

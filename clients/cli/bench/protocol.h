@@ -30,6 +30,7 @@ struct Answer {
     std::string refusal;              ///< why it is not done
     bool may_have_landed = false;     ///< it is not done, and a write may be there all the same
     int retry_after_ms = 0;
+    std::int32_t error_code = 0;  ///< ERROR_*; 0: the server has none
 };
 
 class Protocol {
@@ -38,8 +39,9 @@ public:
 
     // Each gives the bytes of a whole request, valid until the next call.
     virtual std::string_view get(const std::string& key) = 0;
-    /// Without a context it replaces what is there.
-    virtual std::string_view put(const std::string& key, const std::string& value, const std::string& context) = 0;
+    /// Without a context it replaces what is there. `id`: by which a write that is sent again is known; may be empty.
+    virtual std::string_view put(const std::string& key, const std::string& value, const std::string& context,
+                                 const std::string& id) = 0;
     virtual std::string_view scan(const std::string& page, int entries) = 0;
     virtual bool can_scan() const { return true; }
 

@@ -16,7 +16,8 @@ public:
         add(key);
         return said_;
     }
-    std::string_view put(const std::string& key, const std::string& value, const std::string&) override {
+    std::string_view put(const std::string& key, const std::string& value, const std::string&,
+                         const std::string&) override {
         said_ = "*3\r\n$3\r\nSET\r\n";
         add(key);
         add(value);

@@ -7,13 +7,15 @@
 #include <string>
 #include <vector>
 
+#include "base/histogram.h"
 #include "bench/workload.h"
-#include "latencies.h"
 
 namespace ashlar::cli::bench {
 
+using Latencies = base::Histogram<5, std::int64_t>;
+
 struct StepTally {
-    play::Latencies answered;
+    Latencies answered;
     std::int64_t slowest_us = 0;
     std::int64_t failed = 0;
 };
@@ -32,6 +34,8 @@ struct Checks {
     std::int64_t missing = 0;   ///< nothing, where something was written before the read began
     std::int64_t absent = 0;    ///< nothing, where this run had written nothing
     std::int64_t siblings = 0;  ///< reads that found several values
+    std::int64_t proven = 0;    ///< of applications: writes that were read back
+    std::string bad_key;        ///< the last one with a value that was wrong, outdated or missing
 };
 
 class Tally {

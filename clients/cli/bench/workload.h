@@ -35,6 +35,7 @@ struct Workload {
     int hot_percent = 90;
     int value_bytes = 1'000;
     int scan_max = 100;  ///< entries of a scan: 1 to so many
+    std::string key_begins = "bench:";
 
     int share_of_all() const;
     std::string text() const;

@@ -181,7 +181,6 @@ std::optional<Failure> finish_put(const TypedPut& typed, Put& out) {
     return finish_context(typed.context + typed.if_context.value_or(""), out.context);
 }
 
-
 void describe_put(Verb& put) {
     auto& asked = put.does<Put>(run);
     auto& typed = put.keep<TypedPut>();
@@ -214,9 +213,9 @@ void describe_update(Verb& update) {
         return "";
     };
     update.option("--field", at_field, "What follows is done to this field of a map: NAME, or MAP/NAME").in_order();
-    const auto increment = Verb::whole_number([&operation](std::int64_t by) { operation.increment(by); },
-                                              std::numeric_limits<std::int64_t>::min(),
-                                              std::numeric_limits<std::int64_t>::max());
+    const auto increment =
+        Verb::whole_number([&operation](std::int64_t by) { operation.increment(by); },
+                           std::numeric_limits<std::int64_t>::min(), std::numeric_limits<std::int64_t>::max());
     update.option("--increment", increment, "Add to a counter").called("INT").in_order();
     const auto step = [&update](const char* name, const char* about, auto act) {
         const auto take = [act](const std::string& text) {

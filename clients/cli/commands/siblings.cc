@@ -49,8 +49,7 @@ void print_siblings(const std::string& table, const std::string& key, const thri
              utc_time(version.written_us), version.__isset.expires_us ? utc_time(version.expires_us) : "never",
              escape(dot.node), at == where.end() ? "-" : escape(at->second), escape(dot.counter), escape(version.dot)});
     }
-    say(std::to_string(answer.values.size()) + " siblings of \"" + session.shown(key) +
-        "\", written concurrently:");
+    say(std::to_string(answer.values.size()) + " siblings of \"" + session.shown(key) + "\", written concurrently:");
     say("");
     for (const std::string& line : columns.lines(session.out.width())) say(line);
     say("");

@@ -1,7 +1,7 @@
 // Applications that use a playground's table: each reads a key, checks the value, and writes the next one with the
-// context of the read, so that every write is read back. They ask again as docs/client_author.md says.
+// context of the read, so that every write is read back.
 //
-// Each application is a thread with keys of its own. All else is for one thread.
+// They are the driver of `ashlar bench`, in a thread of its own. All else is for one thread.
 #pragma once
 
 #include <atomic>
@@ -11,15 +11,15 @@
 #include <thread>
 #include <vector>
 
+#include "bench/tally.h"
 #include "connection/endpoint.h"
 #include "connection/tls_keys.h"
-#include "latencies.h"
 
 namespace ashlar::cli::play {
 
 /// What the applications have met.
 struct LoadCount {
-    Latencies requests;        ///< that were answered
+    bench::Latencies requests;  ///< that were answered
     std::int64_t written = 0;  ///< values that the cluster has acknowledged
     std::int64_t proven = 0;   ///< of them: read back
     std::int64_t failed = 0;   ///< requests that were given up
@@ -46,22 +46,21 @@ public:
 
     /// They write no more, and read what they have written once more. Then is_over().
     void finish() { finishes_ = true; }
-    bool is_over() const { return running_ == 0; }
+    bool is_over() const { return is_over_; }
     /// At once: what was not read yet is not read.
     void stop() { stops_ = true; }
 
 private:
-    class Application;
-    void note(const LoadCount& count);
+    void run();
+    void note(const bench::Tally& tally);
 
     std::vector<Endpoint> nodes_;
     std::shared_ptr<const TlsKeys> keys_;
     std::atomic<double> rate_{0};
-    std::atomic<bool> finishes_{false}, stops_{false};
-    std::atomic<int> running_{0};
+    std::atomic<bool> finishes_{false}, stops_{false}, is_over_{false};
     std::mutex lock_;
     LoadCount count_;  ///< under lock_
-    std::vector<std::thread> threads_;
+    std::thread thread_;
 };
 
 }  // namespace ashlar::cli::play

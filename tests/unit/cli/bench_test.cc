@@ -124,7 +124,7 @@ TEST(BenchHistory, OnlyWhatWasReplacedForSureIsOutdated) {
 TEST(BenchRedis, AnswersAreCutWhereTheyEnd) {
     const auto redis = redis_protocol();
     EXPECT_EQ(redis->get("ab"), "*2\r\n$3\r\nGET\r\n$2\r\nab\r\n");
-    EXPECT_EQ(redis->put("ab", "c", {}), "*3\r\n$3\r\nSET\r\n$2\r\nab\r\n$1\r\nc\r\n");
+    EXPECT_EQ(redis->put("ab", "c", {}, {}), "*3\r\n$3\r\nSET\r\n$2\r\nab\r\n$1\r\nc\r\n");
     EXPECT_EQ(redis->size_of("$3\r"), 0u);
     EXPECT_EQ(redis->size_of("$3\r\nab"), 9u);
     EXPECT_EQ(redis->size_of("$-1\r\n+OK\r\n"), 5u);

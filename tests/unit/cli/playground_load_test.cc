@@ -1,7 +1,7 @@
 // The load of a playground: how it rises and falls, and what is said of how long requests took.
 #include <gtest/gtest.h>
 
-#include "latencies.h"
+#include "bench/tally.h"
 #include "output/columns.h"
 #include "wave.h"
 
@@ -63,15 +63,15 @@ TEST(PlaygroundWave, OneFollowsTheOtherAlsoWhereTheClusterScalesAndWaitsForIt) {
     }
 }
 
-TEST(PlaygroundLatencies, AreKnownToWithinATwentieth) {
-    Latencies some, others;
+TEST(PlaygroundLatencies, AreKnownToWithinThreePercent) {
+    bench::Latencies some, others;
     EXPECT_EQ(some.at_most(990), 0);
     for (int i = 1; i <= 500; ++i) some.add(i * 100);
     for (int i = 501; i <= 1000; ++i) others.add(i * 100);
     some.add(others);
     EXPECT_EQ(some.count(), 1000);
-    EXPECT_NEAR(static_cast<double>(some.at_most(500)), 50'000, 2500);
-    EXPECT_NEAR(static_cast<double>(some.at_most(990)), 99'000, 5000);
+    EXPECT_NEAR(static_cast<double>(some.at_most(500)), 50'000, 1500);
+    EXPECT_NEAR(static_cast<double>(some.at_most(990)), 99'000, 3000);
     some.add(-5);
     some.add(std::int64_t{1} << 60);
     EXPECT_EQ(some.count(), 1002);
