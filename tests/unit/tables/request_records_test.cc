@@ -44,10 +44,10 @@ TEST(RequestRecordsTest, HaveTheBytesThatDiskMdDescribes) {
     EXPECT_EQ(View(stored).substr(14, 13), expected.substr(14));
     EXPECT_EQ(View(stored).substr(27), any_entry);
     // Nodes of all releases must compute the same.
-    EXPECT_EQ(RequestRecords(stored)[0].dot_hash(), 0u);
+    EXPECT_EQ(RequestRecords(stored)[0].dot_hash(), 0xd3602u);
     RequestId request;
     request.bytes[0] = 1;
-    EXPECT_EQ(fingerprint_of(request, false, "tea"), 0u);
+    EXPECT_EQ(fingerprint_of(request, false, "tea"), 0x41ca3ccb9db9693au);
     EXPECT_NE(fingerprint_of(request, false, ""), fingerprint_of(request, true, ""));
 }
 
