@@ -112,6 +112,7 @@ consensus::Edit Node::Components::readable(consensus::Edit edit) {
         const ledger::Agreed before = state;
         if (auto edited = edit(state); !edited) return edited;
         if (auto served = check_resolvers(before, state, members); !served) return served;
+        if (auto read = check_reads_records(changes.state(), state, members); !read) return read;
         return check_readable(before, state, members, changes.state().addresses);
     };
 }

@@ -40,4 +40,18 @@ Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& 
                                              older, ". Start them with ", release, " or later first"));
 }
 
+Result<void> check_reads_records(const ledger::State& state, const ledger::Agreed& next,
+                                 const member::Members& members) {
+    if (!state.keeps_request_records) return {};
+    for (const Member& member : next.ring.members) {
+        const wire::RosterEntry* entry = members.entry(member.node);
+        if (state.agreed.member(member.node) != nullptr || entry == nullptr) continue;
+        if (entry->protocol_max < ledger::protocol_of_request_records)
+            return fail(Code::unsupported, kit::text(entry->name,
+                                                     " runs a version before 0.7.0, and could not read the data of "
+                                                     "this cluster. Start it with 0.7.0 or later first"));
+    }
+    return {};
+}
+
 }  // namespace ashlar::node

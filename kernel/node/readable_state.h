@@ -11,4 +11,8 @@ namespace ashlar::node {
 Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& next, const member::Members& members,
                             const std::vector<ledger::Address>& noted);
 
+/// The same of nodes that `next` takes in, once entries may have request records.
+Result<void> check_reads_records(const ledger::State& state, const ledger::Agreed& next,
+                                 const member::Members& members);
+
 }  // namespace ashlar::node

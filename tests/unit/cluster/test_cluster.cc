@@ -55,6 +55,7 @@ std::uint32_t TestCluster::add(wire::JoinMode mode) {
     const auto number = static_cast<std::uint32_t>(stages_.size() + 1);
     Casting casting{NodeId{number}, {}, cast_.resolver, {}, cast_.by_claims};
     casting.join = mode;
+    if (cast_.older.contains(number)) casting.protocol = wire::protocol_min;
     stages_.push_back(std::make_unique<TestNode>(cast_.limits, casting));
     at(number).now = at(1).now;
     at(number).detector.told = at(1).detector.told;

@@ -137,5 +137,16 @@ TEST(RequestRecordsOfAKey, AreNotMadeWhileAMemberCouldNotReadThem) {
     }
 }
 
+TEST(RequestRecordsOfAKey, KeepOutANewcomerThatCouldNotReadThem) {
+    for (const bool is_older : {false, true}) {
+        ClusterOptions options;
+        if (is_older) options.older = {4};
+        TestCluster cluster(options);
+        const NodeId newcomer{cluster.add()};
+        cluster.run(seconds(120));
+        EXPECT_EQ(cluster.at(1).ledger->state().agreed.member(newcomer) == nullptr, is_older);
+    }
+}
+
 }  // namespace
 }  // namespace ashlar::test
