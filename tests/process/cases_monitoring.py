@@ -14,7 +14,7 @@ import unittest
 
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from harness import ASHLAR, Cli, Workspace, manual_section, wait_until
+from harness import ASHLAR, ROOT, Cli, Workspace, manual_section, wait_until
 from monitoring import DASHBOARD, RULES, ask, metrics, need_prometheus, samples_of
 
 QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
@@ -84,6 +84,28 @@ class Metrics(unittest.TestCase):
                 used = set(re.findall(r"\b(?:ashlar|process)_[a-z_]+(?=\{|\[)", text.read()))
             self.assertGreater(len(used), 10)
             self.assertEqual(used - names, set(), path)
+
+
+def released_names(cluster):
+    """What scripts and alerts can ask of a cluster's first node, as the lines of tests/released/*/counters.txt."""
+    page = ask(cluster.daemons[0].http_port, "/metrics")[2]
+    types = dict(line.split()[2:] for line in page.splitlines() if line.startswith("# TYPE "))
+    return {"status %s %s" % (fact.name, fact.renamed_to or "-") for fact in cluster.status(0, True).counters} | {
+        "%s %s{%s}" % (types[name], name, labels) for name, labels in samples_of(page)
+        if name in types and name not in ("ashlar_build_info", "ashlar_requests_total", "ashlar_capacity_advice_info")}
+
+
+class ReleasedNames(unittest.TestCase):
+    def test_each_counter_and_metric_of_the_last_release_is_there(self):
+        with open(os.path.join(ROOT, "tests", "released", "6073c339", "counters.txt"), encoding="utf-8") as text:
+            wanted = set(text.read().splitlines())
+        self.assertGreater(len(wanted), 300)
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, 2, **QUICK).start()
+            # Some appear with the first measurement.
+            with contextlib.suppress(AssertionError):
+                wait_until("all names", lambda: wanted <= released_names(cluster))
+            self.assertEqual(wanted - released_names(cluster), set())
 
 
 class FromTheStart(unittest.TestCase):

@@ -308,6 +308,7 @@ class KeptTrees(WholeCluster):
         self.assertFalse(os.path.exists(record))
         self.cluster.wait_settled()
         self.assertGreater(self.cluster.counter(0, "hash_buckets_restored"), 16)
+        self.assertEqual(self.cluster.counter(0, "repair_buckets_kept"), self.cluster.counter(0, "hash_buckets_restored"), "its former name")
         self.verify()
         self.assertEqual(self.cluster.counter(0, "repair_scans"), 0, self.cluster.daemons[0].log())
 
