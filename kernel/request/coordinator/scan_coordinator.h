@@ -72,7 +72,7 @@ private:
         std::vector<RangePart> parts;
         void clear() { *this = SegmentState{}; }
     };
-    ScanPlan& plan_of(const Operation& page) { return *pages_.find(page.page)->plan; }
+    ScanPlan& plan_of(const Operation& page) { return *pages_.find(page.scanning.page)->plan; }
     SegmentState& segment_of(const Operation& op) { return *segments_.find(op.scanning.segment); }
 
     // scan_coordinator.cc
