@@ -236,6 +236,11 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
         out.verdict.warnings.push_back(std::move(certificate.text));
         out.verdict.about.emplace_back();
     }
+    if (std::string audit = at.log.audit_problem(); !audit.empty()) {
+        out.verdict.warnings.push_back(std::move(audit));
+        out.verdict.about.emplace_back();
+        out.verdict.health = std::max(out.verdict.health, Health::warning);
+    }
     // A node that has just ended still counts as up.
     constexpr Duration lasting = seconds(30);
     if (facts.epoch.value != 0)

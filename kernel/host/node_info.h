@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "host/log/console_log.h"
 #include "host/metrics.h"
 #include "host/peer_transports.h"
 #include "host/security/port_security.h"
@@ -26,6 +27,7 @@ struct NodeInfo {
     Instant started;
     const SyncTimes& syncs;
     const PortSecurity& security;
+    const ConsoleLog& log;
 };
 
 ClientInfo client_info(const NodeInfo& at);

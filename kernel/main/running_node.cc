@@ -141,7 +141,7 @@ private:
     PeerTransports transports_{{reactor_, loop_, process_.random, meter_, log_}, setup_, security_};
     /// What handlers and pages may tell of the parts above.
     NodeInfo info_{setup_,   ledger_, node_, meter_, transports_, loop_, loop_.now().steady, loop_.sync_times(),
-                   security_};
+                   security_, log_};
     // Handlers and budgets outlive the listeners, which close their connections when they end.
     ClientHandler client_handler_{calls_, loop_, client_info(info_), deadline_rules(config_)};
     AdminHandler admin_handler_{calls_, loop_, for_operators()};
@@ -285,6 +285,8 @@ void RunningNode::watch_signals() {
 Result<void> RunningNode::serve_ports() {
     const ledger::State& state = ledger_.state();
     log_.always({{"node", state.name}, {"cluster", state.cluster}});
+    if (const std::string& path = config_.section("security").text("audit_file"); !path.empty())
+        log_.audit_to(path, state.name);
     log_.write(LogLevel::info,
                kit::text("ashlard " ASHLAR_VERSION ": node ", state.name, " (", kit::hex16(state.node.value),
                          ") of cluster ", state.cluster, ", incarnation ", state.incarnation, ", ",

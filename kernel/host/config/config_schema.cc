@@ -119,6 +119,9 @@ constexpr std::array security{
     SettingSpec{"revoked", text, "", 0, 0, nullptr,
                 "Certificates that this node refuses beside those of `ashlar keys revoke`, also while it is cut off: "
                 "serial:HEX or name:USER, with commas between them."},
+    SettingSpec{"audit_file", text, "", 0, 0, nullptr,
+                "A file that also gets the log's lines on who changed what, was refused or connected, such as "
+                "/var/log/ashlar/audit.jsonl. The last 8 files of 64 MiB are kept. Empty: none."},
     SettingSpec{
         "core_dumps", text, "no", 0, 0, "no|yes",
         "Whether a crash may leave the memory of the process in a file, with keys and values. Asked only if mode "

@@ -11,6 +11,7 @@
 #include "host/console/console_file.h"
 #include "host/console/key_json.h"
 #include "host/console/request_guard.h"
+#include "host/console/rights_json.h"
 #include "kit/hash.h"
 #include "kit/text.h"
 
@@ -164,6 +165,7 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             return answer(later);
         }
         const View route = request.path.substr(api.size());
+        if (route == "unnamed") return ask_unnamed(user, wanted, answer);
         auto body = made(route, parse_query(request.query), request.host, user);
         if (!body) return answer(error_response(404, "there is no such route"));
         if (route == "overview") (*body)["login"] = login_json(user, ticket.has_value());
@@ -174,6 +176,20 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
     HttpResponse out{200, made_[wanted].body, "application/json"};
     harden(out);
     answer(out);
+}
+
+/// The one route that asks all members.
+void Console::ask_unnamed(const port::User& user, const std::string& wanted, const HttpServer::Answer& answer) {
+    if (node_calls_.under_way() >= calls_max)
+        return answer(error_response(429, "the node looks up other things just now: ask again in a second"));
+    const port::AdminRequest request{port::AskUnnamed{}, node_.clock.now().steady + call_time, {}, user};
+    node_calls_.ask(request, [this, wanted, answer](const NodeCalls::Told& told) {
+        const auto* uses = NodeCalls::answer_in<port::UnnamedUses>(told);
+        if (uses == nullptr) return answer(error_response(*std::get<const port::Failure*>(told)));
+        const HttpResponse out = json_response(200, unnamed_json(*uses));
+        if (made_.size() < made_max) made_[wanted] = {out.body, node_.clock.now().steady + answer_age};
+        answer(out);
+    });
 }
 
 port::RingReport Console::ring_status(const port::User& user) {
@@ -187,6 +203,7 @@ port::RingReport Console::ring_status(const port::User& user) {
 }
 
 std::optional<json::object> Console::made(View route, const Query& query, View asked_at, const port::User& user) {
+    if (route == "rights") return rights_json(info_.state().agreed, user);
     const port::RingReport change = ring_status(user);
     const StatusFacts status = info_.status(false);
     const std::optional<TableSizes> sizes = route == "tables" ? info_.table_sizes() : std::nullopt;

@@ -1,6 +1,6 @@
 // The console: a page for people, and what it asks for under /api/v1/. Loop only.
 //
-// Every figure comes from what this node knows by gossip: no other node is asked. An answer is made once a second, and
+// Every figure comes from what this node knows by gossip; only for the uses of rights others are asked. An answer is made once a second, and
 // otherwise served as it was, so that no number of pages slows down clients; while nobody looks, nothing is made.
 //
 // The figures need the right `status`. Keys, values, plans and changes also need a ticket, which the admin port gives
@@ -46,6 +46,7 @@ private:
     std::optional<port::User> ticket_of(const HttpRequest& request) const;
     boost::json::object login_json(const port::User& user, bool has_ticket) const;
     void answer_get(const HttpRequest& request, const HttpServer::Answer& answer);
+    void ask_unnamed(const port::User& user, const std::string& wanted, const HttpServer::Answer& answer);
     void answer_post(const HttpRequest& request, const HttpServer::Answer& answer);
     /// Nothing: there is no such route.
     std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user);

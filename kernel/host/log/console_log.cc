@@ -5,10 +5,13 @@
 #include <spdlog/pattern_formatter.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <mutex>
 
+#include "host/event_loop/clocks.h"
+#include "host/log/audit_file.h"
 #include "host/log/journal.h"
 #include "host/log/log_writer.h"
 #include "kit/text.h"
@@ -87,14 +90,16 @@ void leave_crashes() {
 }  // namespace
 
 struct ConsoleLog::Sink {
-    explicit Sink(std::shared_ptr<Meter> meter) : writer(writer_to(in_journal, std::move(meter))) {}
+    explicit Sink(std::shared_ptr<Meter> given) : meter(std::move(given)), writer(writer_to(in_journal, meter)) {}
 
+    const std::shared_ptr<Meter> meter;
     const bool in_journal = leads_to_journal(STDERR_FILENO);
     std::atomic<LogLevel> least{LogLevel::info};
     std::mutex lock;  ///< for everything below
     spdlog::pattern_formatter formatter{pattern};
     std::string always;
     std::unique_ptr<LogWriter> writer;
+    std::unique_ptr<AuditFile> audit;
 };
 
 ConsoleLog::ConsoleLog(LogLevel least, std::shared_ptr<Meter> meter) : sink_(std::make_unique<Sink>(std::move(meter))) {
@@ -115,6 +120,18 @@ void ConsoleLog::always(std::initializer_list<LogField> fields) {
     sink_->always = journal_fields(fields);
 }
 
+void ConsoleLog::audit_to(const std::string& path, const std::string& node) {
+    const std::lock_guard held(sink_->lock);
+    sink_->audit = std::make_unique<AuditFile>(path, node, sink_->meter, AuditFile::Limits{});
+    // Shows at once whether it can be written, and auditors see where the node was down.
+    sink_->audit->write(wall_now(), "start", {}, "the node has started");
+}
+
+std::string ConsoleLog::audit_problem() const {
+    const std::lock_guard held(sink_->lock);
+    return sink_->audit ? sink_->audit->problem() : std::string();
+}
+
 void ConsoleLog::last_word(LogLevel level, View line) {
     if (!sink_->in_journal) return write(level, line);
     (void)drain(seconds(1));
@@ -126,12 +143,18 @@ bool ConsoleLog::drain(Duration patience) const {
 }
 
 void ConsoleLog::write_fields(LogLevel level, View line, std::initializer_list<LogField> fields) noexcept {
-    if (level < sink_->least) return;
+    const auto field = [fields](View name) {
+        const auto* found = std::ranges::find(fields, name, &LogField::name);
+        return found == fields.end() ? View() : found->value;
+    };
+    const View audit = field("audit");
+    if (level < sink_->least && audit.empty()) return;
     try {
         const std::string text = without_controls(line);
         const std::lock_guard held(sink_->lock);
         sink_->writer->write(sink_->in_journal ? journal_line(level, text, fields, sink_->always)
                                                : formatted(sink_->formatter, level, text));
+        if (sink_->audit && !audit.empty()) sink_->audit->write(wall_now(), audit, field("user"), text);
     } catch (...) {
         // A log line that cannot be written must not stop the node.
     }

@@ -15,7 +15,7 @@ namespace ashlar::host {
 
 class ConsoleLog final : public Log {
 public:
-    /// Drops lines below `least`. Only one instance per process: its signal handlers write the last lines at a crash.
+    /// Drops lines below `least`, but none with the field `audit`. Only one instance per process: its signal handlers write the last lines at a crash.
     ConsoleLog(LogLevel least, std::shared_ptr<Meter> meter);
     ~ConsoleLog() override;
     void write(LogLevel level, View line) noexcept override { write_fields(level, line, {}); }
@@ -23,6 +23,10 @@ public:
     void set_least(LogLevel least);
     /// Fields of every line from now on.
     void always(std::initializer_list<LogField> fields);
+    /// Lines with the field `audit` also go to this file from now on (audit_file.h).
+    void audit_to(const std::string& path, const std::string& node);
+    /// Empty: there is none.
+    std::string audit_problem() const;
     /// The last line of a process that ends. In the journal it comes through standard error, of which systemd knows
     /// whose it is: a busy journal no longer finds that out of other lines once the process is gone.
     void last_word(LogLevel level, View line);

@@ -292,6 +292,16 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
     relay->start();
 }
 
+void BackgroundGateway::close_revoked() {
+    const auto judge = [this](BackgroundRelay& relay) {
+        if (!relay.is_open() || relay.session() == nullptr) return;
+        if (const auto why = security_.revoked_node(*relay.session())) relay.end(why->detail);
+    };
+    for (const auto& [name, guest] : guests_) judge(*guest.relay);
+    for (const auto& one : dialled_)
+        if (const auto relay = one.lock()) judge(*relay);
+}
+
 Result<std::shared_ptr<const BackgroundGateway::Way>> BackgroundGateway::way_to(const std::string& address) {
     std::erase_if(ways_, [](const auto& one) { return one.second.expired(); });
     if (const auto known = ways_.find(address); known != ways_.end())

@@ -42,6 +42,8 @@ public:
     class Way;
     Result<std::shared_ptr<const Way>> way_to(const std::string& address);
 
+    /// Closes the connections of nodes whose certificates count no more.
+    void close_revoked();
     /// Adds the names of the nodes that are connected with TLS.
     void tell_encrypted(std::set<std::string>& names) const;
 

@@ -30,10 +30,14 @@ public:
 
     void start();
     void close();
+    /// As if the other node had ended it.
+    void end(const std::string& why);
     /// Bytes handed to ZeroMQ.
     std::uint64_t handed_over() const { return inward_.sent_in_all; }
     /// The name in the other node's certificate; empty: it has proven none.
     const std::string& proven_name() const { return proven_name_; }
+    /// nullptr without TLS.
+    const TlsSession* session() const { return session_.get(); }
     bool is_open() const { return is_open_; }
 
 private:
@@ -48,7 +52,6 @@ private:
     void take(Way& way);
     bool convert(Way& way, View received);
     bool flush(Way& way);
-    void end(const std::string& why);
 
     Socket node_;
     Socket zeromq_;

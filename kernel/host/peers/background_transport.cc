@@ -44,6 +44,7 @@ Result<std::string> BackgroundTransport::bind(const ListenAddress& address) {
 }
 
 void BackgroundTransport::security_changed() {
+    if (security_.mode() != SecurityMode::off) gateway_.close_revoked();
     if (std::exchange(mode_, security_.mode()) == security_.mode()) return;
     // What others send again goes the new way.
     senders_.serve(self_);

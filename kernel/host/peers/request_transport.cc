@@ -208,10 +208,16 @@ void RequestTransport::dial_plainly(const std::string& address) {
 }
 
 void RequestTransport::security_changed() {
-    if (security_mode() != SecurityMode::required) return;
+    if (security_mode() == SecurityMode::off) return;
     const std::vector<Shared> all = connections_;
-    for (const Shared& connection : all)
-        if (!connection->is_proven()) connection->close(PeerProblem::closed_superseded, "TLS is required from now on");
+    for (const Shared& connection : all) {
+        if (connection->session() != nullptr) {
+            if (const auto why = security_->revoked_node(*connection->session()))
+                connection->close(PeerProblem::refused_identity, why->detail);
+        } else if (security_mode() == SecurityMode::required) {
+            connection->close(PeerProblem::closed_superseded, "TLS is required from now on");
+        }
+    }
 }
 
 void RequestTransport::heard(const wire::Sender& from, View proven_name, const wire::Message& message) {

@@ -77,6 +77,10 @@ public:
     /// Why somebody who had proven who it is is not served any more: the certificate was revoked, or the node was given
     /// other authorities. Nothing: it is.
     std::optional<Error> revoked(const TlsSession& session);
+    /// The same of another node, whose certificate may have ended a few days ago.
+    std::optional<Error> revoked_node(const TlsSession& session) {
+        return session.peer().is_proven() ? revoked(session) : listed(session.peer().certificate);
+    }
     /// Why this certificate is refused whoever has issued it. Nothing: it was not revoked.
     std::optional<Error> listed(const Certificate& certificate) const;
     /// False: they are the same as before.

@@ -1,0 +1,14 @@
+// Who may do what, who uses what without a grant, and who changed what, for the console. Pure.
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "ledger/agreed.h"
+#include "port/admin_calls.h"
+
+namespace ashlar::host {
+
+boost::json::object rights_json(const ledger::Agreed& state, const port::User& you);
+boost::json::object unnamed_json(const port::UnnamedUses& found);
+
+}  // namespace ashlar::host

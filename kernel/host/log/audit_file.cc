@@ -1,0 +1,111 @@
+#include "host/log/audit_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <ctime>
+#include <system_error>
+
+#include <boost/json.hpp>
+
+#include "host/event_loop/clocks.h"
+#include "host/files/descriptor.h"
+#include "kit/text.h"
+
+namespace ashlar::host {
+namespace {
+
+/// Parts of a line come from outside, and JSON is UTF-8.
+std::string as_unicode(View text) {
+    boost::json::error_code bad;
+    std::string out(text);
+    (void)boost::json::parse(boost::json::serialize(boost::json::string(out)), bad);
+    for (char& c : out)
+        if (bad && static_cast<unsigned char>(c) >= 0x80) c = '?';
+    return out;
+}
+
+std::string audit_line(WallTime at, View node, View kind, View user, View text) {
+    const std::time_t whole = at.us / 1'000'000;
+    std::tm parts{};
+    ::gmtime_r(&whole, &parts);
+    char day[32];
+    const View to_seconds(day, std::strftime(day, sizeof day, "%Y-%m-%dT%H:%M:%S", &parts));
+    const std::string time = kit::text(to_seconds, ".", kit::text(1000 + at.us / 1000 % 1000).substr(1), "Z");
+    return boost::json::serialize(boost::json::object{{"time", time},
+                                                      {"node", as_unicode(node)},
+                                                      {"kind", kind},
+                                                      {"user", as_unicode(user)},
+                                                      {"text", as_unicode(text)}}) +
+           "\n";
+}
+
+}  // namespace
+
+/// Opens the file for each batch, so that it may be moved or removed at any time.
+class AuditFile::Outlet final : public LogOutlet {
+public:
+    Outlet(std::string path, Limits limits, std::shared_ptr<std::atomic<int>> failure)
+        : path_(std::move(path)), limits_(limits), failure_(std::move(failure)) {}
+    std::size_t batch_bytes() const override { return std::size_t{64} * 1024; }
+    bool write(View lines) override {
+        const int failure = append(lines);
+        failure_->store(failure);
+        return failure == 0;
+    }
+
+private:
+    std::string older(unsigned steps) const { return steps == 0 ? path_ : kit::text(path_, ".", steps); }
+
+    /// Gives an errno, or 0.
+    int append(View lines) const {
+        struct stat facts {};
+        const bool is_there = ::stat(path_.c_str(), &facts) == 0;
+        const bool is_full = is_there && S_ISREG(facts.st_mode) && facts.st_size != 0 &&
+                             static_cast<std::uint64_t>(facts.st_size) + lines.size() > limits_.file_bytes;
+        for (unsigned steps = limits_.files - 1; is_full && steps > 0; --steps)
+            if (std::rename(older(steps - 1).c_str(), older(steps).c_str()) != 0 && errno != ENOENT) return errno;
+        const FileDescriptor file(::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+        if (file.get() < 0) return errno;
+        // For auditors in the group of its directory, whatever the node's umask is.
+        if (!is_there || is_full) (void)::fchmod(file.get(), 0640);
+        const off_t before = is_there && !is_full ? facts.st_size : 0;
+        while (!lines.empty()) {
+            const ssize_t written = ::write(file.get(), lines.data(), lines.size());
+            if (written >= 0) lines.remove_prefix(static_cast<std::size_t>(written));
+            if (written >= 0 || errno == EINTR) continue;
+            const int failure = errno;
+            (void)!::ftruncate(file.get(), before);  // no half line
+            return failure;
+        }
+        return ::fdatasync(file.get()) == 0 || errno == EINVAL ? 0 : errno;
+    }
+
+    const std::string path_;
+    const Limits limits_;
+    const std::shared_ptr<std::atomic<int>> failure_;
+};
+
+AuditFile::AuditFile(std::string path, std::string node, std::shared_ptr<Meter> meter, Limits limits)
+    : path_(std::move(path)),
+      node_(std::move(node)),
+      writer_(std::make_unique<Outlet>(path_, limits, failure_), std::move(meter), [name = node_](std::uint64_t lost) {
+          return audit_line(wall_now(), name, "gap", {},
+                            kit::text(lost, " lines are missing here: the file could not be written"));
+      }) {}
+
+void AuditFile::write(WallTime at, View kind, View user, View text) {
+    writer_.write(audit_line(at, node_, kind, user, text));
+}
+
+std::string AuditFile::problem() const {
+    const int failure = failure_->load();
+    if (failure == 0) return {};
+    return kit::text("the audit file ", path_, " cannot be written (", std::generic_category().message(failure),
+                     "), so its lines are in the node's log alone: make room, or mend security.audit_file");
+}
+
+}  // namespace ashlar::host
