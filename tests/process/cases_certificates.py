@@ -8,6 +8,7 @@ import re
 import shlex
 import shutil
 import signal
+import ssl
 import struct
 import subprocess
 import time
@@ -145,6 +146,29 @@ class Company(Certificates):
         in_use = client.json("--keys", mounted, "keys", "status", "--dir", self.workspace.file("none"))[1]["in_use"]
         self.assertEqual([(one["role"], one["name"], one["issuer"]) for one in in_use],
                          [("node", "node1", "ashlar issuer"), ("client", "shop", "ashlar issuer")])
+
+    def test_keys_on_larger_curves_serve_nodes_and_clients_with_both_versions_of_tls(self):
+        own = Authority(self.folder)
+        daemon = self.node(security__bundle=own.bundle(curve="P-384")).start()
+        for curve in ("P-256", "P-384", "P-521"):
+            files = own.issue("shop", curve=curve)
+            for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+                tls = own.context(files)
+                tls.minimum_version = tls.maximum_version = version
+                with self.subTest(curve=curve, version=version), Store(daemon.client_port, tls=tls) as store:
+                    self.assertEqual(store.get(GetRequest(table="default", key=b"k")).values, [])
+
+    def test_units_of_the_company_may_stand_before_and_behind_that_of_a_node(self):
+        own = Authority(self.folder)
+        for number, units in enumerate(("platform/OU=node", "node/OU=platform")):
+            key, certificate = own.issue("node1", units, "serverAuth,clientAuth", "IP:127.0.0.1")
+            # Only a node of a cluster needs the unit.
+            daemon = self.workspace.daemon("units%d" % number, node__name="node1", security__mode="required", security__key=key,
+                                           security__certificate=certificate, security__authority=own.certificate,
+                                           cluster__seeds="127.0.0.1:1", cluster__initial_size="2", listen__peers="127.0.0.1:0",
+                                           listen__background="127.0.0.1:0").start()
+            with Operator(daemon.admin_port, tls=own.context(own.issue("shop", "sales/OU=client"))) as operator:
+                self.assertEqual(operator.status(admin.StatusRequest()).name, "node1")
 
     def test_a_client_hears_whose_certificate_a_node_shows_and_for_what(self):
         own, other = Authority(self.folder), Authority(self.workspace.file("other"), "elsewhere")

@@ -3,6 +3,7 @@
 tools/test runs them with the packages (ASHLAR_PACKAGES), tools/package --test too.
 """
 
+import itertools
 import os
 import re
 import textwrap
@@ -20,18 +21,27 @@ MEBIBYTE = 1 << 20
 
 def load_tests(_loader, cases, _pattern):
     """None in an ordinary run of the process tests."""
-    return unittest.TestSuite() if os.environ.get("ASHLAR_PACKAGES", "no") == "no" else cases
+    if os.environ.get("ASHLAR_PACKAGES", "no") == "no":
+        return unittest.defaultTestLoader.loadTestsFromTestCase(Containerfile)
+    return cases
 
 
 class Containerfile(unittest.TestCase):
     def test_every_builder_knows_its_words(self):
-        """Debian 12's Docker has no BuildKit, and so neither COPY --chmod nor RUN --mount."""
-        with open(os.path.join(ROOT, "packaging", "container", "Containerfile"), encoding="utf-8") as text:
-            lines = text.read().replace("\\\n", " ").splitlines()
-        flags = {word.split("=")[0] for line in lines if line.startswith(("FROM", "COPY", "ADD", "RUN")) for word in line.split()[1:2]
-                 if word.startswith("--")}
-        self.assertLessEqual(flags, {"--from", "--chown"})
-        self.assertFalse([line for line in lines if "<<" in line])
+        """Debian 12's Docker has only the classic builder: no flags of BuildKit such as COPY --chmod and RUN --mount, no
+        here-documents, no line that chooses a syntax, and no variables that BuildKit sets."""
+        classic = {"ARG": set(), "FROM": set(), "RUN": set(), "COPY": {"--from", "--chown"}, "ADD": {"--chown"}, "ENV": set(),
+                   "LABEL": set(), "USER": set(), "WORKDIR": set(), "STOPSIGNAL": set(), "VOLUME": set(), "EXPOSE": set(),
+                   "HEALTHCHECK": {"--interval", "--timeout", "--start-period", "--retries"}, "ENTRYPOINT": set(), "CMD": set()}
+        with open(os.path.join(ROOT, "packaging", "container", "Containerfile"), encoding="utf-8") as file:
+            text = file.read()
+        self.assertNotRegex(text, r"(?im)^#\s*syntax\s*=|<<|\$\{?(TARGET|BUILD)(PLATFORM|OS|ARCH|VARIANT)")
+        steps = [line.split() for line in text.replace("\\\n", " ").splitlines() if line.strip() and not line.startswith("#")]
+        self.assertIn("HEALTHCHECK", [step[0] for step in steps])
+        for word, *rest in steps:
+            self.assertIn(word, classic)
+            flags = {flag.split("=")[0] for flag in itertools.takewhile(lambda one: one.startswith("--"), rest)}
+            self.assertLessEqual(flags, classic[word], word)
 
 
 class Image(unittest.TestCase):

@@ -98,6 +98,25 @@ class OtherReplicator(ChangingCluster):
         self.cluster.restart(node)
         self.cluster.wait_settled()
 
+    def test_nodes_that_wait_refuse_no_member_whichever_replicator_they_name(self):
+        def waiting(name, replicator):
+            daemon = self.cluster.newcomer(name, **{**self.settings, "replicator__use": replicator}, cluster__join="manual",
+                                           node__datacentre="dc1").start()
+            wait_until(name + " waits", lambda: name + " waits" in self.told("cluster", "status").stdout.decode())
+            return daemon
+
+        daemons = [waiting("early", "simple")]
+        self.change("--replicator", "datacentre_aware")
+        self.wait_moved("two replicas in each data centre")
+        daemons += [waiting("old", "simple"), waiting("new", "datacentre_aware")]
+        for daemon in daemons:
+            def known(daemon=daemon):
+                with Operator(daemon.admin_port) as operator:
+                    return {node.name for node in operator.status(admin.StatusRequest()).nodes}
+            wait_until("it knows the members", lambda known=known: {"n1", "n2", "n3", "n4"} <= known())
+        for daemon in daemons + self.cluster.daemons:
+            self.assertNotRegex(daemon.log(), r"node n[1-4] .* is refused")
+
     def test_a_node_that_lacks_the_plugin_is_named(self):
         self.assertIn("no plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
         self.assertIn("changes nothing else", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))

@@ -37,13 +37,13 @@ class Authority:
     def at(self, name):
         return os.path.join(self.folder, name)
 
-    def issue(self, name, kind="client", usage="clientAuth", names="", begins=None, ends=None, cluster=None):
+    def issue(self, name, kind="client", usage="clientAuth", names="", begins=None, ends=None, cluster=None, curve="P-256"):
         """Gives the paths of a private key and a certificate. Dates are written as 20270131000000Z."""
-        key, request, certificate = (self.at("%s-%s.%s" % (kind, name, end)) for end in ("key", "csr", "crt"))
+        key, request, certificate = (self.at("%s-%s.%s" % (kind.replace("/", "-"), name, end)) for end in ("key", "csr", "crt"))
         extensions = self.at("extensions")
         with open(extensions, "w", encoding="ascii") as out:
             out.write("extendedKeyUsage=%s\n" % usage + ("subjectAltName=%s\n" % names if names else ""))
-        openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key, "-out", request,
+        openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:" + curve, "-nodes", "-keyout", key, "-out", request,
                 "-subj", "/O=%s/OU=%s/CN=%s" % (cluster or self.cluster, kind, name))
         if begins or ends:
             self.issue_dated(request, certificate, extensions, begins or "20200101000000Z", ends or "20990101000000Z")
