@@ -65,7 +65,11 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
     if (typed.replicas && *typed.replicas < 1) return misused("--replicas must be at least 1");
     thrift::Consistency wanted;
     if (!typed.level.empty()) {
-        if (auto bad = consistency_of(typed.level, "--level", wanted)) return bad;
+        Consistency level;
+        if (!kit::Form<Consistency>::read(typed.level, 0, level))
+            return misused("--level " + typed.level + " " + kit::Form<Consistency>::wrong(0));
+        wanted.level = static_cast<std::int32_t>(level.level);
+        if (level.level == Level::count) wanted.__set_replicas(static_cast<std::int32_t>(level.count));
     } else if (typed.replicas) {
         wanted.level = thrift::g_ashlar_constants.LEVEL_COUNT;
         wanted.__set_replicas(*typed.replicas);

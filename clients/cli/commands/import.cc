@@ -49,7 +49,7 @@ private:
     Result<Done> find_place();
     Result<Done> go_on_from(const State& noted);
     Result<Done> move();
-    Result<Done> add(Found found);
+    Result<Done> add(import::Found found);
     bool refuse_unsent(const Record& record, const std::string& place);
     Result<Done> send();
     Result<Done> settled(Batch& batch);
@@ -63,7 +63,7 @@ private:
     Restorer restorer_;
     std::unique_ptr<SourceText> text_;
     NoteFile note_;
-    Found first_;  ///< read ahead: it may say what the table is like
+    import::Found first_;  ///< read ahead: it may say what the table is like
     State state_;  ///< tally: of this run and those it goes on from
     SeenKeys seen_;
     Batch batch_;
@@ -144,8 +144,8 @@ Result<Done> Run::find_place() {
 
 /// Reads from the start what is stored already: only so the keys it had are known.
 Result<Done> Run::go_on_from(const State& noted) {
-    while (first_.kind != Found::Kind::end && first_.end_offset <= noted.offset) {
-        if (first_.kind == Found::Kind::record) seen_.add(first_.record.key);
+    while (first_.kind != import::Found::Kind::end && first_.end_offset <= noted.offset) {
+        if (first_.kind == import::Found::Kind::record) seen_.add(first_.record.key);
         first_ = text_->reader().next();
     }
     state_.offset = noted.offset;
@@ -160,8 +160,8 @@ Result<Done> Run::go_on_from(const State& noted) {
 }
 
 Result<Done> Run::move() {
-    for (Found found = std::move(first_); interrupted() == 0; found = text_->reader().next()) {
-        const bool end = found.kind == Found::Kind::end;
+    for (import::Found found = std::move(first_); interrupted() == 0; found = text_->reader().next()) {
+        const bool end = found.kind == import::Found::Kind::end;
         if (!text_->lines().trouble().empty()) break;
         const std::uint64_t end_offset = end ? text_->lines().offset() : found.end_offset;
         if (!end) {
@@ -214,10 +214,10 @@ bool Run::refuse_unsent(const Record& record, const std::string& place) {
 }
 
 /// Puts a record into the batch, after sending what must go before it.
-Result<Done> Run::add(Found found) {
+Result<Done> Run::add(import::Found found) {
     const std::string place = "line " + std::to_string(found.line);
-    if (found.kind == Found::Kind::settings) return Done{};
-    if (found.kind == Found::Kind::refused) {
+    if (found.kind == import::Found::Kind::settings) return Done{};
+    if (found.kind == import::Found::Kind::refused) {
         batch_.tally.refuse(found.refusal.reason,
                             place + (found.refusal.detail.empty() ? "" : ": " + found.refusal.detail));
         return Done{};

@@ -82,11 +82,12 @@ Result<void> check_users(const RightsChange& change) {
 Result<void> check_revoked_members(const RightsChange& change) {
     const kit::Revocations before(change.before.settings.revoked), next(change.next.settings.revoked);
     std::vector<std::string> leaving;
+    std::size_t lost = 0;
     for (const auto& [name, answer] : change.members.answers) {
         const kit::CertificateId certificate{answer.name, answer.serial, answer.issuer};
         if (next.has(certificate) && !before.has(certificate)) leaving.push_back(name);
+        if (next.has(certificate)) ++lost;
     }
-    std::size_t lost = leaving.size();
     for (const std::string& name : change.members.silent) {
         const kit::CertificateId by_name{name, {}, {}};
         if (next.has(by_name) && !before.has(by_name)) leaving.push_back(name);

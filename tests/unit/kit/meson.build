@@ -1,2 +1,2 @@
-kit_test = executable('unit_kit', 'context_test.cc', 'entry_test.cc', dependencies: [interfaces, gtest])
+kit_test = executable('unit_kit', 'context_test.cc', 'entry_test.cc', 'setting_test.cc', dependencies: [interfaces, gtest])
 test('unit kit', kit_test, suite: 'unit', protocol: 'gtest')

@@ -108,6 +108,8 @@ std::vector<Message> one_of_each() {
         GroupResult{Epoch{2}, TableId{3}, 4, seconds(5), false, {GroupCells{TableId{3}, 8, 9}}},
         HintsRequest{Ref{13}},
         HintsResponse{Ref{13}, true},
+        RightsRequest{Ref{14}, Epoch{2}, true},
+        RightsResponse{Ref{14}, Epoch{2}, true, "n1", "0A", "authority", {{"web", TableId{3}, 1, 4, seconds(5), "::1"}}, {"web"}},
     };
 }
 

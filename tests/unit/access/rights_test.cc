@@ -1,0 +1,264 @@
+// Rights, revocations and limits on nodes of a cluster: who is let in, counted and refused, and what operators hear.
+#include <gtest/gtest.h>
+
+#include "access/guard.h"
+#include "test_cluster.h"
+
+namespace ashlar::test {
+namespace {
+
+port::User user_of(std::string name, std::string serial = "0A") {
+    return {{std::move(name), std::move(serial), "authority"}, "10.0.0.9"};
+}
+
+class Rights : public testing::Test {
+protected:
+    explicit Rights(const ClusterOptions& options = {}) : cluster_(options) {
+        for (std::uint32_t node = 1; node <= 3; ++node) secure(node, true);
+        cluster_.run(seconds(1));
+        EXPECT_TRUE(administer(new_table("carts")).ok());
+    }
+    void secure(std::uint32_t node, bool requires_tls) {
+        cluster_.at(node).node->guard().set_own({requires_tls, {cluster_.at(node).name(), kit::text("B", node), ""}});
+    }
+    Answer administer(port::AdminCall call, const port::User& by = port::node_user(), std::uint32_t node = 1) {
+        TestNode& at = cluster_.at(node);
+        const port::Ticket ticket = at.ask({std::move(call), at.now.steady + seconds(10), {}, by});
+        for (int i = 0; i < 1100; ++i) {
+            if (auto answer = at.take(ticket)) return *answer;
+            cluster_.run(milliseconds(10));
+        }
+        ADD_FAILURE() << "no answer";
+        return {};
+    }
+    Answer alter(kit::SettingTexts settings, bool anyway = false) {
+        return administer(port::AlterTable{"carts", std::move(settings), anyway});
+    }
+    Answer alter_cluster(kit::SettingTexts settings, bool anyway = false) {
+        return administer(port::AlterCluster{std::move(settings), {}, anyway});
+    }
+    Answer ask(const port::User& user, port::Call call, std::uint32_t node = 1, View table = "carts") {
+        port::Request request = TestNode::order_of(call, "key", "value");
+        request.table = table;
+        request.user = &user;
+        if (call == port::Call::multi_get || call == port::Call::multi_put) request.items = {&item_, 1};
+        return cluster_.call(node, request);
+    }
+    static bool is_refused(const Answer& answer) {
+        return answer.failure && answer.failure->error.code == Code::not_authorized;
+    }
+    std::size_t logged(std::uint32_t node, View words) {
+        const auto lines = cluster_.at(node).host->log().lines();
+        return static_cast<std::size_t>(
+            std::ranges::count_if(lines, [&](const auto& line) { return line.second.find(words) != View::npos; }));
+    }
+    const ledger::Agreed& agreed(std::uint32_t node = 1) { return cluster_.at(node).ledger->state().agreed; }
+
+    TestCluster cluster_;
+    const port::Item item_{"key", "value", {}};
+};
+
+TEST_F(Rights, EachRequestNeedsItsOwn) {
+    ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
+    using enum port::Call;
+    for (const port::Call call : {get, put, remove, exists, multi_get, multi_put, scan, put_if}) {
+        const bool writes = call == put || call == remove || call == multi_put || call == put_if;
+        const bool reads = !writes || call == put_if;
+        for (std::uint32_t node = 1; node <= 3; ++node) {
+            EXPECT_TRUE(ask(user_of("both"), call, node).ok());
+            EXPECT_EQ(is_refused(ask(user_of("reader"), call, node)), writes) << static_cast<int>(call);
+            EXPECT_EQ(is_refused(ask(user_of("writer"), call, node)), reads) << static_cast<int>(call);
+            EXPECT_TRUE(is_refused(ask(user_of("other"), call, node)));
+            EXPECT_TRUE(is_refused(ask(port::User{}, call, node)));
+            EXPECT_TRUE(ask(port::node_user(), call, node).ok());
+            EXPECT_TRUE(ask(user_of("other"), call, node, "default").ok()) << "that one is open";
+        }
+    }
+    EXPECT_EQ(ask(user_of("reader"), put).value(),
+              "refused: 'reader' may not write to 'carts'. An administrator allows it: ashlar table grant carts reader "
+              "write");
+}
+
+TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
+    ASSERT_TRUE(alter_cluster({{"status", "status"},
+                               {"operate", "operate"},
+                               {"backup", "backup"},
+                               {"administrators", "admin"},
+                               {"readers", "read"},
+                               {"named-only", "true"},
+                               {"tables-named-only", "true"}})
+                    .ok());
+    port::ChangeRing pause;
+    pause.ring.action = port::RingRequest::Action::pause;
+    const std::pair<port::AdminCall, std::set<std::string>> calls[] = {
+        {new_table("more"), {}},
+        {port::AlterTable{"more", {{"ttl", "1h"}}}, {}},
+        {port::DropTable{"more"}, {}},
+        {port::AlterCluster{{{"status", "+more"}}}, {}},
+        {port::ExplainKey{"carts", "key"}, {"read"}},
+        {port::Scrub{}, {"operate"}},
+        {port::Repair{"carts"}, {"operate"}},
+        {port::CancelJob{1}, {"operate"}},
+        {pause, {"operate"}},
+        {port::ChangeRing{}, {"status", "operate", "backup"}},
+        {port::AskUnnamed{}, {"status", "operate", "backup"}},
+        {port::AskCheckpoint{7}, {"backup"}},
+        {port::ReadCheckpoint{7, "file"}, {"backup"}}};
+    std::set<std::size_t> kinds;
+    for (const auto& [call, allowed] : calls) {
+        kinds.insert(call.index());
+        for (const std::string name : {"nobody", "read", "status", "operate", "backup", "admin"})
+            EXPECT_EQ(is_refused(administer(call, user_of(name))), name != "admin" && !allowed.contains(name))
+                << name << ", call " << call.index();
+    }
+    EXPECT_EQ(kinds.size(), std::variant_size_v<port::AdminCall>);
+}
+
+TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
+    const port::User report = user_of("report");
+    cluster_.at(2).node->guard().connected(cluster_.at(2).now, report);
+    EXPECT_TRUE(alter({{"named-only", "true"}}).value().starts_with("refused: this might refuse report: uses are counted"));
+    const Answer granted = alter({{"readers", "+wbe"}});
+    EXPECT_EQ(granted.confirmation->members, 3u);
+    EXPECT_EQ(granted.confirmation->notes,
+              std::vector<std::string>{"granted, but no 'wbe' has connected lately. Known: report"});
+    for (const std::uint32_t node : {2u, 3u, 3u}) EXPECT_TRUE(ask(report, port::Call::get, node).ok());
+    const port::UnnamedUses found = administer(port::AskUnnamed{}).unnamed.value();
+    ASSERT_EQ(found.uses.size(), 1u);
+    EXPECT_EQ(kit::text(found.uses[0].user, " ", found.uses[0].table, " ", found.uses[0].times), "report carts 3");
+    EXPECT_EQ(logged(3, "'report' from 10.0.0.9 uses the right read to table carts"), 1u);
+    EXPECT_EQ(alter({{"named-only", "true"}}).value(),
+              "refused: this would refuse report (read carts, 0s ago). Grant it (ashlar table grant carts report "
+              "read), or add --anyway");
+    EXPECT_TRUE(ask(report, port::Call::get).ok());
+    ASSERT_TRUE(alter({{"readers", "+report,-wbe"}}).ok());
+    EXPECT_TRUE(administer(port::AskUnnamed{}).unnamed->uses.empty());
+    ASSERT_TRUE(alter({{"named-only", "true"}}).ok());
+    EXPECT_TRUE(ask(report, port::Call::get, 3).ok());
+    EXPECT_TRUE(is_refused(ask(report, port::Call::put, 3)));
+    ASSERT_TRUE(alter({{"named-only", "false"}}).ok());
+    EXPECT_TRUE(ask(report, port::Call::put, 3).ok());
+}
+
+TEST_F(Rights, NothingIsClosedWithAnOpenNodeASilentOneOrWithoutOneself) {
+    secure(3, false);
+    EXPECT_TRUE(alter({{"named-only", "true"}}, true).value().starts_with("refused: node 3 has security.mode off or both"));
+    secure(3, true);
+    const port::AlterCluster close{{{"named-only", "true"}}};
+    EXPECT_EQ(administer(close, user_of("ann")).value(),
+              "refused: you (ann) would be no administrator: ashlar cluster grant ann admin, or add --anyway");
+    cluster_.isolate(3);
+    EXPECT_TRUE(administer(close).value().starts_with("refused: node 3 did not say who would be refused"));
+    const Answer closed = alter_cluster(close.settings, true);
+    EXPECT_EQ(closed.confirmation.value().unconfirmed, std::vector<std::string>{"node 3"});
+    cluster_.isolate(3, false);
+    cluster_.run(seconds(10));
+    EXPECT_TRUE(is_refused(administer(port::DropTable{"carts"}, user_of("ann"), 3)));
+    EXPECT_TRUE(administer(port::DropTable{"carts"}, port::node_user(), 3).ok());
+}
+
+TEST_F(Rights, AGrantIsNoNewRingAndTheOldFormatReturnsWithoutAny) {
+    const Ring* const ring = &cluster_.at(2).node->ring();
+    const Epoch epoch = ring->epoch;
+    const std::uint64_t format = ledger::format_of(agreed());
+    ASSERT_TRUE(alter({{"readers", "+web"}}).ok());
+    ASSERT_TRUE(alter_cluster({{"status", "+prometheus"}}).ok());
+    EXPECT_EQ(agreed(2).epoch().value, epoch.value + 2);
+    EXPECT_EQ(&cluster_.at(2).node->ring(), ring);
+    cluster_.at(3).restart();
+    EXPECT_EQ(cluster_.at(3).node->ring().epoch, epoch);
+    cluster_.run(seconds(3));
+    EXPECT_TRUE(cluster_.put(3, "key", "value", all).ok());
+    ASSERT_TRUE(administer(port::AlterCluster{{{"status", ""}}, {{"carts", {{"readers", "-web"}}}}}).ok());
+    EXPECT_EQ(ledger::format_of(agreed()), format);
+    EXPECT_TRUE(agreed().history.empty());
+    EXPECT_EQ(cluster_.get(2, "key", all).value(), "value");
+}
+
+TEST_F(Rights, ATableOfTheSameNameInheritsNothingAndAllKnowWhoDroppedTheFirst) {
+    ASSERT_TRUE(alter({{"readers", "web"}}).ok());
+    ASSERT_TRUE(alter_cluster({{"tables-named-only", "true"}}).ok());
+    const port::User web = user_of("web");
+    EXPECT_TRUE(ask(web, port::Call::get, 2).ok());
+    ASSERT_TRUE(administer(port::DropTable{"carts"}, user_of("ann")).ok());
+    EXPECT_EQ(administer(new_table("carts")).confirmation->notes,
+              std::vector<std::string>{"nobody may use 'carts' yet: ashlar table grant carts USER read,write"});
+    cluster_.run(seconds(1));
+    EXPECT_TRUE(is_refused(ask(web, port::Call::get, 2)));
+    const ledger::NotedChange& drop = agreed(3).history.at(agreed(3).history.size() - 2);
+    EXPECT_EQ(drop.who + ": " + drop.what, "'ann' from 10.0.0.9: drop table 'carts'");
+    for (std::uint32_t node = 1; node <= 3; ++node) EXPECT_EQ(logged(node, ": drop table 'carts'"), 1u) << node;
+}
+
+TEST_F(Rights, ARevokedCertificateIsOutAndTheNextOneOfItsUserIsNot) {
+    const port::User stolen = user_of("web", "00AB12"), renewed = user_of("web", "AB13");
+    EXPECT_TRUE(ask(stolen, port::Call::get, 2).ok());
+    ASSERT_TRUE(alter_cluster({{"revoked", "+serial:ab12,+serial:CC:1000000000"}}).ok());
+    EXPECT_EQ(agreed().settings.revoked, kit::Names{"serial:ab12"}) << "the other one has long ended";
+    for (int again = 0; again < 2; ++again)
+        EXPECT_EQ(ask(stolen, port::Call::get, 2).value(),
+                  "refused: this certificate of 'web' was revoked: use the files of `ashlar keys renew web`");
+    EXPECT_TRUE(is_refused(administer(port::DropTable{"carts"}, stolen)));
+    EXPECT_TRUE(ask(renewed, port::Call::get, 2).ok());
+    cluster_.at(2).node->guard().set_own({true, {}, {"name:web"}});
+    EXPECT_TRUE(is_refused(ask(renewed, port::Call::get, 2)));
+    EXPECT_TRUE(ask(renewed, port::Call::get, 1).ok());
+    EXPECT_EQ(alter_cluster({{"revoked", "+web"}}).failure->error.code, Code::invalid_request);
+}
+
+TEST_F(Rights, MembersAreRevokedKnowinglyAndNeverMostOfThem) {
+    EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}}).value().starts_with("refused: node 2 would leave the cluster"));
+    EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B2,+name:node 3"}}, true).ok());
+    EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}}, true).ok());
+    EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B3"}}, true).ok()) << "one after the other";
+}
+
+TEST_F(Rights, ATableTakesWhatItsLimitSaysAndOthersGoOn) {
+    ASSERT_TRUE(alter({{"requests-a-second", "20"}}).ok());
+    TestNode& node = cluster_.at(1);
+    const port::User loop = user_of("loop");
+    const auto refused_of = [&](int requests, View table) {
+        int refused = 0;
+        for (int i = 0; i < requests; ++i) {
+            port::Request request = TestNode::order_of(port::Call::get, "key");
+            request.table = table;
+            request.user = &loop;
+            const auto answer = node.take(node.send(request));
+            if (!answer || answer->ok()) continue;
+            EXPECT_EQ(answer->failure->error.code, Code::overloaded);
+            EXPECT_TRUE(answer->failure->retry_safe);
+            EXPECT_EQ(answer->failure->retry_after, milliseconds(51));
+            ++refused;
+        }
+        return refused;
+    };
+    EXPECT_EQ(refused_of(50, "carts"), 30);
+    EXPECT_EQ(refused_of(50, "default"), 0);
+    node.pass(milliseconds(500));
+    EXPECT_EQ(refused_of(50, "carts"), 40);
+}
+
+TEST_F(Rights, AFloodOfRefusalsIsALineAMinute) {
+    ASSERT_TRUE(alter({{"named-only", "true"}}).ok());
+    for (int i = 0; i < 500; ++i) ask(user_of("web"), port::Call::get);
+    for (int i = 0; i < 500; ++i) ask(user_of(kit::text("user", i)), port::Call::get);
+    EXPECT_EQ(logged(1, "may not read"), access::Audit::kinds_max);
+    cluster_.run(seconds(61));
+    EXPECT_EQ(logged(1, "refused 'web' from 10.0.0.9: may not read 'carts' (499 more in a minute)"), 1u);
+    EXPECT_EQ(logged(1, "401 more refusals"), 1u);
+    cluster_.run(seconds(61));
+    EXPECT_EQ(cluster_.at(1).node->guard().audit().due(), port::never) << "nothing is left to do";
+}
+
+class RightsBesideAnOlderNode : public Rights {
+protected:
+    RightsBesideAnOlderNode() : Rights(ClusterOptions{.older = {2}}) {}
+};
+
+TEST_F(RightsBesideAnOlderNode, AreRefusedInWords) {
+    EXPECT_TRUE(alter({{"readers", "web"}}).value().starts_with("refused: node 2 runs 0.6.0 or older"));
+    EXPECT_TRUE(alter({{"ttl", "1h"}}).ok());
+}
+
+}  // namespace
+}  // namespace ashlar::test
