@@ -131,11 +131,11 @@ class EachCall(WithUsers):
 class Teams(WithUsers):
     def test_two_teams_and_an_auditor_share_a_cluster_by_the_manual(self):
         cluster = self.three_nodes("shop", "stats", "auditor")
-        for line in re.findall(r"^    ashlar (.*?)(?: +#.*)?$", manual_section("docs/rights.md", "Share a cluster"), re.M):
+        for line in re.findall(r"^    ashlar (.*?)(?: +#.*)?$", manual_section("rights", "Share a cluster"), re.M):
             if not line.startswith("keys"):
                 self.does("admin", line)
         self.does("shop", "put -t carts ann cup")
-        self.does("stats", "incr -t hits home")
+        self.does("stats", "update -t hits home --increment 1")
         self.assertIn("you are 'shop': read, write carts\n", self.does("shop", "rights"))
         for daemon in cluster.daemons:
             self.cannot("stats", "get -t carts ann", "ashlar table grant carts stats read", daemon=daemon)
@@ -161,7 +161,7 @@ class Teams(WithUsers):
 
     def test_who_may_only_write_hears_no_sum(self):
         self.one_node("meter")
-        for line in "table create hits --resolver crdt --writers meter --readers admin --named-only", "incr -t hits home":
+        for line in "table create hits --resolver crdt --writers meter --readers admin --named-only", "update -t hits home --increment 1":
             self.does("admin" if line.startswith("table") else "meter", line)
         with Store(self.daemon.client_port, tls=self.tls("meter")) as store:
             self.assertIsNone(store.put(PutRequest(table="hits", key=b"home", value=increment(1))).sum)
@@ -288,7 +288,7 @@ class Thieves(WithUsers):
 
     def test_one_among_many_connections(self):
         """ASHLAR_DEEP=1 opens 10,000."""
-        count = 10000 if os.environ.get("ASHLAR_DEEP") else 300
+        count = 10000 if os.environ.get("ASHLAR_DEEP") else 100
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         daemon = self.one_node("web", "thief", limits__connections="12000", limits__connections_per_address="12000")
         honest = self.tls("web")

@@ -176,7 +176,9 @@ std::optional<Failure> Words::take_word(const std::string& word) {
         if (help_) return std::nullopt;
         const auto options = app_->get_options();
         const auto takes = std::ranges::count_if(options, [](const CLI::Option* one) { return one->get_positional(); });
-        if (!several_ && ++values_ > takes) {
+        const bool list = std::ranges::any_of(
+            options, [](const CLI::Option* one) { return one->get_positional() && one->get_items_expected_max() > 1; });
+        if (!several_ && !list && ++values_ > takes) {
             return misused(called(*app_) + " has no place for \"" + word +
                            "\": words that belong together are quoted, and options stand behind their names. See " +
                            called(*app_) + " --help");
