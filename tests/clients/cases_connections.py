@@ -29,12 +29,15 @@ def many_calls_wait_their_turn(t: Trial) -> None:
     t.told({"do": "connect", **t.options, "connections": 2})  # skipped where calls share connections: there are two anyway
     t.ask("get", key="a")
     t.nodes[0].does(get=[answer(after=0.002)])
-    began = time.monotonic()
-    t.ask("many", calls=[{"do": "get", "key": "a"}] * 400)
-    count = int(400 * 9 / (time.monotonic() - began))  # which takes about 9 s on this machine; a node may be silent for 5
-    answers = t.ask("many", calls=[{"do": "get", "key": "a"}] * count)
-    failed = [one for one in answers if "ok" not in one]
-    expect(not failed, f"{len(failed)} of {count} calls failed while the node was well: {failed[:1]}")
+    count = 400
+    for _ in range(5):  # until they take about 9 s, also on a machine whose pace changes; a node may be silent for 5
+        began = time.monotonic()
+        failed = [one for one in t.ask("many", calls=[{"do": "get", "key": "a"}] * count) if "ok" not in one]
+        expect(not failed, f"{len(failed)} of {count} calls failed while the node was well: {failed[:1]}")
+        took = time.monotonic() - began
+        if took > 7.5:
+            break
+        count = int(count * 9 / took)
 
 
 @case()
