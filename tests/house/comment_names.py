@@ -1,0 +1,90 @@
+"""Checks that the files and functions which comments name exist.
+
+usage: comment_names.py SOURCE_ROOT
+
+Reads the comments of C++, Thrift, Go and JavaScript, and those of Python with its docstrings. It looks up names of source
+files, calls without arguments, and members with their class. A name exists if code has it, outside of comments.
+
+Files in comment_names_excused.txt are passed over while they are as a release had them: whoever changes one mends its
+comments. So the check needs no history. Prints each miss and exits 1 if there is one, or nothing to check.
+"""
+import collections
+import hashlib
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+
+from links import line, texts
+
+EXCUSED = "tests/house/comment_names_excused.txt"
+# Literals are matched, too, since they may hold what looks like a comment.
+LIKE_C = re.compile(
+    r"""(?P<comment>//[^\n]*|/\*.*?\*/)|R"(\w*)\(.*?\)\2"|"(?:\\.|[^"\\\n])*"|(?<!\w)'(?:\\.|[^'\\\n])*'|`[^`]*`""", re.S
+)
+LIKE_PYTHON = re.compile(
+    r'''(?P<comment>\#[^\n]*|^[ ]*""".*?""")|""".*?"""|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*\'''', re.S | re.M
+)
+SYNTAX = {".h": LIKE_C, ".cc": LIKE_C, ".thrift": LIKE_C, ".go": LIKE_C, ".js": LIKE_C, ".py": LIKE_PYTHON, ".build": LIKE_PYTHON}
+FILE = re.compile(r"(?<![\w/*.<-])(?:[\w-]+/)*[a-z][\w-]*(?:\.[a-z]+)?\.(?:h|cc|py|go|js|thrift)\b(?![.(]\w)")
+FUNCTION = re.compile(r"(?<![\w:])(?:(?:\w+::)+\w+|[A-Za-z_]\w*(?=\(\)))")
+WORD = re.compile(r"\w+")
+# Those of libraries, and those that stand for any.
+NOT_OURS = ("std::", "boost::", "Class::", "folder/")
+
+
+class Sources:
+    """The files of the repository, the words of their code, and their comments."""
+
+    def __init__(self, root: pathlib.Path) -> None:
+        self.files: set[str] = set()  # by the ends of their paths
+        self.places: dict[str, set[str]] = collections.defaultdict(set)  # of each word: its files, without the suffix
+        self.comments: list[tuple[str, str, re.Match[str]]] = []
+        for path, text in texts(root):
+            self.add(path.relative_to(root), text)
+
+    def add(self, path: pathlib.Path, text: str) -> None:
+        self.files.update("/".join(path.parts[start:]) for start in range(len(path.parts)))
+        syntax = SYNTAX.get(path.suffix)
+        if syntax is None or path.parts[:2] == ("tests", "released"):
+            return
+        self.comments += [(str(path), text, one) for one in syntax.finditer(text) if one["comment"]]
+        code = syntax.sub(lambda one: " " if one["comment"] else one[0], text)
+        for word in set(WORD.findall(code)):
+            self.places[word].add(str(path.with_suffix("")))
+        # What the build makes.
+        self.files.update(re.findall(r"output: *'([^']+)'", code) if path.suffix == ".build" else ())
+
+    def has_function(self, name: str) -> bool:
+        """A class and its member must meet in one source or its header."""
+        return bool(set.intersection(*(self.places[word] for word in name.split("::")[-2:])))
+
+
+def digest(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:16]
+
+
+def misses(root: pathlib.Path) -> Iterator[str]:
+    excused = dict(row.split() for row in (root / EXCUSED).read_text().splitlines() if not row.startswith("#"))
+    sources = Sources(root)
+    checked = 0
+    for path, text, comment in sources.comments:
+        for kind, exists in ((FILE, sources.files.__contains__), (FUNCTION, sources.has_function)):
+            for name in kind.finditer(comment[0]):
+                checked += 1
+                if not name[0].startswith(NOT_OURS) and not exists(name[0]) and excused.get(path) != digest(text):
+                    yield f"{path}:{line(text, comment.start() + name.start())}: a comment names {name[0]}, which does not exist"
+    if checked == 0:
+        yield f"no comment in {root} names a file or a function"
+
+
+def main() -> None:
+    found = list(misses(pathlib.Path(sys.argv[1]).resolve()))
+    for one in found:
+        print(one)
+    print(f"{len(found)} misses")
+    sys.exit(1 if found else 0)
+
+
+if __name__ == "__main__":
+    main()
