@@ -105,7 +105,8 @@ def check_interfaces(root):
         relative = path.relative_to(root)
         for include in includes_of(path):
             name = include[1:-1]
-            if include[0] == '"' and not name.startswith(("ashlar/", "kit/")):
+            is_generated_api = relative.parts[1] == "thrift" and name in ("ashlar_types.h", "ashlar_admin_types.h")
+            if include[0] == '"' and not name.startswith(("ashlar/", "kit/")) and not is_generated_api:
                 violation(relative, f"includes {name}: the contracts include nothing else")
             if include[0] == '"' and relative.parts[1] == "ashlar" and name.startswith("kit/"):
                 violation(relative, f"includes {name}: the kit is for plugin authors, the contracts do not need it")
