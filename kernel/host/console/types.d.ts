@@ -39,6 +39,23 @@ interface TableRow {
   never_proven: number;
   convergence_age_ms: number;
   tombstones_waiting: number;
+  /** Those without a column of their own that are not as usual, as texts by name. */
+  settings: Record<string, string>;
+}
+interface Rights {
+  /** Empty: without a name. */
+  you: string;
+  cluster: Record<'readers' | 'writers' | 'status' | 'operate' | 'backup' | 'administrators' | 'revoked', string[]> &
+    Record<'named_only' | 'tables_named_only', boolean>;
+  tables: {name: string; readers: string[]; writers: string[]; closed: boolean; requests_a_second: number}[];
+  /** The oldest first. */
+  history: {at_ms: number; node: string; who: string; what: string}[];
+}
+interface Unnamed {
+  uses: {user: string; table: string; right: string; times: number; ago_s: number; address: string; grant: string}[];
+  /** Nodes that did not answer. */
+  silent: string[];
+  counted: boolean;
 }
 interface Survival {
   nodes: number;

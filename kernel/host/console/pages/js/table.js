@@ -25,7 +25,7 @@ export const heads = names =>
   );
 
 /**
- * Heads that sort by a click.
+ * Heads that sort by a click; not one without a field.
  * @type {(names: [string, string, number?][], view: View, first: string) => Item}
  */
 export const sortedBy = (names, view, first) =>
@@ -33,6 +33,7 @@ export const sortedBy = (names, view, first) =>
     'tr',
     null,
     names.map(([field, name, number]) => {
+      if (!field) return h('th', {scope: 'col'}, name);
       const sorted = (view.params.sort || first) === field,
         down = view.params.down === '1';
       return h(

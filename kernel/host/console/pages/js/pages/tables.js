@@ -12,6 +12,7 @@ const columns = [
   ['replicas', 'Replicas', 1],
   ['read', 'Read level'],
   ['write', 'Write level'],
+  ['', 'Other settings'],
   ['convergence_age_ms', 'Convergence age', 1],
   ['tombstones_waiting', 'Tombstones waiting', 1],
 ];
@@ -24,6 +25,18 @@ const rules = {
   last_write_wins: 'the last write wins',
   crdt: 'values merge',
 };
+
+/**
+ * As the options of `ashlar table alter`, one in a line. The page Rights has the names of users.
+ * @type {(texts: Record<string, string>) => Kid}
+ */
+function settings(texts) {
+  const lines = Object.entries(texts).map(([name, text]) => {
+    if (name === 'readers' || name === 'writers') return h('a', {href: '#/rights'}, many(text.split(',').length, name.slice(0, -1)));
+    return text === 'true' ? name : text === 'false' ? `no-${name}` : `${name} ${text}`;
+  });
+  return lines.length ? lines.map(line => h('div', null, line)) : '–';
+}
 
 /** @type {Page} */
 export const tables = {
@@ -84,6 +97,7 @@ export const tables = {
             h('td', {'data-label': 'Replicas', class: 'number'}, one.replicas),
             h('td', {'data-label': 'Read level'}, level(one.read)),
             h('td', {'data-label': 'Write level'}, level(one.write)),
+            h('td', {'data-label': 'Other settings'}, settings(one.settings)),
             h(
               'td',
               {'data-label': 'Convergence age', class: 'number'},

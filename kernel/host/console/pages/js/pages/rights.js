@@ -1,0 +1,171 @@
+// Rights: what is closed, who may do what, who would be refused, and who changed what.
+import {h} from '../dom.js';
+import {heads, table} from '../table.js';
+import {command, count, inOrder, list, many, quoted, span} from '../words.js';
+
+/** The lists of the cluster, each with the right that it gives. */
+const ofCluster = /** @type {const} */ ([
+  ['administrators', 'admin'],
+  ['operate', 'operate'],
+  ['backup', 'backup'],
+  ['status', 'status'],
+  ['readers', 'read all tables'],
+  ['writers', 'write all tables'],
+]);
+
+/** @type {(label: string, ...kids: Kid[]) => Item} */
+const cell = (label, ...kids) => h('td', {'data-label': label}, kids);
+/** @type {(all: string[]) => string} */
+const names = all => all.join(', ') || '–';
+/** @type {(id: string, title: string, ...kids: Kid[]) => Item} */
+const section = (id, title, ...kids) =>
+  h('section', {key: id, id, class: 'rights', 'aria-label': title}, h('h2', null, title), kids);
+/** @type {(...kids: Kid[]) => Item} */
+const quiet = (...kids) => h('p', {class: 'quiet'}, kids);
+
+/** @type {(seen: Rights) => string} */
+function verdict({cluster, tables}) {
+  const closed = tables.filter(one => one.closed).length;
+  if (!cluster.named_only && !cluster.tables_named_only && closed === 0) return 'Nothing is closed: everybody who gets in may do everything.';
+  const ofTables = cluster.tables_named_only
+    ? 'All tables are closed, new ones too.'
+    : closed === 0
+      ? 'All tables are open.'
+      : `${count(closed)} of ${many(tables.length, 'table')} ${closed === 1 ? 'is' : 'are'} closed.`;
+  return cluster.named_only
+    ? `The cluster is closed: status, backups and changes need a grant. ${ofTables}`
+    : `${ofTables} The cluster is open: everybody who gets in may open a table again.`;
+}
+
+/** @type {(seen: Rights) => Kid} */
+function users({cluster, tables, you}) {
+  /** @type {Map<string, {cluster: string[], reads: string[], writes: string[]}>} */
+  const all = new Map();
+  const of = (/** @type {string} */ name) => {
+    const found = all.get(name) || {cluster: [], reads: [], writes: []};
+    all.set(name, found);
+    return found;
+  };
+  for (const [field, right] of ofCluster) for (const name of cluster[field]) of(name).cluster.push(right);
+  for (const one of tables) {
+    for (const name of one.readers) of(name).reads.push(one.name);
+    for (const name of one.writers) of(name).writes.push(one.name);
+  }
+  if (all.size === 0)
+    return quiet('Nobody was granted anything. With TLS, begin with yourself: ', command(`ashlar cluster grant ${quoted(you || 'USER')} admin`));
+  return table(
+    heads([['User'], ['In the cluster'], ['Reads'], ['Writes']]),
+    [...all.keys()].sort(inOrder).map(name =>
+      h(
+        'tr',
+        {key: name},
+        h('th', {scope: 'row'}, name, name === you && h('span', {class: 'under'}, 'you')),
+        h('td', {'data-label': 'In the cluster', class: 'full'}, names(of(name).cluster)),
+        cell('Reads', names(of(name).reads)),
+        cell('Writes', names(of(name).writes)),
+      ),
+    ),
+    'Users',
+  );
+}
+
+/** @type {(seen: Rights) => Kid} */
+function limits({tables}) {
+  const shown = tables.filter(one => one.closed || one.requests_a_second > 0 || one.readers.length + one.writers.length > 0);
+  const others = tables.length - shown.length;
+  return [
+    shown.length > 0 &&
+      table(
+        heads([['Table'], ['For others'], ['Requests a second, at each node'], ['Readers'], ['Writers']]),
+        shown.map(one =>
+          h(
+            'tr',
+            {key: one.name},
+            h('th', {scope: 'row'}, one.name),
+            cell('For others', one.closed ? 'closed' : 'open'),
+            cell('Requests a second, at each node', one.requests_a_second ? count(one.requests_a_second) : 'no limit'),
+            cell('Readers', names(one.readers)),
+            cell('Writers', names(one.writers)),
+          ),
+        ),
+        'Tables',
+      ),
+    others > 0 && quiet(`${many(others, shown.length ? 'more table' : 'table')} ${others === 1 ? 'is' : 'are'} open, without a grant or a limit.`),
+  ];
+}
+
+/** @type {(seen: Unnamed) => Kid} */
+function withoutGrant({uses, silent, counted}) {
+  if (!counted) return quiet('Nodes count this from the first grant on.');
+  return [
+    uses.length === 0
+      ? quiet('Nobody, since the nodes started.')
+      : table(
+          heads([['User'], ['Uses'], ['Since the nodes started'], ['To grant it']]),
+          uses.map(use =>
+            h(
+              'tr',
+              {key: JSON.stringify([use.user, use.table, use.right])},
+              h('th', {scope: 'row'}, use.user || 'Without a name'),
+              cell('Uses', `${use.right} ${use.table}`),
+              cell(
+                'Since the nodes started',
+                many(use.times, 'time'),
+                h('span', {class: 'under'}, `last ${span(use.ago_s)} ago${use.address && ` from ${use.address}`}`),
+              ),
+              h('td', {'data-label': 'To grant it', class: 'full'}, use.grant ? command(use.grant) : 'It needs a certificate with a name.'),
+            ),
+          ),
+          'Uses without a grant',
+        ),
+    uses.length > 0 && quiet('These are served now, and refused once the table or the cluster is closed.'),
+    silent.length > 0 && h('p', {class: 'less'}, `No answer from ${list(silent)}: what was counted there is missing.`),
+  ];
+}
+
+/**
+ * An entry is name:USER, or serial:HEX with what only nodes need behind it.
+ * @type {(entry: string) => string}
+ */
+const certificate = entry =>
+  entry.startsWith('name:') ? `All of the user ${entry.slice('name:'.length)}` : `Serial number ${entry.split(':')[1]}`;
+
+/** @type {(all: Rights['history']) => Kid} */
+function changed(all) {
+  if (all.length === 0) return quiet('Changes of tables, rights and the ring are listed from the first grant on.');
+  const lines = all.map(one => {
+    const at = new Date(one.at_ms).toISOString();
+    return h(
+      'li',
+      null,
+      h('time', {datetime: at}, `${at.slice(0, 10)} ${at.slice(11, 19)} UTC`),
+      h('span', null, one.what, h('span', {class: 'under'}, `${one.who}, at ${one.node}`)),
+    );
+  });
+  return h('ul', {class: 'log'}, lines.reverse());
+}
+
+/** @type {Page} */
+export const rights = {
+  title: 'Rights',
+  every: 10000, // each time the node asks all others
+  asks: () => ['rights', 'unnamed'],
+  draw(answers) {
+    /** @type {Rights} */
+    const seen = answers.rights;
+    const revoked = seen.cluster.revoked;
+    return [
+      h('h1', null, 'Rights'),
+      h('p', {class: 'lead'}, verdict(seen)),
+      section('users', 'Users', users(seen)),
+      section('unnamed', 'Without a grant', withoutGrant(answers.unnamed)),
+      section('closed', 'Tables', limits(seen)),
+      section(
+        'revoked',
+        'Revoked certificates',
+        revoked.length === 0 ? quiet('None.') : h('ul', {class: 'log'}, revoked.map(one => h('li', null, certificate(one)))),
+      ),
+      section('history', 'Who changed what', changed(seen.history)),
+    ];
+  },
+};
