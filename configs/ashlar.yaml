@@ -76,6 +76,12 @@ security:
   key: ""
   # With security.certificate: the authorities whose certificates clients may show. (text)
   authority: ""
+  # Certificates that this node refuses beside those of `ashlar keys revoke`, also while it is cut off:
+  # serial:HEX or name:USER, with commas between them. (text)
+  revoked: ""
+  # A file that also gets the log's lines on who changed what, was refused or connected, such as
+  # /var/log/ashlar/audit.jsonl. The last 8 files of 64 MiB are kept. Empty: none. (text)
+  audit_file: ""
   # Whether a crash may leave the memory of the process in a file, with keys and values. Asked only if mode is
   # required. (text; no, yes)
   core_dumps: "no"

@@ -94,6 +94,14 @@ class Configurations(unittest.TestCase):
             unknown = {name for name in named if name.split(".")[0] in sections} - settings
             self.assertEqual(unknown, set(), page)
 
+    def test_the_table_of_table_settings_has_the_options_of_the_command(self):
+        said = subprocess.run([ASHLAR, "table", "create", "--help"], capture_output=True, text=True, check=True).stdout
+        options = re.findall(r"^  (--[a-z-]+)", said, re.MULTILINE)
+        self.assertIn("--replicas", options)
+        with open(os.path.join(ROOT, "docs", "run.md"), encoding="utf-8") as text:
+            section = text.read().split("## Change a table")[1].split("\n## ")[0]
+        self.assertEqual(re.findall(r"^\| `(--[a-z-]+)` \|", section, re.MULTILINE), options)
+
 
 @unittest.skipIf(SANITIZER != "none", "what the manual says is judged by the release build")
 class FromOneToThree(unittest.TestCase):
