@@ -18,6 +18,8 @@ constexpr int arrived_messages = 0;
 /// ZeroMQ is connected to the gateway at once, and then waits for the way to the other node, for TLS and for its own
 /// greetings: eight round trips. The gateway has shorter limits for those who say nothing.
 constexpr int handshake_ms = 20'000;
+/// An accepted connection comes to ZeroMQ when only its own greetings are left: two round trips.
+constexpr int accepted_handshake_ms = 6000;
 constexpr int reconnect_ms = 50;  // plus up to as much at random
 constexpr int reconnect_max_ms = 1000;
 
@@ -61,6 +63,7 @@ Result<void> ZmqSocket::bind(const std::string& endpoint) {
                     kit::text("this libzmq cannot keep other processes off its sockets (ZMQ_IPC_FILTER_PID): ",
                               zmq::error_t().what(), ". Use that of your distribution"));
     try {
+        socket_.set(zmq::sockopt::handshake_ivl, accepted_handshake_ms);
         socket_.bind(endpoint);
         return {};
     } catch (const zmq::error_t& error) {
