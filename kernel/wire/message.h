@@ -1,8 +1,8 @@
 // What one node says to another, as values.
 //
-// Views borrow from the frame they were read from (or from whoever sends); a room copies what must last. Numbers
-// that stand in bytes are fixed in codec.h. Asks carry a Ref the asker drew; the answer brings it back.
-// Two roads: Road::link (framed TCP on the loop) for what a client waits for, Road::background (ZeroMQ) for the rest.
+// Views borrow from the frame they were read from (or from whoever sends); a module copies what must last. Numbers
+// that stand in bytes are fixed in codec.h. A request has a Ref of its sender; the answer brings it back.
+// Two transports: the peer link (framed TCP on the loop) for what a client waits for, ZeroMQ for the rest.
 #pragma once
 
 #include <cstdint>
@@ -317,7 +317,7 @@ struct SyncResult {
     TableId table;
     TokenRange tokens;
     Duration age{0};            ///< since the round began
-    WallTime forget_before{0};  ///< tombstones written before may go (BEHAVIOUR 9); 0: none
+    WallTime forget_before{0};  ///< tombstones written before may be purged; 0: none
     bool proven = true;         ///< else it says only that the sender looks after this partition
 };
 

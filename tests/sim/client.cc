@@ -29,7 +29,7 @@ WallTime Town::wall_high(Instant from, Instant to) const {
 }
 
 WallTime Town::dated_high(Instant from, Instant to) const {
-    // A clock set back by more than the grace stands still until it has caught up (Exchange::stamps_from).
+    // A clock set back by more than the grace stands still until it has caught up.
     WallTime told{wall_high(Instant{0}, to).us - swarm.limits.tombstone_grace.us};
     return std::max(wall_high(from, to), told);
 }
