@@ -11,7 +11,10 @@ namespace ashlar::tables {
 namespace {
 
 constexpr std::size_t record_size = kit::request_record_bytes;
-constexpr std::array<std::size_t, 2> list_most{RequestRecords::latest_most, RequestRecords::in_doubt_most};
+/// Each side of a cut network fills its own list of those in doubt. Their join must have room for all, since it would
+/// drop the oldest, which are the very ones with duplicates.
+constexpr std::size_t sides_most = 3;
+constexpr std::array<std::size_t, 2> list_most{RequestRecords::latest_most, sides_most* RequestRecords::in_doubt_most};
 /// Behind the format stand the lengths of both lists, then the horizon.
 constexpr std::size_t counts_at = 1, horizon_at = 3;
 

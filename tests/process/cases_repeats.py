@@ -60,9 +60,9 @@ class RepeatedByTheLibrary(WholeCluster):
     def test_a_removed_value_does_not_come_back(self):
         self.stays(lambda table, key: table.remove(key), None)
 
-    def test_a_replaced_value_does_not_stand_beside_the_fortieth_after_it(self):
+    def test_a_replaced_value_does_not_stand_beside_the_hundredth_after_it(self):
         def replace(table, key):
-            for number in range(1, 41):
+            for number in range(1, 101):
                 table.put(key, str(number))
 
-        self.stays(replace, "40")
+        self.stays(replace, "100")

@@ -4,6 +4,7 @@
 
 #include "kit/text.h"
 #include "machine.h"
+#include "tables/deduplicating_resolver.h"
 
 namespace ashlar::sim {
 namespace {
@@ -194,7 +195,8 @@ Result<Machine::Held> Machine::held(const std::string& name, View key, WallTime 
     if (found->state != Found::State::present) return out;
     out.entry.assign(found->entry());
     Reading reading;
-    if (auto read = making_->read(out.entry, wall, reading); !read) return read.error();
+    if (auto read = ashlar::tables::DeduplicatingResolver(*making_).read(out.entry, wall, reading); !read)
+        return read.error();
     for (const Version& version : reading.versions) {
         if (version.kind == VersionKind::value) out.values.emplace_back(version.value);
     }

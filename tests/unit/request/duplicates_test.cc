@@ -58,6 +58,13 @@ TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
 TEST(RepeatedWrite, StaysAwayFromABusyKeyAndOverALongCut) {
     TestCluster cluster(3);
     make_twice(cluster);
+    // Until it finds the others down, the node that is cut off makes a duplicate of each write.
+    for (std::uint32_t number = 1001; number <= 1003; ++number) {
+        const Bytes context = cluster.get(2, "key").item.context;
+        const port::Request put = numbered(TestNode::order_of(port::Call::put, "key", "twice, too", context), number);
+        ASSERT_TRUE(cluster.call(1, put).failure->may_have_landed);
+        ASSERT_TRUE(cluster.call(2, put).ok());
+    }
     cluster.lose({1});
     for (std::uint32_t number = 1; number <= 200; ++number) {
         ASSERT_TRUE(replace_at(cluster, 2, "newer", number));

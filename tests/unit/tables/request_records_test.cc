@@ -72,6 +72,19 @@ TEST(RequestRecordsTest, KeepTheFirstInDoubtHoweverManyFollow) {
             << number;
 }
 
+TEST(RequestRecordsTest, KeepThoseInDoubtOfThreeSidesOfACut) {
+    Bytes all(any_entry);
+    for (std::uint64_t side = 0; side < 4; ++side) {
+        EXPECT_EQ(RequestRecords(all).has(1), side != 0);
+        Bytes stored(any_entry);
+        for (std::uint64_t number = 1; number <= 200; ++number)
+            stored = with_record(stored, 1000 * side + number, static_cast<std::int64_t>(100 + side), true);
+        all = both_records(all, stored);
+        EXPECT_TRUE(RequestRecords(all).is_canonical());
+    }
+    EXPECT_EQ(RequestRecords(all).size(), RequestRecords::latest_most + 3 * RequestRecords::in_doubt_most);
+}
+
 TEST(RequestRecordsTest, ForgetWhatIsBeforeTheHorizonForGood) {
     const Bytes old = with_record(with_record(any_entry, 1, 100), 2, 100, true);
     const Bytes later = with_record(with_record(old, 3, 200), 4, 300, false, 200);
@@ -96,7 +109,7 @@ TEST(RequestRecordsTest, JoinInAnyOrderAlsoWhenTheyAreFull) {
         const std::int64_t horizon_s = random.one_in(200) ? now_s / 2 : 0;
         pool.push_back(with_record(both_records(one, other), number, now_s, in_doubt, horizon_s));
     }
-    ASSERT_EQ(RequestRecords(pool.back()).size(), RequestRecords::latest_most + RequestRecords::in_doubt_most);
+    ASSERT_GE(RequestRecords(pool.back()).size(), RequestRecords::latest_most + RequestRecords::in_doubt_most);
     for (int round = 0; round < 3000; ++round) {
         const std::size_t span = round % 2 == 0 ? pool.size() : 10;
         const std::size_t from = random.below(pool.size() - span + 1);
