@@ -99,16 +99,16 @@ func (c *caller) createTable(l *limit, port *node, name string, how NewTable) (b
 	}
 	defer made.Close()
 	made.out.begin("create_table", made.next())
-	made.out.text(1, name)
-	made.out.i32(2, how.Replicas)
+	made.out.text(createTableRequestName, name)
+	made.out.i32(createTableRequestReplicas, how.Replicas)
 	if how.Resolver != "" {
-		made.out.text(4, how.Resolver)
+		made.out.text(createTableRequestResolver, how.Resolver)
 	}
 	if how.TTL > 0 {
-		made.out.i64(6, int64(math.Ceil(time.Duration(how.TTL).Seconds())))
+		made.out.i64(createTableRequestTtlS, int64(math.Ceil(time.Duration(how.TTL).Seconds())))
 	}
 	if left := int(l.left() / time.Millisecond); left > 0 {
-		made.out.i32(9, left)
+		made.out.i32(createTableRequestTimeoutMs, left)
 	}
 	made.out.end()
 	bad, err = made.ask(l.ctx, l.end, (*reader).rest)

@@ -35,13 +35,13 @@ type failure struct {
 func (r *reader) version() (v version) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 1:
+		case versionValueValue:
 			v.value = r.bytes()
-		case 2:
+		case versionValueWrittenUs:
 			v.written = r.i64()
-		case 3:
+		case versionValueExpiresUs:
 			v.expires = r.i64()
-		case 5:
+		case versionValueKind:
 			v.kind = r.text()
 		default:
 			r.skip()
@@ -61,7 +61,7 @@ func (r *reader) epoch() (epoch int64) {
 		return 0
 	}
 	for id := r.field(); id != 0; id = r.field() {
-		if id == 7 {
+		if id == achievedEpoch {
 			epoch = r.i64()
 		} else {
 			r.skip()
@@ -79,13 +79,13 @@ func (r *reader) items(read func() found) (all []found) {
 type layout struct{ versions, context, epoch, yes, items, page, wins, sum int }
 
 var layouts = map[string]layout{
-	"get":       {versions: 2, context: 3, epoch: 4, wins: 5},
-	"put":       {context: 2, epoch: 3, sum: 4},
-	"remove":    {context: 2, epoch: 3, yes: 4},
-	"put_if":    {yes: 2, context: 3, epoch: 4},
-	"multi_get": {items: 2},
-	"multi_put": {items: 2},
-	"scan":      {items: 2, page: 3, epoch: 4},
+	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins},
+	"put":       {context: putResponseContext, epoch: putResponseAchieved, sum: putResponseSum},
+	"remove":    {context: removeResponseContext, epoch: removeResponseAchieved, yes: removeResponseFound},
+	"put_if":    {yes: putIfResponseStored, context: putIfResponseContext, epoch: putIfResponseAchieved},
+	"multi_get": {items: multiGetResponseItems},
+	"multi_put": {items: multiPutResponseItems},
+	"scan":      {items: scanResponseEntries, page: scanResponsePage, epoch: scanResponseAchieved},
 }
 
 func (r *reader) response(call string) (f found) {
@@ -103,9 +103,9 @@ func (r *reader) response(call string) (f found) {
 		case at.items:
 			switch call {
 			case "multi_get":
-				f.items = r.items(func() found { return r.item(3, 4, 6) })
+				f.items = r.items(func() found { return r.item(&gotItem) })
 			case "multi_put":
-				f.items = r.items(func() found { return r.item(0, 3, 5) })
+				f.items = r.items(func() found { return r.item(&writtenItem) })
 			default:
 				f.items = r.items(r.entry)
 			}
@@ -127,11 +127,11 @@ func (r *reader) response(call string) (f found) {
 func (r *reader) entry() (f found) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 1:
+		case scanEntryKey:
 			f.key = r.bytes()
-		case 2:
+		case scanEntryValues:
 			f.versions = r.versions()
-		case 3:
+		case scanEntryContext:
 			f.context = r.bytes()
 		default:
 			r.skip()
@@ -140,31 +140,40 @@ func (r *reader) entry() (f found) {
 	return f
 }
 
-// item reads a MultiGetItem or MultiPutItem, whose failure begins at the field `failed`.
-func (r *reader) item(versions, context, failed int) (f found) {
+// itemLayout tells the same of a MultiGetItem or MultiPutItem.
+type itemLayout struct{ status, key, versions, context, code, detail, safe, after, landed int }
+
+var (
+	gotItem = itemLayout{status: multiGetItemStatus, key: multiGetItemKey, versions: multiGetItemValues, context: multiGetItemContext,
+		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs}
+	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
+		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded}
+)
+
+func (r *reader) item(at *itemLayout) (f found) {
 	var bad failure
 	landed := -1
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 1:
-			if status := r.i32(); status != 1 {
+		case at.status:
+			if status := r.i32(); status != statusOk {
 				f.failure = &bad
 			}
-		case 2:
+		case at.key:
 			f.key = r.bytes()
-		case versions:
+		case at.versions:
 			f.versions = r.versions()
-		case context:
+		case at.context:
 			f.context = r.bytes()
-		case failed:
+		case at.code:
 			bad.code = Code(r.i32())
-		case failed + 1:
+		case at.detail:
 			bad.detail = r.text()
-		case failed + 2:
+		case at.safe:
 			bad.safe = r.flag()
-		case failed + 3:
+		case at.after:
 			bad.afterMs = r.i32()
-		case failed + 4:
+		case at.landed:
 			landed = 0
 			if r.flag() {
 				landed = 1
@@ -181,15 +190,15 @@ func (r *reader) storeError() *failure {
 	f, landed := &failure{}, -1
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 1:
+		case storeErrorErrorCode:
 			f.code = Code(r.i32())
-		case 2:
+		case storeErrorDetail:
 			f.detail = r.text()
-		case 3:
+		case storeErrorRetrySafe:
 			f.safe = r.flag()
-		case 4:
+		case storeErrorRetryAfterMs:
 			f.afterMs = r.i32()
-		case 6:
+		case storeErrorMayHaveLanded:
 			landed = 0
 			if r.flag() {
 				landed = 1

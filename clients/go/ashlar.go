@@ -151,19 +151,19 @@ type Consistency struct{ level, replicas int }
 
 // The levels. The zero value is what the table says.
 var (
-	One         = Consistency{level: 2}
-	Two         = Consistency{level: 3}
-	Three       = Consistency{level: 4}
-	Quorum      = Consistency{level: 5}
-	All         = Consistency{level: 6}
-	LocalOne    = Consistency{level: 7}
-	LocalQuorum = Consistency{level: 8}
-	EachQuorum  = Consistency{level: 9}
-	Any         = Consistency{level: 10} // of a write; its reads ask one replica
+	One         = Consistency{level: levelOne}
+	Two         = Consistency{level: levelTwo}
+	Three       = Consistency{level: levelThree}
+	Quorum      = Consistency{level: levelQuorum}
+	All         = Consistency{level: levelAll}
+	LocalOne    = Consistency{level: levelLocalOne}
+	LocalQuorum = Consistency{level: levelLocalQuorum}
+	EachQuorum  = Consistency{level: levelEachQuorum}
+	Any         = Consistency{level: levelAny} // of a write; its reads ask one replica
 )
 
 // Replicas is a number of replicas that must answer.
-func Replicas(count int) Consistency { return Consistency{level: 1, replicas: count} }
+func Replicas(count int) Consistency { return Consistency{level: levelCount, replicas: count} }
 
 func (c Consistency) write(w *writer, write bool) {
 	if c == (Consistency{}) {
@@ -172,10 +172,10 @@ func (c Consistency) write(w *writer, write bool) {
 	if c == Any && !write {
 		c = One
 	}
-	w.structure(1)
-	w.i32(1, c.level)
-	if c.level == 1 {
-		w.i32(2, c.replicas)
+	w.structure(requestOptionsConsistency)
+	w.i32(consistencyLevel, c.level)
+	if c.level == levelCount {
+		w.i32(consistencyReplicas, c.replicas)
 	}
 	w.stop()
 }

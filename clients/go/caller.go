@@ -20,6 +20,9 @@ const (
 	logPause   = time.Minute // between two lines about a node
 )
 
+// Every request has its table there, and every one for one key its key.
+const tableField, keyField = getRequestTable, getRequestKey
+
 // request is one call on its way.
 type request struct {
 	call, table string
@@ -40,20 +43,20 @@ func (q *request) put(w *writer, h *hello, until time.Time, trace string) {
 		q.fields(w, h)
 		return
 	}
-	w.text(1, q.table)
+	w.text(tableField, q.table)
 	q.fields(w, h)
 	w.structure(q.options)
 	q.level.write(w, q.write)
 	if ms := int(time.Until(until) / time.Millisecond); ms > 0 {
-		w.i32(2, ms)
+		w.i32(requestOptionsTimeoutMs, ms)
 	} else {
-		w.i32(2, 1)
+		w.i32(requestOptionsTimeoutMs, 1)
 	}
 	if q.write {
-		w.bytes(4, q.id)
+		w.bytes(requestOptionsRequestId, q.id)
 	}
 	if trace != "" {
-		w.text(5, trace)
+		w.text(requestOptionsTraceparent, trace)
 	}
 	w.stop()
 	if q.after != nil {

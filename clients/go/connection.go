@@ -15,9 +15,8 @@ import (
 )
 
 const (
-	apiVersion = 6
-	frameMax   = 512 << 20
-	atOnce     = 1 << 20 // bytes of an answer for which memory is taken before they have come
+	frameMax = 512 << 20
+	atOnce   = 1 << 20 // bytes of an answer for which memory is taken before they have come
 )
 
 // hello has what a node says of itself.
@@ -30,13 +29,13 @@ type hello struct {
 func (r *reader) hello() (h hello) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 5:
+		case helloResponseNode:
 			h.node = r.text()
-		case 6:
+		case helloResponseEpoch:
 			h.epoch = r.i64()
-		case 8:
+		case helloResponseBatchMax:
 			h.batchMax = r.i32()
-		case 11:
+		case helloResponseFrameBytesMax:
 			h.frameMax = r.i32()
 		default:
 			r.skip()

@@ -24,18 +24,18 @@ type Code int
 
 // The codes of the API.
 const (
-	CodeInvalidRequest Code = iota + 1
-	CodeUnavailable
-	CodeTimedOut
-	CodeOverloaded
-	CodeNotAuthorized
-	CodeNoSpace
-	CodeIO
-	CodeCorrupt
-	CodeConflict
-	CodeUnsupported
-	CodeNotFound
-	CodeClosed
+	CodeInvalidRequest Code = errorInvalidRequest
+	CodeUnavailable    Code = errorUnavailable
+	CodeTimedOut       Code = errorTimedOut
+	CodeOverloaded     Code = errorOverloaded
+	CodeNotAuthorized  Code = errorNotAuthorized
+	CodeNoSpace        Code = errorNoSpace
+	CodeIO             Code = errorIo
+	CodeCorrupt        Code = errorCorrupt
+	CodeConflict       Code = errorConflict
+	CodeUnsupported    Code = errorUnsupported
+	CodeNotFound       Code = errorNotFound
+	CodeClosed         Code = errorClosed
 )
 
 // later codes pass by themselves; with elsewhere ones another node may do better at once.

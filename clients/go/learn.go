@@ -72,8 +72,8 @@ func (c *caller) learn(l *limit, made *connection, epoch int64) error {
 	before := c.ring.Load()
 	made.out.begin("ring", made.next())
 	if before.whole {
-		made.out.i64(1, before.epoch)
-		made.out.i64(2, before.addresses)
+		made.out.i64(ringRequestEpoch, before.epoch)
+		made.out.i64(ringRequestAddresses, before.addresses)
 	}
 	made.out.end()
 	until := time.Now().Add(c.share(c.options.Timeout))

@@ -66,8 +66,12 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 	var out []found
 	var open []int // places of the items that have no answer yet
 	unsure, answered := map[int]bool{}, false
+	options := multiGetRequestOptions
+	if id != nil {
+		options = multiPutRequestOptions
+	}
 	for pause := firstPause; ; {
-		q := &request{call: call, table: t.name, options: 3, level: t.level, write: id != nil, id: id}
+		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id}
 		q.fields = func(w *writer, h *hello) {
 			if out == nil {
 				out = make([]found, h.fitting(items))
@@ -198,7 +202,7 @@ func (t *Table[T]) GetMany(ctx context.Context, keys ...string) (entries []*Entr
 }
 
 func writeKeys(w *writer, items []item) {
-	w.list(2, typeString, len(items))
+	w.list(multiGetRequestKeys, typeString, len(items))
 	for _, one := range items {
 		w.number(len(one.key))
 		w.data = append(w.data, one.key...)
@@ -242,12 +246,12 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 		}
 	}
 	_, failed, err := t.all(ctx, "multi_put", ready, func(w *writer, items []item) {
-		w.list(2, typeStruct, len(items))
+		w.list(multiPutRequestItems, typeStruct, len(items))
 		for _, one := range items {
-			w.text(1, one.key)
-			w.bytes(2, one.value)
-			w.bytes(3, one.context)
-			life.ttl(w, 5)
+			w.text(putItemKey, one.key)
+			w.bytes(putItemValue, one.value)
+			w.bytes(putItemContext, one.context)
+			life.ttl(w, putItemTtlS)
 			w.stop()
 		}
 	})
@@ -335,17 +339,17 @@ func (s *Scanner[T]) fetch(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	out, _, err := s.table.caller.send(l, &request{call: "scan", table: s.table.name, options: 7, level: s.table.level,
+	out, _, err := s.table.caller.send(l, &request{call: "scan", table: s.table.name, options: scanRequestOptions, level: s.table.level,
 		fields: func(w *writer, _ *hello) {
 			if s.page != nil {
-				w.bytes(2, s.page)
+				w.bytes(scanRequestPage, s.page)
 			}
-			w.i32(3, 0)
+			w.i32(scanRequestLimit, 0)
 			if s.prefix != "" {
-				w.text(4, s.prefix)
+				w.text(scanRequestPrefix, s.prefix)
 			}
 			if s.keys {
-				w.flag(6)
+				w.flag(scanRequestKeysOnly)
 			}
 		}})
 	if err == nil {

@@ -192,7 +192,7 @@ func (m *memory) answer(call string, wanted map[int]any) (out found, err error) 
 	if call == "hello" {
 		return out, nil
 	}
-	name, _ := wanted[1].([]byte)
+	name, _ := wanted[tableField].([]byte)
 	t := m.tables[string(name)]
 	if t == nil {
 		return out, &Error{Code: CodeNotFound, kind: ErrRejected, why: "there is no table " + string(name) + ": CreateTable makes it"}
@@ -201,10 +201,15 @@ func (m *memory) answer(call string, wanted map[int]any) (out found, err error) 
 	case "scan":
 		return t.scan(wanted), nil
 	case "multi_get", "multi_put":
-		for _, one := range wanted[2].([]any) {
-			item := map[int]any{2: one}
+		all := wanted[multiGetRequestKeys]
+		if call == "multi_put" {
+			all = wanted[multiPutRequestItems]
+		}
+		for _, one := range all.([]any) {
+			item := map[int]any{keyField: one}
 			if fields, is := one.(map[int]any); is {
-				item = map[int]any{2: fields[1], 3: fields[2], 4: fields[3], 6: fields[5]}
+				item = map[int]any{keyField: fields[putItemKey], putRequestValue: fields[putItemValue],
+					putRequestContext: fields[putItemContext], putRequestTtlS: fields[putItemTtlS]}
 			}
 			answer, err := m.one(t, strings.TrimPrefix(call, "multi_"), item)
 			if err != nil {
@@ -219,9 +224,11 @@ func (m *memory) answer(call string, wanted map[int]any) (out found, err error) 
 
 // one answers a call for one key.
 func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found, err error) {
-	key, value := wanted[2].([]byte), []byte(nil)
-	if call == "put" || call == "put_if" {
-		value, _ = wanted[3].([]byte)
+	key, value := wanted[keyField].([]byte), []byte(nil)
+	if call == "put" {
+		value, _ = wanted[putRequestValue].([]byte)
+	} else if call == "put_if" {
+		value, _ = wanted[putIfRequestValue].([]byte)
 	}
 	if len(key) == 0 {
 		return out, rejected("the key is empty; a key has at least 1 byte")
@@ -231,25 +238,26 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 	cell := t.cell(string(key))
 	switch call {
 	case "get":
-		out.versions, out.context, out.wins = cell.found(wanted[4] == true), cell.context(0), t.resolver == latestWins
+		out.versions = cell.found(wanted[getRequestWithoutValues] == true)
+		out.context, out.wins = cell.context(0), t.resolver == latestWins
 	case "put":
 		if t.resolver == crdt && bytes.HasPrefix(value, []byte("\xcdcrdt\x01")) {
 			return m.operate(cell, value[6:])
-		} else if wanted[8] == true {
+		} else if wanted[putRequestOperation] == true {
 			return out, rejected("the table's values do not merge: CreateTable with the Resolver crdt makes one whose do")
 		}
-		context, _ := wanted[4].([]byte)
-		out.context, err = m.write(t, cell, value, context, wanted[6], wanted[9])
+		context, _ := wanted[putRequestContext].([]byte)
+		out.context, err = m.write(t, cell, value, context, wanted[putRequestTtlS], wanted[putRequestExpiresUs])
 	case "put_if":
-		expected, _ := wanted[4].([]byte)
+		expected, _ := wanted[putIfRequestExpected].([]byte)
 		if out.yes = bytes.Equal(expected, cell.context(0)); len(expected) == 0 {
 			out.yes = len(cell.alive()) == 0
 		}
 		if out.context = cell.context(0); out.yes {
-			out.context, err = m.write(t, cell, value, out.context, wanted[5], wanted[7])
+			out.context, err = m.write(t, cell, value, out.context, wanted[putIfRequestTtlS], wanted[putIfRequestExpiresUs])
 		}
 	case "remove":
-		context, _ := wanted[3].([]byte)
+		context, _ := wanted[removeRequestContext].([]byte)
 		out.yes = len(cell.alive()) > 0
 		cell.keep(func(one memoryVersion) bool {
 			for name, leaf := range one.leaves { // what was added since then stays
@@ -325,10 +333,11 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 
 // scan gives all at once, in no order that means something, as on nodes.
 func (t *memoryTable) scan(wanted map[int]any) (out found) {
-	prefix, _ := wanted[4].([]byte)
+	prefix, _ := wanted[scanRequestPrefix].([]byte)
 	for key, cell := range t.cells {
 		if strings.HasPrefix(key, string(prefix)) && len(cell.alive()) > 0 {
-			out.items = append(out.items, found{key: []byte(key), versions: cell.found(wanted[6] == true), context: cell.context(0)})
+			versions := cell.found(wanted[scanRequestKeysOnly] == true)
+			out.items = append(out.items, found{key: []byte(key), versions: versions, context: cell.context(0)})
 		}
 	}
 	sort.Slice(out.items, func(a, b int) bool { return bytes.Compare(out.items[a].key, out.items[b].key) > 0 })

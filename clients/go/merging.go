@@ -79,11 +79,11 @@ func (p *place) send(l *limit, steps []step) (*int64, error) {
 	for at := range steps {
 		data = steps[at].append(data)
 	}
-	out, _, err := p.caller.send(l, &request{call: "put", table: p.table, key: p.key, routed: true, options: 7, level: p.level, write: true,
-		operation: true, after: func(w *writer) { w.flag(8) }, fields: func(w *writer, _ *hello) {
-			w.text(2, p.key)
-			w.bytes(3, data)
-			w.i64(6, 0)
+	out, _, err := p.caller.send(l, &request{call: "put", table: p.table, key: p.key, routed: true, options: putRequestOptions, level: p.level,
+		write: true, operation: true, after: func(w *writer) { w.flag(putRequestOperation) }, fields: func(w *writer, _ *hello) {
+			w.text(keyField, p.key)
+			w.bytes(putRequestValue, data)
+			w.i64(putRequestTtlS, 0)
 		}})
 	return out.sum, err
 }
@@ -97,8 +97,8 @@ func (p *place) read(ctx context.Context, kind string) (value []byte, err error)
 	if err != nil {
 		return nil, err
 	}
-	out, _, err := p.caller.send(l, &request{call: "get", table: p.table, key: p.key, routed: true, options: 3, level: p.level,
-		fields: func(w *writer, _ *hello) { w.text(2, p.key) }})
+	out, _, err := p.caller.send(l, &request{call: "get", table: p.table, key: p.key, routed: true, options: getRequestOptions, level: p.level,
+		fields: func(w *writer, _ *hello) { w.text(keyField, p.key) }})
 	if err != nil || len(out.versions) == 0 {
 		return nil, err
 	}

@@ -354,8 +354,8 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 
 // greet says who calls.
 func (w *writer) greet() {
-	w.text(1, "ashlar-go "+Version)
-	w.i32(2, apiVersion)
+	w.text(helloRequestClient, "ashlar-go "+Version)
+	w.i32(helloRequestApiVersion, apiVersion)
 }
 
 // reason gives the error of a socket without the addresses, which stand before it.

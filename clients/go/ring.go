@@ -115,15 +115,15 @@ type member struct {
 func (r *reader) ring() (out ring) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 2:
+		case ringResponseEpoch:
 			out.epoch = r.i64()
-		case 3:
+		case ringResponsePartitioner:
 			out.partitioner = r.text()
-		case 4:
+		case ringResponseMembers:
 			r.structs(func() { out.members = append(out.members, r.member()) })
-		case 5:
+		case ringResponseClaims:
 			r.structs(func() { out.claims = append(out.claims, r.claim()) })
-		case 6:
+		case ringResponseAddresses:
 			out.addresses = r.i64()
 		default:
 			r.skip()
@@ -135,11 +135,11 @@ func (r *reader) ring() (out ring) {
 func (r *reader) member() (m member) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 1:
+		case ringMemberNode:
 			m.id = r.text()
-		case 2:
+		case ringMemberAddress:
 			m.address = r.text()
-		case 3:
+		case ringMemberDatacentre:
 			m.datacentre = r.text()
 		default:
 			r.skip()
@@ -152,12 +152,12 @@ func (r *reader) claim() (c claim) {
 	wrong := false
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
-		case 1:
+		case ringClaimFirst:
 			first, err := strconv.ParseUint(r.text(), 16, 64)
 			if c.first = first; err != nil {
 				wrong = true
 			}
-		case 2:
+		case ringClaimOwner:
 			c.owner = r.i32()
 		default:
 			r.skip()

@@ -94,7 +94,7 @@ func (c *caller) begin(ctx *context.Context, name, table string) func(*error) {
 
 func (t *Table[T]) request(call, key string, options int, fields func(w *writer)) *request {
 	return &request{call: call, table: t.name, key: key, routed: true, options: options, level: t.level, fields: func(w *writer, _ *hello) {
-		w.text(2, key)
+		w.text(keyField, key)
 		if fields != nil {
 			fields(w)
 		}
@@ -102,13 +102,13 @@ func (t *Table[T]) request(call, key string, options int, fields func(w *writer)
 }
 
 func (t *Table[T]) read(l *limit, key string) (found, error) {
-	return t.find(l, t.request("get", key, 3, nil))
+	return t.find(l, t.request("get", key, getRequestOptions, nil))
 }
 
 // glance is a read for a write that has to know of the key, but not its values: they come empty.
 func (t *Table[T]) glance(l *limit, key string) (found, error) {
-	q := t.request("get", key, 3, nil)
-	q.after = func(w *writer) { w.flag(4) }
+	q := t.request("get", key, getRequestOptions, nil)
+	q.after = func(w *writer) { w.flag(getRequestWithoutValues) }
 	return t.find(l, q)
 }
 
@@ -149,19 +149,29 @@ func (t *Table[T]) write(l *limit, key string, value, context []byte, life span)
 	if err := t.ready(l, key); err != nil {
 		return nil, err
 	}
-	out, _, err := t.caller.send(l, t.replacing("put", key, value, context, life, 6, 9))
+	out, _, err := t.caller.send(l, t.replacing(&putCall, key, value, context, life))
 	return out.context, err
 }
 
-// replacing makes a request that puts a value in the place of what the context covers. ttl and expires are the numbers of these fields
-// in the call; its options stand behind ttl.
-func (t *Table[T]) replacing(call, key string, value, context []byte, life span, ttl, expires int) *request {
-	q := t.request(call, key, ttl+1, func(w *writer) {
-		w.bytes(3, value)
-		w.bytes(4, context)
-		life.ttl(w, ttl)
+// replacement is a call that puts a value in the place of another, and the numbers of its fields.
+type replacement struct {
+	call                                  string
+	value, context, ttl, options, expires int
+}
+
+var (
+	putCall   = replacement{"put", putRequestValue, putRequestContext, putRequestTtlS, putRequestOptions, putRequestExpiresUs}
+	putIfCall = replacement{"put_if", putIfRequestValue, putIfRequestExpected, putIfRequestTtlS, putIfRequestOptions, putIfRequestExpiresUs}
+)
+
+// replacing makes a request that puts a value in the place of what the context covers.
+func (t *Table[T]) replacing(at *replacement, key string, value, context []byte, life span) *request {
+	q := t.request(at.call, key, at.options, func(w *writer) {
+		w.bytes(at.value, value)
+		w.bytes(at.context, context)
+		life.ttl(w, at.ttl)
 	})
-	q.after = func(w *writer) { life.expires(w, expires) }
+	q.after = func(w *writer) { life.expires(w, at.expires) }
 	q.write = true
 	return q
 }
@@ -281,10 +291,10 @@ func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL)
 	if err := t.ready(l, e.Key); err != nil {
 		return false, err
 	}
-	out, unsure, err := t.caller.send(l, t.replacing("put_if", e.Key, data, e.context, life, 5, 7))
+	out, unsure, err := t.caller.send(l, t.replacing(&putIfCall, e.Key, data, e.context, life))
 	if life.isOver(err) {
 		life = lastSecond
-		out, unsure, err = t.caller.send(l, t.replacing("put_if", e.Key, data, e.context, life, 5, 7))
+		out, unsure, err = t.caller.send(l, t.replacing(&putIfCall, e.Key, data, e.context, life))
 	}
 	switch {
 	case err != nil:
@@ -337,7 +347,7 @@ func (t *Table[T]) remove(l *limit, key string, context []byte) ([]byte, bool, e
 	if err := t.ready(l, key); err != nil {
 		return nil, false, err
 	}
-	q := t.request("remove", key, 4, func(w *writer) { w.bytes(3, context) })
+	q := t.request("remove", key, removeRequestOptions, func(w *writer) { w.bytes(removeRequestContext, context) })
 	q.write = true
 	out, unsure, err := t.caller.send(l, q)
 	return out.context, err == nil && (out.yes || unsure), err

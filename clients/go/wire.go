@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// Framed binary Thrift, as much of it as the API needs. Fields of a newer node are skipped.
+// Framed binary Thrift, as much of it as the API needs. Fields of a newer node are skipped. api.go has the numbers of Ashlar's fields.
 const (
 	typeBool   = 2
 	typeI32    = 8

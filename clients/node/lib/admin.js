@@ -1,10 +1,11 @@
 // The one call that goes to the port for operators: a program makes the tables that it needs.
 
+const api = require('./api.js')
 const { PASSING, cancelled } = require('./caller.js')
 const { Connection, Lost, whole } = require('./connection.js')
 const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { Over } = require('./limit.js')
-const { Writer } = require('./wire.js')
+const { refusalOf, Writer } = require('./wire.js')
 
 const PORT = 7312
 const TIMEOUT_MS = 10_000 // all members agree on a new table
@@ -51,11 +52,11 @@ function createTable(caller, name, { resolver, replicas = 0, ttl, admin, timeout
       return await limit.wait((/** @type {(answer: import('./wire.js').Answer) => void} */ resolve, reject) => {
         const writer = new Writer(128)
         writer.begin('create_table', connection.next())
-        writer.bytes(1, Buffer.from(name))
-        writer.i32(2, replicas)
-        writer.bytes(4, resolver === undefined ? undefined : Buffer.from(resolver))
-        writer.i64(6, ttl)
-        writer.i32(9, Math.max(Math.floor(limit.left), 1))
+        writer.bytes(api.CreateTableRequest.name, Buffer.from(name))
+        writer.i32(api.CreateTableRequest.replicas, replicas)
+        writer.bytes(api.CreateTableRequest.resolver, resolver === undefined ? undefined : Buffer.from(resolver))
+        writer.i64(api.CreateTableRequest.ttl_s, ttl)
+        writer.i32(api.CreateTableRequest.timeout_ms, Math.max(Math.floor(limit.left), 1))
         connection.send(writer, limit.left, resolve, reject)
       })
     } catch (why) {
@@ -76,14 +77,14 @@ function createTable(caller, name, { resolver, replicas = 0, ttl, admin, timeout
         for (const node of ports) {
           const answer = await ask(node, limit)
           if (!answer) continue
-          const { good, bad = { 1: CODES.UNSUPPORTED, 2: answer.refused, 3: true } } = answer
-          if (good || bad[1] === CODES.CONFLICT) {
+          const bad = answer.good ? undefined : refusalOf(answer)
+          if (!bad || bad.code === CODES.CONFLICT) {
             caller.newTables.set(name, performance.now() + HEARD_MS)
-            return Boolean(good) || landed
+            return !bad || landed
           }
-          if (!PASSING.has(bad[1])) throw new Rejected(String(bad[2]), bad[1], tries)
-          tries.push({ node, why: String(bad[2]) })
-          landed ||= bad[6] ?? !bad[3]
+          if (!PASSING.has(bad.code)) throw new Rejected(bad.why, bad.code, tries)
+          tries.push({ node, why: bad.why })
+          landed ||= bad.landed
         }
         await limit.pause(PAUSE_MS)
       }

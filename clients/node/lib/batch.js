@@ -1,5 +1,6 @@
 // Many keys at once: in parts that the node takes, and what fails of a part is sent again alone.
 
+const api = require('./api.js')
 const { PASSING, PAUSE_MOST_MS } = require('./caller.js')
 const { AshlarError, CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
@@ -21,12 +22,12 @@ const FIRST_PAUSE_MS = 20
  * @param {Fields} hello
  */
 function fitting(items, hello) {
-  const bytesMax = hello[11] ?? 1 << 20
+  const bytesMax = hello[api.HelloResponse.frame_bytes_max] ?? 1 << 20
   let bytes = ITEM_BYTES
   let count = 0
   for (const { key, data, context } of items) {
     bytes += key.length + (data?.length ?? 0) + (context?.length ?? 0) + ITEM_BYTES
-    if (count === hello[8] || (count > 0 && bytes > bytesMax)) break
+    if (count === hello[api.HelloResponse.batch_max] || (count > 0 && bytes > bytesMax)) break
     ++count
   }
   return count
@@ -61,11 +62,29 @@ function summary(failed, all) {
 }
 
 /** @typedef {{ answers: Fields[], failed: Failed[], begun: boolean }} Outcome answers in the order of the items */
-/** @typedef {{ call: string, code: number, after: number, write: boolean, id?: Buffer }} How multi_get or multi_put, and where its answer has what */
-/** @type {How} */
-const GET = { call: 'multi_get', code: 6, after: 9, write: false }
-/** @type {How} */
-const PUT = { call: 'multi_put', code: 5, after: 8, write: true }
+/** @typedef {typeof GET & { id?: Buffer }} How multi_get or multi_put, and the numbers of its fields */
+const GET = {
+  call: 'multi_get',
+  write: false,
+  table: api.MultiGetRequest.table,
+  options: api.MultiGetRequest.options,
+  items: api.MultiGetResponse.items,
+  status: api.MultiGetItem.status,
+  code: api.MultiGetItem.error_code,
+  detail: api.MultiGetItem.detail,
+  after: api.MultiGetItem.retry_after_ms
+}
+const PUT = {
+  call: 'multi_put',
+  write: true,
+  table: api.MultiPutRequest.table,
+  options: api.MultiPutRequest.options,
+  items: api.MultiPutResponse.items,
+  status: api.MultiPutItem.status,
+  code: api.MultiPutItem.error_code,
+  detail: api.MultiPutItem.detail,
+  after: api.MultiPutItem.retry_after_ms
+}
 
 class Batches {
   /**
@@ -87,7 +106,8 @@ class Batches {
    * @param {Outcome} out
    * @param {Limit} limit
    */
-  async #part(items, { call, code, after, write: writes, id }, write, out, limit) {
+  async #part(items, how, write, out, limit) {
+    const { call, code, write: writes, id } = how
     /** @type {Item[]} */
     let part = []
     let count = 0
@@ -108,9 +128,9 @@ class Batches {
           size: 1 << 12,
           fields: (writer, request, hello) => {
             if (!count) part = items.slice(0, count = fitting(items, hello))
-            writer.bytes(1, Buffer.from(this.kind.name))
+            writer.bytes(how.table, Buffer.from(this.kind.name))
             write(writer, part)
-            request(3)
+            request(how.options)
           }
         }, limit))
       } catch (why) {
@@ -122,15 +142,16 @@ class Batches {
       out.begun = true
       let wait = 0
       const again = part.filter((item, at) => {
-        const answer = good[2][at]
+        const answer = good[how.items][at]
         answers.set(item, answer)
-        if (answer[1] === 1) {
+        if (answer[how.status] === api.STATUS_OK) {
           failed.delete(item)
           return false
         }
-        const unsure = writes && (failed.get(item)?.unsure || (answer[9] ?? !answer[7]))
-        failed.set(item, { item, code: answer[code], why: String(answer[code + 1]), unsure })
-        wait = Math.max(wait, answer[after] ?? 0)
+        const unsure = writes &&
+          (failed.get(item)?.unsure || (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe]))
+        failed.set(item, { item, code: answer[code], why: String(answer[how.detail]), unsure })
+        wait = Math.max(wait, answer[how.after] ?? 0)
         return PASSING.has(answer[code]) && !(unsure && this.caller.latestWins.get(this.kind.name))
       })
       if (again.length < part.length) {
@@ -178,7 +199,7 @@ class Batches {
 
   /** @param {Item[]} items */
   #read(items) {
-    return this.#all(items, GET, (writer, part) => writer.strings(2, part.map(one => one.key)))
+    return this.#all(items, GET, (writer, part) => writer.strings(api.MultiGetRequest.keys, part.map(one => one.key)))
   }
 
   /**
@@ -210,7 +231,7 @@ class Batches {
   async get(items) {
     const { answers, failed } = await this.#read(items)
     if (failed.length) throw summary(failed, items.length)
-    return items.map(({ key }, at) => new Entry(this.kind, key, answers[at][3], answers[at][4]))
+    return items.map(({ key }, at) => new Entry(this.kind, key, answers[at][api.MultiGetItem.values], answers[at][api.MultiGetItem.context]))
   }
 
   /** @param {Item[]} items */
@@ -220,16 +241,18 @@ class Batches {
     const read = await this.#read(keys)
     const unread = new Set(read.failed.map(one => one.item))
     // Copies of the contexts: what was received lies in a larger buffer, which they would keep.
-    const ready = items.flatMap((item, at) => unread.has(keys[at]) ? [] : [{ ...item, context: Buffer.from(read.answers[at][4]) }])
-    const { failed } = await this.#all(ready, { ...PUT, id: crypto.randomBytes(16) }, (writer, part) => writer.structs(2, part, item => {
-      writer.bytes(1, item.key)
-      writer.bytes(2, item.data)
-      writer.bytes(3, item.context)
-      writer.i64(5, ttl)
+    const ready = items.flatMap((item, at) =>
+      unread.has(keys[at]) ? [] : [{ ...item, context: Buffer.from(read.answers[at][api.MultiGetItem.context]) }])
+    const how = { ...PUT, id: crypto.randomBytes(16) }
+    const { failed } = await this.#all(ready, how, (writer, part) => writer.structs(api.MultiPutRequest.items, part, item => {
+      writer.bytes(api.PutItem.key, item.key)
+      writer.bytes(api.PutItem.value, item.data)
+      writer.bytes(api.PutItem.context, item.context)
+      writer.i64(api.PutItem.ttl_s, ttl)
     }))
     const all = failed.concat(read.failed)
     if (all.length) throw summary(all, items.length)
   }
 }
 
-module.exports = { Batches }
+module.exports = { Batches, GET, PUT }

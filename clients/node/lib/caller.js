@@ -1,5 +1,6 @@
 // What one call does until it has an answer: which node, how often, how long. docs/client_author.md has the reasons.
 
+const api = require('./api.js')
 const { Lost } = require('./connection.js')
 const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { Limit, Over } = require('./limit.js')
@@ -8,7 +9,7 @@ const { Names } = require('./names.js')
 const { LEAST_TRY_MS, Node } = require('./node.js')
 const { LEVELS } = require('./options.js')
 const { Ring } = require('./ring.js')
-const { Writer } = require('./wire.js')
+const { refusalOf, Writer } = require('./wire.js')
 const { crypto } = require('./system.js')
 
 const BUDGET = 1000 // repeats of the whole store, so that a killed node with as many calls under way costs no error
@@ -27,6 +28,7 @@ const PASSING = new Set([...ELSEWHERE, ...LATER])
 
 /** @typedef {import('./wire.js').Fields} Fields */
 /** @typedef {import('./wire.js').Answer} Answer */
+/** @typedef {import('./wire.js').Refusal} Refusal */
 /** @typedef {import('./connection.js').Connection} Connection */
 /** @typedef {import('./errors.js').Try} Try */
 
@@ -48,19 +50,19 @@ const PASSING = new Set([...ELSEWHERE, ...LATER])
 /** @param {Writer} writer @param {string | number | undefined} level @param {boolean} write */
 function consistency(writer, level, write) {
   if (level === undefined) return
-  writer.struct(1)
+  writer.struct(api.RequestOptions.consistency)
   if (typeof level === 'number') {
-    writer.i32(1, 1)
-    writer.i32(2, level)
+    writer.i32(api.Consistency.level, api.LEVEL_COUNT)
+    writer.i32(api.Consistency.replicas, level)
   } else {
-    writer.i32(1, LEVELS.get(level === 'any' && !write ? 'one' : level))
+    writer.i32(api.Consistency.level, LEVELS.get(level === 'any' && !write ? 'one' : level))
   }
   writer.stop()
 }
 
 /** The node said so to `hello`: nothing else was sent. */
 class Refused extends Error {
-  /** @param {Fields} bad */
+  /** @param {Refusal} bad */
   constructor(bad) {
     super()
     this.bad = bad
@@ -173,7 +175,7 @@ class Caller {
       let queued = false // then nothing is wrong with the node
       let sent = 0
       let wait = 0
-      /** @type {Fields | undefined} */
+      /** @type {Refusal | undefined} */
       let bad
       try {
         const addresses = this.ring.has(node.address) ? undefined : this.names.lookUp(node.address)
@@ -192,9 +194,10 @@ class Caller {
         }
         const connection = found // without a pause until it is used: the next call sees its load
         const hello = /** @type {Fields} */ (connection.hello)
-        if (!hello[6]) throw new Lost(connection.close('it is in no ring yet'), false)
-        if (this.#outdated(hello[6])) {
-          await this.#renew(connection, hello[6], limit)
+        const seen = hello[api.HelloResponse.epoch]
+        if (!seen) throw new Lost(connection.close('it is in no ring yet'), false)
+        if (this.#outdated(seen)) {
+          await this.#renew(connection, seen, limit)
           continue // perhaps another node owns the key
         }
         if (limit.left <= 0) { // the program did something else meanwhile
@@ -209,9 +212,9 @@ class Caller {
           request.fields(writer, field => {
             writer.struct(field)
             consistency(writer, request.consistency, write)
-            writer.i32(2, ms)
-            writer.bytes(4, id)
-            if (traceparent) writer.bytes(5, Buffer.from(traceparent))
+            writer.i32(api.RequestOptions.timeout_ms, ms)
+            writer.bytes(api.RequestOptions.request_id, id)
+            if (traceparent) writer.bytes(api.RequestOptions.traceparent, Buffer.from(traceparent))
             writer.stop()
           }, hello)
           connection.send(writer, tryMs, resolve, reject)
@@ -221,11 +224,11 @@ class Caller {
           if (this.options.onCall) this.#tell(request, node, tries.length + 1, began, undefined, sent)
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)
           if (node.answered()) log(node.address, 'answers again')
-          const epoch = request.achieved && answer.good[request.achieved]?.[7]
+          const epoch = request.achieved && answer.good[request.achieved]?.[api.Achieved.epoch]
           if (this.#outdated(epoch)) await this.#renew(connection, epoch, limit).catch(() => {})
           return { good: answer.good, unsure }
         }
-        bad = answer.bad ?? { 1: CODES.UNSUPPORTED, 2: `it does not know this call: ${answer.refused}`, 3: true }
+        bad = refusalOf(answer)
       } catch (why) {
         if (why instanceof Refused) bad = why.bad
         else if (!(why instanceof Lost || why instanceof Over)) throw why
@@ -242,14 +245,14 @@ class Caller {
         }
       }
       if (bad) {
-        code = bad[1]
+        code = bad.code
         if (code === CODES.NOT_FOUND && (this.newTables.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
-        tries.push({ node: node.address, why: String(bad[2]) })
-        unsure ||= write && sent > 0 && (bad[6] ?? !bad[3])
+        tries.push({ node: node.address, why: bad.why })
+        unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
-        if (ELSEWHERE.has(code)) this.#rest(node, String(bad[2]))
+        if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
         else if (!LATER.has(code)) throw fail('')
-        else wait = Math.max(bad[4] ?? 0, 1)
+        else wait = Math.max(bad.afterMs, 1)
       }
 
       if (operation && unsure) {
@@ -371,7 +374,7 @@ class Caller {
    */
   async #room(node, limit, ms) {
     const answer = await node.room(limit, ms)
-    if (answer?.bad) throw new Refused(answer.bad)
+    if (answer?.bad) throw new Refused(refusalOf(answer))
   }
 
   /**
@@ -406,14 +409,14 @@ class Caller {
         const writer = new Writer(64)
         writer.begin('ring', connection.next())
         if (this.ring.whole) {
-          writer.i64(1, this.ring.epoch)
-          writer.i64(2, this.ring.addresses)
+          writer.i64(api.RingRequest.epoch, this.ring.epoch)
+          writer.i64(api.RingRequest.addresses, this.ring.addresses)
         }
         connection.send(writer, limit.timeout, resolve, reject)
       })
-      if (!good || good[2] < this.ring.epoch) return
+      if (!good || good[api.RingResponse.epoch] < this.ring.epoch) return
       const before = this.ring.epoch
-      this.ring.learn(good, String(connection.hello?.[5]))
+      this.ring.learn(good, String(connection.hello?.[api.HelloResponse.node]))
       if (this.ring.whole) this.#laterMs = LATER_MS
       else { // the node has not heard of all others yet
         this.#askAgain = performance.now() + this.#laterMs

@@ -1,5 +1,6 @@
 // One connection to a node, shared by many calls. Nodes answer in the order of the requests; numbers say which answer is whose.
 
+const api = require('./api.js')
 const { Rejected } = require('./errors.js')
 const { GRACE_MS } = require('./limit.js')
 const { Damaged, read, Writer } = require('./wire.js')
@@ -8,7 +9,6 @@ const { net, tls } = require('./system.js')
 /** @typedef {import('./wire.js').Answer} Answer */
 /** @typedef {{ resolve: (answer: Answer) => void, reject: (why: Error) => void, sent: number, patience: number }} Waiting */
 
-const API_VERSION = 6
 const FRAME_BYTES_MAX = 512 << 20
 const IDLE_MS = 300_000
 
@@ -111,8 +111,8 @@ class Connection {
   #greet(client, patience) {
     const writer = new Writer(64 + client.length)
     writer.begin('hello', this.next())
-    writer.bytes(1, Buffer.from(client))
-    writer.i32(2, API_VERSION)
+    writer.bytes(api.HelloRequest.client, Buffer.from(client))
+    writer.i32(api.HelloRequest.api_version, api.API_VERSION)
     return new Promise((resolve, reject) => this.send(writer, patience, answer => {
       this.hello = answer.good
       resolve(answer)
@@ -204,4 +204,4 @@ class Connection {
   }
 }
 
-module.exports = { API_VERSION, Lost, split, whole, Connection }
+module.exports = { Lost, split, whole, Connection }

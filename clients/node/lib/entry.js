@@ -1,7 +1,10 @@
 // What a read found, with the context that tells the next write so.
 
+const api = require('./api.js')
 const { Rejected, SiblingsError } = require('./errors.js')
 const { NEVER, OF_THE_TABLE } = require('./expiry.js')
+
+const [VALUE, WRITTEN, EXPIRES] = [api.VersionValue.value, api.VersionValue.written_us, api.VersionValue.expires_us]
 
 /** @typedef {import('./wire.js').Fields} Fields */
 /** @typedef {{ store: import('./caller.js').Caller, name: string, values: import('./values.js').Values<any>, merge?: 'latest' | ((all: any[]) => any) }} Kind what a table is */
@@ -46,15 +49,15 @@ class Entry {
    */
   constructor(kind, key, versions, context) {
     // Copies: what was received lies in a larger buffer, which they would keep.
-    const found = versions.map(one => Buffer.from(one[1]))
+    const found = versions.map(one => Buffer.from(one[VALUE]))
     this.#inside = {
       kind,
       key,
       context: Buffer.from(context),
       found,
       last: 0,
-      written: versions[0]?.[2],
-      expires: versions.length ? versions[0][3] ?? NEVER : OF_THE_TABLE,
+      written: versions[0]?.[WRITTEN],
+      expires: versions.length ? versions[0][EXPIRES] ?? NEVER : OF_THE_TABLE,
       siblings: undefined,
       value: undefined,
       settled: false
@@ -62,11 +65,12 @@ class Entry {
     if (versions.length > 1) {
       // A write that was repeated may stand there twice.
       this.#inside.found = found.filter((one, at) => found.findIndex(other => one.equals(other)) === at)
-      const last = versions.reduce((a, b) => (b[2] ?? 0n) > (a[2] ?? 0n) || (b[2] === a[2] && Buffer.compare(b[1], a[1]) > 0) ? b : a)
-      this.#inside.last = this.#inside.found.findIndex(one => one.equals(last[1]))
-      this.#inside.written = latest(versions.map(one => one[2]))
+      const last = versions.reduce((a, b) =>
+        (b[WRITTEN] ?? 0n) > (a[WRITTEN] ?? 0n) || (b[WRITTEN] === a[WRITTEN] && Buffer.compare(b[VALUE], a[VALUE]) > 0) ? b : a)
+      this.#inside.last = this.#inside.found.findIndex(one => one.equals(last[VALUE]))
+      this.#inside.written = latest(versions.map(one => one[WRITTEN]))
       // Of several the one that stays longest.
-      this.#inside.expires = versions.some(one => one[3] === undefined) ? NEVER : latest(versions.map(one => one[3]))
+      this.#inside.expires = versions.some(one => one[EXPIRES] === undefined) ? NEVER : latest(versions.map(one => one[EXPIRES]))
     }
   }
 

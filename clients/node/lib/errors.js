@@ -1,19 +1,21 @@
 // The four errors, by what a program does next.
 
+const api = require('./api.js')
+
 /** What the API calls its errors. */
 const CODES = Object.freeze({
-  INVALID_REQUEST: 1,
-  UNAVAILABLE: 2,
-  TIMED_OUT: 3,
-  OVERLOADED: 4,
-  NOT_AUTHORIZED: 5,
-  NO_SPACE: 6,
-  IO: 7,
-  CORRUPT: 8,
-  CONFLICT: 9,
-  UNSUPPORTED: 10,
-  NOT_FOUND: 11,
-  CLOSED: 12
+  INVALID_REQUEST: api.ERROR_INVALID_REQUEST,
+  UNAVAILABLE: api.ERROR_UNAVAILABLE,
+  TIMED_OUT: api.ERROR_TIMED_OUT,
+  OVERLOADED: api.ERROR_OVERLOADED,
+  NOT_AUTHORIZED: api.ERROR_NOT_AUTHORIZED,
+  NO_SPACE: api.ERROR_NO_SPACE,
+  IO: api.ERROR_IO,
+  CORRUPT: api.ERROR_CORRUPT,
+  CONFLICT: api.ERROR_CONFLICT,
+  UNSUPPORTED: api.ERROR_UNSUPPORTED,
+  NOT_FOUND: api.ERROR_NOT_FOUND,
+  CLOSED: api.ERROR_CLOSED
 })
 
 /** @typedef {{ node: string, why: string }} Try */

@@ -1,6 +1,8 @@
 // The nodes behind the address `memory://`, for tests of programs: one, in this process, without a socket or a file. It takes the same
 // requests as a real one, so all else is the library itself. tests/process/cases_memory.py compares the two.
 
+const api = require('./api.js')
+const { GET, PUT } = require('./batch.js')
 const { Caller, cancelled } = require('./caller.js')
 const { AshlarError, CODES, Rejected, Unavailable } = require('./errors.js')
 const { changed, kindOf, shown, stepsOf } = require('./memory-merging.js')
@@ -10,7 +12,9 @@ const ADDRESS = 'memory://'
 const RESOLVERS = ['dotted_version_vector', 'vector_clock', 'last_write_wins', 'crdt']
 const ENTRY_MAX = 4 << 20 // bytes of a key with its value: the most that nodes can be set to take
 const MAGIC = Buffer.from('cd6372647401', 'hex')
-const HELLO = { 8: 1000, 11: 4 << 20 }
+const HELLO = { [api.HelloResponse.batch_max]: 1000, [api.HelloResponse.frame_bytes_max]: 4 << 20 }
+const TABLE = api.GetRequest.table // as in every request
+const KEY = api.GetRequest.key // as in every request for one key
 const NOTHING = Buffer.alloc(0)
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -24,10 +28,10 @@ const refused = (why, code = CODES.INVALID_REQUEST) => new Rejected(why, code)
 /** @param {Version} version @param {boolean} withoutValue @returns {Fields} */
 function fieldsOf({ value, written, expires, leaves }, withoutValue) {
   return {
-    1: withoutValue ? NOTHING : leaves ? shown(leaves) : value,
-    2: written,
-    3: expires || undefined,
-    5: Buffer.from(leaves ? kindOf(leaves) : 'plain')
+    [api.VersionValue.value]: withoutValue ? NOTHING : leaves ? shown(leaves) : value,
+    [api.VersionValue.written_us]: written,
+    [api.VersionValue.expires_us]: expires || undefined,
+    [api.VersionValue.kind]: Buffer.from(leaves ? kindOf(leaves) : 'plain')
   }
 }
 
@@ -85,15 +89,15 @@ class Kept {
 /**
  * An item of a batch stands for itself.
  * @param {() => Fields} work
- * @param {number} at where its answer has an error
+ * @param {import('./batch.js').How} at
  * @returns {Fields}
  */
 function each(work, at) {
   try {
-    return { 1: 1, ...work() }
+    return { [at.status]: api.STATUS_OK, ...work() }
   } catch (why) {
     if (!(why instanceof AshlarError)) throw why
-    return { 1: 2, [at]: why.code, [at + 1]: why.message, [at + 2]: true }
+    return { [at.status]: api.STATUS_FAILED, [at.code]: why.code, [at.detail]: why.message, ...at.write && { [api.MultiPutItem.retry_safe]: true } }
   }
 }
 
@@ -104,7 +108,7 @@ class Place {
 
   /** @param {Fields} wanted @returns {Kept} */
   table(wanted) {
-    const name = String(wanted[1])
+    const name = String(wanted[TABLE])
     const found = this.tables.get(name)
     if (!found) throw refused(`there is no table ${name}: createTable('${name}') makes it`, CODES.NOT_FOUND)
     return found
@@ -113,8 +117,8 @@ class Place {
   /** @param {Fields} wanted @param {Buffer} [value] */
   entry(wanted, value = NOTHING) {
     const table = this.table(wanted)
-    if (!wanted[2].length) throw refused('the key is empty; a key has at least 1 byte')
-    if (wanted[2].length + value.length > ENTRY_MAX) throw refused(`key and value have more than ${ENTRY_MAX} bytes`)
+    if (!wanted[KEY].length) throw refused('the key is empty; a key has at least 1 byte')
+    if (wanted[KEY].length + value.length > ENTRY_MAX) throw refused(`key and value have more than ${ENTRY_MAX} bytes`)
     return table
   }
 
@@ -133,52 +137,63 @@ class Place {
   /** @param {Fields} wanted @returns {Fields} */
   get(wanted) {
     const table = this.entry(wanted)
-    const cell = table.cells.get(wanted[2].toString('latin1')) ?? new Cell()
-    return { 2: cell.alive().map(one => fieldsOf(one, wanted[4])), 3: cell.context(), 5: table.resolver === 'last_write_wins' }
+    const cell = table.cells.get(wanted[KEY].toString('latin1')) ?? new Cell()
+    return {
+      [api.GetResponse.values]: cell.alive().map(one => fieldsOf(one, wanted[api.GetRequest.without_values])),
+      [api.GetResponse.context]: cell.context(),
+      [api.GetResponse.latest_wins]: table.resolver === 'last_write_wins'
+    }
   }
 
-  /** @param {Kept} table @param {Fields} wanted @param {Buffer} context @param {bigint} expires */
-  write(table, wanted, context, expires) {
-    const cell = table.cell(wanted[2])
+  /** @param {Kept} table @param {Buffer} key @param {Buffer} value @param {Buffer} context @param {bigint} expires */
+  write(table, key, value, context, expires) {
+    const cell = table.cell(key)
     const known = seen(context)
-    const made = { number: ++cell.last, value: Buffer.from(wanted[3]), written: this.now(), expires }
+    const made = { number: ++cell.last, value: Buffer.from(value), written: this.now(), expires }
     cell.versions = [...cell.alive().filter(one => table.resolver !== 'last_write_wins' && !known(one.number)), made]
     return cell.context(made)
   }
 
   /** @param {Fields} wanted @returns {Fields} */
   put(wanted) {
-    const table = this.entry(wanted, wanted[3])
-    if (table.resolver === 'crdt' && wanted[3].subarray(0, MAGIC.length).equals(MAGIC)) return this.operate(table, wanted)
-    if (wanted[8]) throw refused("the table's values do not merge: createTable(name, { resolver: 'crdt' }) makes one whose do")
-    return { 2: this.write(table, wanted, wanted[4], table.end(wanted[6], wanted[9])) }
+    const value = wanted[api.PutRequest.value]
+    const table = this.entry(wanted, value)
+    if (table.resolver === 'crdt' && value.subarray(0, MAGIC.length).equals(MAGIC)) return this.operate(table, wanted)
+    if (wanted[api.PutRequest.operation]) {
+      throw refused("the table's values do not merge: createTable(name, { resolver: 'crdt' }) makes one whose do")
+    }
+    const expires = table.end(wanted[api.PutRequest.ttl_s], wanted[api.PutRequest.expires_us])
+    return { [api.PutResponse.context]: this.write(table, wanted[KEY], value, wanted[api.PutRequest.context], expires) }
   }
 
   /** @param {Kept} table @param {Fields} wanted @returns {Fields} */
   operate(table, wanted) {
-    const cell = table.cell(wanted[2])
+    const cell = table.cell(wanted[KEY])
     const [held] = cell.alive()
     if (held && !held.leaves) throw refused('the key holds a plain value')
-    const leaves = changed(held?.leaves ?? new Map(), stepsOf(wanted[3]), cell.last + 1n)
+    const leaves = changed(held?.leaves ?? new Map(), stepsOf(wanted[api.PutRequest.value]), cell.last + 1n)
     ++cell.last
     cell.versions = leaves.size ? [{ number: cell.last, value: NOTHING, written: this.now(), expires: 0n, leaves }] : []
-    return { 2: cell.context(), 4: kindOf(leaves) === 'counter' ? BigInt(String(shown(leaves))) : undefined }
+    const sum = kindOf(leaves) === 'counter' ? BigInt(String(shown(leaves))) : undefined
+    return { [api.PutResponse.context]: cell.context(), [api.PutResponse.sum]: sum }
   }
 
   /** @param {Fields} wanted @returns {Fields} */
   put_if(wanted) {
-    const table = this.entry(wanted, wanted[3])
-    const cell = table.cell(wanted[2])
-    const expires = table.end(wanted[5], wanted[7])
-    const same = wanted[4]?.length ? cell.context().equals(wanted[4]) : !cell.alive().length
-    return same ? { 2: true, 3: this.write(table, wanted, cell.context(), expires) } : { 2: false, 3: cell.context() }
+    const [value, expected] = [wanted[api.PutIfRequest.value], wanted[api.PutIfRequest.expected]]
+    const table = this.entry(wanted, value)
+    const cell = table.cell(wanted[KEY])
+    const expires = table.end(wanted[api.PutIfRequest.ttl_s], wanted[api.PutIfRequest.expires_us])
+    const same = expected?.length ? cell.context().equals(expected) : !cell.alive().length
+    const context = same ? this.write(table, wanted[KEY], value, cell.context(), expires) : cell.context()
+    return { [api.PutIfResponse.stored]: same, [api.PutIfResponse.context]: context }
   }
 
   /** @param {Fields} wanted @returns {Fields} */
   remove(wanted) {
     const table = this.entry(wanted)
-    const cell = table.cell(wanted[2])
-    const known = seen(wanted[3])
+    const cell = table.cell(wanted[KEY])
+    const known = seen(wanted[api.RemoveRequest.context])
     const was = cell.alive().length > 0
     cell.versions = cell.versions.flatMap(one => {
       if (!one.leaves) return known(one.number) || table.resolver === 'last_write_wins' ? [] : [one]
@@ -186,17 +201,17 @@ class Place {
       return leaves.size ? [{ ...one, leaves }] : []
     })
     ++cell.last
-    return { 2: cell.context(), 4: was }
+    return { [api.RemoveResponse.context]: cell.context(), [api.RemoveResponse.found]: was }
   }
 
   /** @param {Fields} wanted @returns {Fields} */
   multi_get(wanted) {
     this.table(wanted)
     return {
-      2: wanted[2].map((/** @type {Buffer} */ key) => each(() => {
-        const found = this.get({ 1: wanted[1], 2: key })
-        return { 3: found[2], 4: found[3] }
-      }, 6))
+      [GET.items]: wanted[api.MultiGetRequest.keys].map((/** @type {Buffer} */ key) => each(() => {
+        const found = this.get({ [TABLE]: wanted[TABLE], [KEY]: key })
+        return { [api.MultiGetItem.values]: found[api.GetResponse.values], [api.MultiGetItem.context]: found[api.GetResponse.context] }
+      }, GET))
     }
   }
 
@@ -204,8 +219,16 @@ class Place {
   multi_put(wanted) {
     this.table(wanted)
     return {
-      2: wanted[2].map((/** @type {Fields} */ one) => each(() =>
-        ({ 3: this.put({ 1: wanted[1], 2: one[1], 3: one[2], 4: one[3], 6: one[5] })[2] }), 5))
+      [PUT.items]: wanted[api.MultiPutRequest.items].map((/** @type {Fields} */ one) => each(() => {
+        const made = this.put({
+          [TABLE]: wanted[TABLE],
+          [KEY]: one[api.PutItem.key],
+          [api.PutRequest.value]: one[api.PutItem.value],
+          [api.PutRequest.context]: one[api.PutItem.context],
+          [api.PutRequest.ttl_s]: one[api.PutItem.ttl_s]
+        })
+        return { [api.MultiPutItem.context]: made[api.PutResponse.context] }
+      }, PUT))
     }
   }
 
@@ -215,11 +238,14 @@ class Place {
    * @returns {Fields}
    */
   scan(wanted) {
-    const prefix = wanted[4]?.toString('latin1') ?? ''
+    const prefix = wanted[api.ScanRequest.prefix]?.toString('latin1') ?? ''
     const found = [...this.table(wanted).cells].filter(([key, cell]) => key.startsWith(prefix) && cell.alive().length).reverse()
     return {
-      2: found.map(([key, cell]) =>
-        ({ 1: Buffer.from(key, 'latin1'), 2: cell.versions.map(one => fieldsOf(one, wanted[6])), 3: cell.context() }))
+      [api.ScanResponse.entries]: found.map(([key, cell]) => ({
+        [api.ScanEntry.key]: Buffer.from(key, 'latin1'),
+        [api.ScanEntry.values]: cell.versions.map(one => fieldsOf(one, wanted[api.ScanRequest.keys_only])),
+        [api.ScanEntry.context]: cell.context()
+      }))
     }
   }
 }

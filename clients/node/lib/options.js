@@ -1,5 +1,6 @@
 // What a program may choose. A misspelt option would be lost without a word, and with it a time to live.
 
+const api = require('./api.js')
 const { Rejected } = require('./errors.js')
 
 const TIMEOUT_MOST_MS = 60_000
@@ -8,8 +9,9 @@ const TIMEOUT_MOST_MS = 60_000
  * The numbers of the API.
  * @type {Map<unknown, number>}
  */
-const LEVELS = new Map([['one', 2], ['two', 3], ['three', 4], ['quorum', 5], ['all', 6], ['local_one', 7], ['local_quorum', 8],
-  ['each_quorum', 9], ['any', 10]])
+const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three', api.LEVEL_THREE], ['quorum', api.LEVEL_QUORUM],
+  ['all', api.LEVEL_ALL], ['local_one', api.LEVEL_LOCAL_ONE], ['local_quorum', api.LEVEL_LOCAL_QUORUM],
+  ['each_quorum', api.LEVEL_EACH_QUORUM], ['any', api.LEVEL_ANY]])
 
 const OF_A_CALL = ['timeout', 'signal', 'consistency']
 /** Where options are given, and which. */

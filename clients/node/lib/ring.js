@@ -1,5 +1,6 @@
 // Which nodes own a key. Without a ring, or for a key that has no place on it, all nodes are alike.
 
+const api = require('./api.js')
 const { ordered, xxh3 } = require('./token.js')
 
 const HASHED_BYTES_MAX = 240
@@ -58,24 +59,30 @@ class Ring {
 
   /** @param {import('./wire.js').Fields} ring RingResponse @param {string} teller id of the node that sent it */
   learn(ring, teller) {
-    this.epoch = ring[2]
-    this.addresses = ring[6] ?? 0n
-    if (!ring[4].length) return
+    this.epoch = ring[api.RingResponse.epoch]
+    this.addresses = ring[api.RingResponse.addresses] ?? 0n
+    if (!ring[api.RingResponse.members].length) return
     /** @type {Member[]} */
-    const told = ring[4].map((/** @type {import('./wire.js').Fields} */ one) => (
-      { node: String(one[1]), address: reachedAt(String(one[2] ?? ''), this.reached), datacentre: String(one[3] ?? '') }))
+    const told = ring[api.RingResponse.members].map((/** @type {import('./wire.js').Fields} */ one) => ({
+      node: String(one[api.RingMember.node]),
+      address: reachedAt(String(one[api.RingMember.address] ?? ''), this.reached),
+      datacentre: String(one[api.RingMember.datacentre] ?? '')
+    }))
     this.#members = told.filter(one => readable(one.address))
     this.datacentre ??= told.find(one => one.node === teller)?.datacentre
-    const partitioner = String(ring[3])
+    const partitioner = String(ring[api.RingResponse.partitioner])
     const known = ['equal_partitions', 'hash_ring', 'ordered'].includes(partitioner)
     this.#token = partitioner === 'ordered' ? ordered : xxh3
     this.#longest = partitioner === 'ordered' ? Infinity : HASHED_BYTES_MAX
+    /** @type {import('./wire.js').Fields[]} */
+    const claimed = known ? ring[api.RingResponse.claims] : []
     // What cannot be read is passed over: the node before it on the circle takes its keys meanwhile.
-    const claims = (known ? ring[5] : []).filter((/** @type {import('./wire.js').Fields} */ one) =>
-      /^[0-9a-f]{1,16}$/i.test(String(one[1])) && this.#members.includes(told[one[2] ?? 0]))
-    this.#firsts = claims.map((/** @type {import('./wire.js').Fields} */ one) => BigInt('0x' + one[1]))
-    this.#owners = claims.map((/** @type {import('./wire.js').Fields} */ one) => this.#members.indexOf(told[one[2] ?? 0]))
-    this.whole = new Set(this.#members.map(one => one.address)).size === told.length && (!known || claims.length === ring[5].length)
+    const claims = claimed
+      .map(one => ({ first: String(one[api.RingClaim.first]), owner: this.#members.indexOf(told[one[api.RingClaim.owner] ?? 0]) }))
+      .filter(one => /^[0-9a-f]{1,16}$/i.test(one.first) && one.owner >= 0)
+    this.#firsts = claims.map(one => BigInt('0x' + one.first))
+    this.#owners = claims.map(one => one.owner)
+    this.whole = new Set(this.#members.map(one => one.address)).size === told.length && claims.length === claimed.length
     this.seed(this.seeds)
   }
 

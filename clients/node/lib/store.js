@@ -1,8 +1,9 @@
 // The cluster, as a program sees it.
 
 const { createTable } = require('./admin.js')
+const api = require('./api.js')
 const { Caller } = require('./caller.js')
-const { API_VERSION, whole } = require('./connection.js')
+const { whole } = require('./connection.js')
 const { Rejected } = require('./errors.js')
 const { keysOf } = require('./keys.js')
 const { ADDRESS, MemoryCaller } = require('./memory.js')
@@ -52,8 +53,8 @@ class Store {
       table: '',
       size: 64,
       fields: writer => {
-        writer.bytes(1, Buffer.from(CLIENT))
-        writer.i32(2, API_VERSION)
+        writer.bytes(api.HelloRequest.client, Buffer.from(CLIENT))
+        writer.i32(api.HelloRequest.api_version, api.API_VERSION)
       }
     }, limit))
     return true

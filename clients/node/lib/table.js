@@ -1,5 +1,6 @@
 // The calls of a table.
 
+const api = require('./api.js')
 const { Batches } = require('./batch.js')
 const { CODES, OutcomeUnknown, Rejected } = require('./errors.js')
 const { encoded, Entry, inside, removed, settled, written } = require('./entry.js')
@@ -11,6 +12,26 @@ const { keyBytes, valuesOf } = require('./values.js')
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number }} CallOptions */
 /** @typedef {CallOptions & { ttl?: number, ttlMs?: number }} WriteOptions */
+
+// The calls that put a value in the place of another, and the numbers of their fields.
+const PUT = {
+  call: 'put',
+  value: api.PutRequest.value,
+  context: api.PutRequest.context,
+  ttl: api.PutRequest.ttl_s,
+  options: api.PutRequest.options,
+  expires: api.PutRequest.expires_us,
+  achieved: api.PutResponse.achieved
+}
+const PUT_IF = {
+  call: 'put_if',
+  value: api.PutIfRequest.value,
+  context: api.PutIfRequest.expected,
+  ttl: api.PutIfRequest.ttl_s,
+  options: api.PutIfRequest.options,
+  expires: api.PutIfRequest.expires_us,
+  achieved: api.PutIfResponse.achieved
+}
 
 class Table {
   #caller
@@ -90,8 +111,8 @@ class Table {
       ...more,
       size: this.#name.length + key.length + (more.size ?? 0),
       fields: (writer, request, hello) => {
-        writer.bytes(1, this.#name)
-        writer.bytes(2, key)
+        writer.bytes(api.GetRequest.table, this.#name) // as in every request for one key
+        writer.bytes(api.GetRequest.key, key)
         fields(writer, request, hello)
       }
     }, limit)
@@ -105,14 +126,15 @@ class Table {
    */
   async #find(key, options, limit, withoutValues) {
     const { good } = await this.#call('get', key, options, limit, {
-      achieved: 4,
+      achieved: api.GetResponse.achieved,
       fields: (writer, request) => {
-        request(3)
-        writer.flag(4, withoutValues)
+        request(api.GetRequest.options)
+        writer.flag(api.GetRequest.without_values, withoutValues)
       }
     })
     const { latestWins } = this.#caller
-    if (good[5] || !latestWins.has(this.name)) latestWins.set(this.name, Boolean(good[5]))
+    const wins = Boolean(good[api.GetResponse.latest_wins])
+    if (wins || !latestWins.has(this.name)) latestWins.set(this.name, wins)
     return good
   }
 
@@ -134,7 +156,7 @@ class Table {
    */
   async #read(key, options, limit, withoutValues) {
     const good = await this.#find(key, options, limit, withoutValues)
-    return new Entry(this.#kind, key, good[2], good[3])
+    return new Entry(this.#kind, key, good[api.GetResponse.values], good[api.GetResponse.context])
   }
 
   /**
@@ -162,27 +184,26 @@ class Table {
 
   /**
    * Sends a value in the place of what the entry has read.
-   * @param {string} call
-   * @param {{ ttl: number, expires: number, achieved: number }} at the fields of this call; its options stand behind ttl_s
+   * @param {{ call: string, value: number, context: number, ttl: number, options: number, expires: number, achieved: number }} at
    * @param {Entry} entry
    * @param {Uint8Array} data
    * @param {WriteOptions | undefined} options
    * @param {Limit} limit
    */
-  async #send(call, at, entry, data, options, limit) {
+  async #send(at, entry, data, options, limit) {
     const { key, context, expires: kept } = inside(entry)
     const expires = expiry(options?.ttl, kept)
     await this.#ready(key, options, limit)
-    const { good, unsure } = await this.#call(call, key, options, limit, {
+    const { good, unsure } = await this.#call(at.call, key, options, limit, {
       write: true,
       achieved: at.achieved,
       size: data.length + context.length,
       fields: (writer, request) => {
         const life = lifetime(expires)
-        writer.bytes(3, data)
-        writer.bytes(4, context)
+        writer.bytes(at.value, data)
+        writer.bytes(at.context, context)
         writer.i64(at.ttl, options?.ttl ?? life.ttl)
-        request(at.ttl + 1)
+        request(at.options)
         writer.i64(at.expires, options?.ttl === undefined ? life.expires : undefined)
       }
     })
@@ -191,19 +212,20 @@ class Table {
 
   /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async #replace(entry, data, options, limit) {
-    const { good, expires } = await this.#send('put', { ttl: 6, expires: 9, achieved: 3 }, entry, data, options, limit)
-    written(entry, data, good[2], expires)
+    const { good, expires } = await this.#send(PUT, entry, data, options, limit)
+    written(entry, data, good[api.PutResponse.context], expires)
   }
 
   /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit @returns {Promise<boolean>} */
   async #replaceIfUnchanged(entry, data, options, limit) {
-    const { good, unsure, expires } = await this.#send('put_if', { ttl: 5, expires: 7, achieved: 4 }, entry, data, options, limit)
-    if (good[2]) written(entry, data, good[3], expires)
+    const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit)
+    const stored = good[api.PutIfResponse.stored]
+    if (stored) written(entry, data, good[api.PutIfResponse.context], expires)
     else if (unsure) {
       throw new OutcomeUnknown('the value may be there: the answer to the first try was lost, and the key has changed since. ' +
         'Read it to know', CODES.CONFLICT)
     }
-    return good[2]
+    return stored
   }
 
   /** @param {Entry} entry */
@@ -283,15 +305,15 @@ class Table {
     const { context } = inside(entry)
     const { good, unsure } = await this.#call('remove', key, options, limit, {
       write: true,
-      achieved: 3,
+      achieved: api.RemoveResponse.achieved,
       size: context.length,
       fields: (writer, request) => {
-        writer.bytes(3, context)
-        request(4)
+        writer.bytes(api.RemoveRequest.context, context)
+        request(api.RemoveRequest.options)
       }
     })
-    removed(entry, good[2])
-    return good[4] || unsure
+    removed(entry, good[api.RemoveResponse.context])
+    return good[api.RemoveResponse.found] || unsure
   }
 
   /**
@@ -337,12 +359,14 @@ class Table {
 
   /** @param {CallOptions & { prefix?: string | Uint8Array }} [options] */
   async * scan(options) {
-    for await (const one of this.#pages(options)) yield new Entry(this.#kind, Buffer.from(one[1]), one[2], one[3])
+    for await (const one of this.#pages(options)) {
+      yield new Entry(this.#kind, Buffer.from(one[api.ScanEntry.key]), one[api.ScanEntry.values], one[api.ScanEntry.context])
+    }
   }
 
   /** @param {CallOptions & { prefix?: string | Uint8Array }} [options] */
   async * keys(options) {
-    for await (const one of this.#pages(options, true)) yield one[1].toString()
+    for await (const one of this.#pages(options, true)) yield one[api.ScanEntry.key].toString()
   }
 
   /** @param {CallOptions & { prefix?: string | Uint8Array } | undefined} options @param {true} [keysOnly] */
@@ -355,19 +379,19 @@ class Table {
         call: 'scan',
         table: this.name,
         consistency: options?.consistency ?? this.#options.consistency,
-        achieved: 4,
+        achieved: api.ScanResponse.achieved,
         size: this.#name.length + (page?.length ?? 0) + (prefix?.length ?? 0),
         fields: (writer, request) => {
-          writer.bytes(1, this.#name)
-          writer.bytes(2, page)
-          writer.i32(3, 0)
-          writer.bytes(4, prefix)
-          writer.flag(6, keysOnly)
-          request(7)
+          writer.bytes(api.ScanRequest.table, this.#name)
+          writer.bytes(api.ScanRequest.page, page)
+          writer.i32(api.ScanRequest.limit, 0)
+          writer.bytes(api.ScanRequest.prefix, prefix)
+          writer.flag(api.ScanRequest.keys_only, keysOnly)
+          request(api.ScanRequest.options)
         }
       }, limit))
-      yield * good[2]
-      page = good[3] && Buffer.from(good[3])
+      yield * good[api.ScanResponse.entries]
+      page = good[api.ScanResponse.page] && Buffer.from(good[api.ScanResponse.page])
     } while (page)
   }
 
@@ -380,12 +404,13 @@ class Table {
     const bytes = keyBytes(key)
     /** @type {(kind: string, options: CallOptions | undefined, limit: Limit) => Promise<Buffer | undefined>} */
     const find = async (kind, options, limit) => {
-      const good = await this.#find(bytes, options, limit)
-      const kinds = good[2].map((/** @type {import('./wire.js').Fields} */ one) => String(one[5] ?? 'plain'))
+      /** @type {import('./wire.js').Fields[]} */
+      const versions = (await this.#find(bytes, options, limit))[api.GetResponse.values]
+      const kinds = versions.map(one => String(one[api.VersionValue.kind] ?? 'plain'))
       if (kinds.length > 1 || (kinds.length && kinds[0] !== kind)) {
         throw new Rejected(`the key holds ${kinds.join(' and ')}, not one ${kind}`, CODES.CONFLICT)
       }
-      return good[2][0]?.[1]
+      return versions[0]?.[api.VersionValue.value]
     }
     return {
       change: (steps, options, kind) => this.#within('change', 'read', options, async limit => {
@@ -393,17 +418,18 @@ class Table {
         const { good } = await this.#call('put', bytes, options, limit, {
           write: true,
           operation: true,
-          achieved: 3,
+          achieved: PUT.achieved,
           size: data.length,
           fields: (writer, request) => {
-            writer.bytes(3, data)
-            writer.i64(6, 0)
-            request(7)
-            writer.flag(8, true)
+            writer.bytes(PUT.value, data)
+            writer.i64(PUT.ttl, 0)
+            request(PUT.options)
+            writer.flag(api.PutRequest.operation, true)
           }
         })
         if (!kind) return undefined
-        if (kind === 'counter' && good[4] !== undefined) return Buffer.from(String(good[4]))
+        const sum = good[api.PutResponse.sum]
+        if (kind === 'counter' && sum !== undefined) return Buffer.from(String(sum))
         return find(kind, options, limit).catch(why => { throw afterChange(why) })
       }),
       read: (kind, options) => this.#within('value', 'read', options, limit => find(kind, options, limit)),

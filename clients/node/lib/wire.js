@@ -1,5 +1,7 @@
 // Framed binary Thrift, as much of it as Ashlar's API needs. Requests are written field by field. An answer becomes
-// {field number: value}, whatever fields a newer node adds.
+// {field number: value}, whatever fields a newer node adds. api.js names the numbers of Ashlar's fields; those in this file are Thrift's own.
+
+const api = require('./api.js')
 
 const BOOL = 2
 const I32 = 8
@@ -232,4 +234,27 @@ function read(data) {
   throw new Damaged('a damaged answer')
 }
 
-module.exports = { Damaged, Reader, Writer, read }
+/**
+ * @typedef {object} Refusal
+ * @property {number} code
+ * @property {string} why
+ * @property {boolean} landed a write may have been made
+ * @property {number} afterMs when to ask again; 0: the node does not say
+ */
+
+/**
+ * What a node says in an answer that is not good.
+ * @param {Answer} answer
+ * @returns {Refusal}
+ */
+function refusalOf({ bad, refused }) {
+  if (!bad) return { code: api.ERROR_UNSUPPORTED, why: `it does not know this call: ${refused}`, landed: false, afterMs: 0 }
+  return {
+    code: bad[api.StoreError.error_code],
+    why: String(bad[api.StoreError.detail]),
+    landed: bad[api.StoreError.may_have_landed] ?? !bad[api.StoreError.retry_safe], // nodes before 0.3.0 do not say it
+    afterMs: bad[api.StoreError.retry_after_ms] ?? 0
+  }
+}
+
+module.exports = { Damaged, Reader, Writer, read, refusalOf }

@@ -6,7 +6,7 @@ import socket
 import time
 from typing import TYPE_CHECKING, List, Optional, Sequence, Tuple, Union
 
-from . import _codec as codec
+from . import _api as api, _codec as codec
 from ._calls import checked
 from ._connect import addresses_of
 from ._connection import OPENING, Answer, host_and_port, sentence
@@ -50,7 +50,7 @@ def ask(node: str, store: "Union[Pool, Streams]", frame: bytes, until: float) ->
                     data += more
                 return codec.answer(data[4:], 1)
             except (OSError, codec.BadFrame) as why:
-                return None, {1: 0, 2: sentence(why).encode()}
+                return None, codec.failure(0, sentence(why).encode(), False)
 
 
 def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replicas: int, ttl: Optional[Ttl],
@@ -58,11 +58,11 @@ def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replic
     core, until, landed = store.core, time.monotonic() + checked(timeout), False
     ports = ports_of(core, admin)
     tries: List[Tuple[str, str]] = []
-    fields = [codec.text(1, name.encode()), codec.i32(2, replicas)]
+    fields = [codec.text(api.CREATE_TABLE_REQUEST_NAME, name.encode()), codec.i32(api.CREATE_TABLE_REQUEST_REPLICAS, replicas)]
     if resolver:
-        fields.append(codec.text(4, resolver.encode()))
+        fields.append(codec.text(api.CREATE_TABLE_REQUEST_RESOLVER, resolver.encode()))
     if ttl is not None:
-        fields.append(codec.i64(6, ttl_seconds(ttl)))
+        fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, ttl_seconds(ttl)))
     while True:
         for node in ports:
             left = int((until - time.monotonic()) * 1000)
@@ -70,16 +70,15 @@ def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replic
                 raise OutcomeUnknown("the table may be there, or come yet", 0, tries) if landed else Unavailable(
                     "the table was not made in time: admin= or ASHLAR_ADMIN names the nodes' ports for operators", 0, tries)
             try:
-                good, bad = ask(node, store, codec.frame(b"create_table", 1, *fields, codec.i32(9, left)), until)
+                good, bad = ask(node, store, codec.frame(b"create_table", 1, *fields, codec.i32(api.CREATE_TABLE_REQUEST_TIMEOUT_MS, left)), until)
             except OSError as failure:
-                good, bad = None, {1: 0, 2: sentence(failure).encode(), 3: True}
-            code = bad[1] if bad else 0
+                good, bad = None, codec.failure(0, sentence(failure).encode(), True)
+            code, said, unsure = codec.refusal(bad) if bad else (0, "", False)
             if good or code == CONFLICT:
                 core.new_tables[name] = time.monotonic() + HEARD
                 return bool(good) or landed
-            assert bad
-            tries.append((node, bad[2].decode(errors="replace")))
+            tries.append((node, said))
             if code and code not in LATER and code not in ELSEWHERE:
                 raise Rejected(tries[-1][1], code, tries[:-1])
-            landed = landed or bool(bad.get(6, not bad.get(3)))
+            landed = landed or unsure
         time.sleep(PAUSE)

@@ -2,15 +2,15 @@
 from __future__ import annotations
 
 import os
-from typing import Any, Callable, Dict, Generic, Iterable, List, Literal, Mapping, Optional, Sequence, Tuple, TypeVar, Union
+from typing import Any, Callable, Dict, Generic, Iterable, List, Literal, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
 
-from . import _codec as codec
+from . import _api as api, _codec as codec
 from ._codec import Fields, flag, i32, i64, text
 from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, key_text, ttl_seconds
 from ._nodes import PATIENCE
-from ._rules import OPERATION, READ, WRITE, Core, Limits, Steps, Try
+from ._rules import ELSEWHERE, LATER, OPERATION, READ, WRITE, Core, Limits, Steps, Try
 from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, both_ways, key_bytes, level, merged, nothing, step, varint
-from .errors import INVALID_REQUEST, AshlarError, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
 V = TypeVar("V")
 R = TypeVar("R")
@@ -18,11 +18,49 @@ Change = Callable[[Any], Any]
 Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
 LIMIT_MAX = 60.0
 PART_MAX = 4 << 20  # bytes that one call of a batch sends, so that it is done long before its deadline
-WITHOUT_VALUES = flag(4, True)
+WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
+TABLE = api.GET_REQUEST_TABLE  # as in every request
+
+
+class Replacing(NamedTuple):
+    """A call that puts a value in the place of another, and the numbers of its fields."""
+
+    call: bytes
+    key: int
+    value: int
+    context: int
+    ttl: int
+    options: int
+    expires: int
+
+
+class Batch(NamedTuple):
+    """A call with many keys, and the numbers of its fields: of the request, of the response, and of an item in that."""
+
+    call: bytes
+    kind: int
+    wanted: int
+    options: int
+    items: int
+    status: int
+    code: int
+    detail: int
+    safe: int
+    after: int
+
+
+PUT = Replacing(b"put", api.PUT_REQUEST_KEY, api.PUT_REQUEST_VALUE, api.PUT_REQUEST_CONTEXT, api.PUT_REQUEST_TTL_S, api.PUT_REQUEST_OPTIONS,
+                api.PUT_REQUEST_EXPIRES_US)
+PUT_IF = Replacing(b"put_if", api.PUT_IF_REQUEST_KEY, api.PUT_IF_REQUEST_VALUE, api.PUT_IF_REQUEST_EXPECTED, api.PUT_IF_REQUEST_TTL_S,
+                   api.PUT_IF_REQUEST_OPTIONS, api.PUT_IF_REQUEST_EXPIRES_US)
+MULTI_GET = Batch(b"multi_get", READ, api.MULTI_GET_REQUEST_KEYS, api.MULTI_GET_REQUEST_OPTIONS, api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_STATUS,
+                  api.MULTI_GET_ITEM_ERROR_CODE, api.MULTI_GET_ITEM_DETAIL, api.MULTI_GET_ITEM_RETRY_SAFE, api.MULTI_GET_ITEM_RETRY_AFTER_MS)
+MULTI_PUT = Batch(b"multi_put", WRITE, api.MULTI_PUT_REQUEST_ITEMS, api.MULTI_PUT_REQUEST_OPTIONS, api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_STATUS,
+                  api.MULTI_PUT_ITEM_ERROR_CODE, api.MULTI_PUT_ITEM_DETAIL, api.MULTI_PUT_ITEM_RETRY_SAFE, api.MULTI_PUT_ITEM_RETRY_AFTER_MS)
 
 
 def new_id() -> bytes:
-    return text(4, os.urandom(16))
+    return text(api.REQUEST_OPTIONS_REQUEST_ID, os.urandom(16))
 
 
 class Calls(Generic[V]):
@@ -32,7 +70,7 @@ class Calls(Generic[V]):
             raise Rejected("merge= is a function that makes one value of a list, or \"latest\"")
         self.core, self.table, self.merge = core, table, merge
         self.dump, self.load = both_ways(values)
-        self._name = text(1, table.encode())
+        self._name = text(TABLE, table.encode())
         self._timeout, self._level = checked(core.timeout if timeout is None else timeout), level(consistency)
         self._share = max(self._timeout / 4, PATIENCE)
 
@@ -62,11 +100,12 @@ class Calls(Generic[V]):
         return one
 
     def read(self, key: bytes, limits: Limits, after: bytes = b"", kind: int = READ) -> Steps[Entry[V]]:
-        request = Try(b"get", self.table, self._name + text(2, key), 3, kind, after=after)
+        request = Try(b"get", self.table, self._name + text(api.GET_REQUEST_KEY, key), api.GET_REQUEST_OPTIONS, kind, after=after)
         good = yield from self.core.call(request, key, reading(limits))
-        if good.get(5) or self.table not in self.core.latest_wins:
-            self.core.latest_wins[self.table] = bool(good.get(5))
-        return Entry(self, key, good.get(2) or [], good.get(3, b""))
+        wins = good.get(api.GET_RESPONSE_LATEST_WINS)
+        if wins or self.table not in self.core.latest_wins:
+            self.core.latest_wins[self.table] = bool(wins)
+        return Entry(self, key, good.get(api.GET_RESPONSE_VALUES) or [], good.get(api.GET_RESPONSE_CONTEXT, b""))
 
     def glance(self, key: bytes, limits: Limits) -> Steps[Entry[V]]:
         """What a write has to know of the key: not its values."""
@@ -95,26 +134,26 @@ class Calls(Generic[V]):
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
         yield from self.within_life(entry, ttl, lambda life: self.replace(entry, data, life, limits))
 
-    def replacing(self, call: bytes, entry: Entry[V], data: bytes, ttl: Optional[Ttl], seconds_at: int, end_at: int) -> Try:
-        """Puts a value in the place of what the entry has read. The numbers are those of ttl_s, with the options behind it, and expires_us."""
+    def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[Ttl]) -> Try:
+        """Puts a value in the place of what the entry has read."""
         seconds, end = entry._life(ttl)
-        left = b"" if seconds is None else i64(seconds_at, seconds)
-        before = b"".join((self._name, text(2, entry.key_bytes), text(3, data), text(4, entry._context), left))
-        return Try(call, self.table, before, seconds_at + 1, WRITE, new_id(), i64(end_at, end) if end else b"")
+        left = b"" if seconds is None else i64(at.ttl, seconds)
+        before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, entry._context), left))
+        return Try(at.call, self.table, before, at.options, WRITE, new_id(), i64(at.expires, end) if end else b"")
 
     def replace(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
-        request = self.replacing(b"put", entry, data, ttl, 6, 9)
+        request = self.replacing(PUT, entry, data, ttl)
         yield from self.ready(entry.key_bytes, limits)
         good = yield from self.core.call(request, entry.key_bytes, limits)
-        entry._saved(data, good.get(2, b""), ttl)
+        entry._saved(data, good.get(api.PUT_RESPONSE_CONTEXT, b""), ttl)
 
     def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         data, limits = self.dump(value), self.limits(timeout, consistency)
-        life = b"" if ttl is None else i64(6, ttl_seconds(ttl))
+        life = b"" if ttl is None else i64(PUT.ttl, ttl_seconds(ttl))
         raw = key_bytes(key)
         entry = yield from self.glance(raw, limits)
-        before = b"".join((self._name, text(2, raw), text(3, data), text(4, entry._context), life))
-        yield from self.core.call(Try(b"put", self.table, before, 7, WRITE, new_id()), raw, limits)
+        before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), text(PUT.context, entry._context), life))
+        yield from self.core.call(Try(b"put", self.table, before, PUT.options, WRITE, new_id()), raw, limits)
 
     def mine(self, entry: Entry[V]) -> None:
         if not isinstance(entry, Entry):
@@ -133,14 +172,15 @@ class Calls(Generic[V]):
         return (yield from self.within_life(entry, ttl, lambda life: self.replace_if_unchanged(entry, data, life, limits)))
 
     def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[bool]:
-        request = self.replacing(b"put_if", entry, data, ttl, 5, 7)
+        request = self.replacing(PUT_IF, entry, data, ttl)
         yield from self.ready(entry.key_bytes, limits)
         good = yield from self.core.call(request, entry.key_bytes, limits)
-        if good.get(2):
-            entry._saved(data, good.get(3, b""), ttl)
+        stored = bool(good.get(api.PUT_IF_RESPONSE_STORED))
+        if stored:
+            entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl)
         elif request.landed:
             raise OutcomeUnknown("the value may be there: the answer to the first try was lost, and the key has changed since")
-        return bool(good.get(2))
+        return stored
 
     def update(self, key: Key, change: Change, ttl: Optional[Ttl], timeout: Optional[float],
                consistency: Optional[Consistency]) -> Steps[Entry[V]]:
@@ -163,19 +203,20 @@ class Calls(Generic[V]):
         if not entry._versions:
             return False
         yield from self.ready(entry.key_bytes, limits)
-        request = Try(b"remove", self.table, b"".join((self._name, text(2, entry.key_bytes), text(3, entry._context))), 4, WRITE, new_id())
+        before = b"".join((self._name, text(api.REMOVE_REQUEST_KEY, entry.key_bytes), text(api.REMOVE_REQUEST_CONTEXT, entry._context)))
+        request = Try(b"remove", self.table, before, api.REMOVE_REQUEST_OPTIONS, WRITE, new_id())
         good = yield from self.core.call(request, entry.key_bytes, limits)
-        entry._versions, entry._value, entry._context = [], NOT_YET, good.get(2, b"")
-        return bool(good.get(4)) or bool(request.landed)
+        entry._versions, entry._value, entry._context = [], NOT_YET, good.get(api.REMOVE_RESPONSE_CONTEXT, b"")
+        return bool(good.get(api.REMOVE_RESPONSE_FOUND)) or bool(request.landed)
 
     # Many keys.
 
-    def parts(self, name: bytes, items: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, Fields], Dict[int, AshlarError]]]:
+    def parts(self, batch: Batch, items: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, Fields], Dict[int, AshlarError]]]:
         """Sends (key, its bytes in the list) in as many calls as the node's limits want. Failed items are asked for again, alone.
 
         Gives the answers and the errors by the places of the items. Each part has the whole time: there may be any number of them.
         """
-        kind, structs = (READ, False) if name == b"multi_get" else (WRITE, True)
+        kind = batch.kind
         limits = limits if kind else reading(limits)
         rid, left, at = new_id() if kind else b"", list(range(len(items))), 0
         found: Dict[int, Fields] = {}
@@ -194,9 +235,9 @@ class Calls(Generic[V]):
                     break
                 part.append(place)
             at += len(part)
-            wanted = codec.listed(2, codec.STRUCT if structs else codec.BYTES, [items[place][1] for place in part])
+            wanted = codec.listed(batch.wanted, codec.STRUCT if kind else codec.BYTES, [items[place][1] for place in part])
             try:
-                good = yield from self.core.call(Try(name, self.table, self._name + wanted, 3, kind, rid), None, limits)
+                good = yield from self.core.call(Try(batch.call, self.table, self._name + wanted, batch.options, kind, rid), None, limits)
             except AshlarError as why:
                 if len(part) == len(items) and not failed:
                     raise
@@ -204,15 +245,15 @@ class Calls(Generic[V]):
                 failed.update({place: Unavailable("not sent") for place in left[at:] if place not in failed})
                 break
             again, pause = [], 0.0
-            for place, item in zip(part, good[2]):
-                if item.get(1) == 1:
+            for place, item in zip(part, good[batch.items]):
+                if item.get(batch.status) == api.STATUS_OK:
                     found[place] = item
                     failed.pop(place, None)
                     continue
-                passing, failed[place] = item_error(item, kind, place in failed and isinstance(failed[place], OutcomeUnknown))
+                passing, failed[place] = item_error(item, batch, place in failed and isinstance(failed[place], OutcomeUnknown))
                 if passing and not (isinstance(failed[place], OutcomeUnknown) and self.core.latest_wins.get(self.table)):
                     again.append(place)
-                    pause = max(pause, (item.get(9 if kind == READ else 8) or 0) / 1000)
+                    pause = max(pause, (item.get(batch.after) or 0) / 1000)
             if again:
                 progress = len(again) < len(part)  # as with a full answer: the rest fits into the next
                 pause = pause if progress else max(pause, 0.05)
@@ -225,22 +266,24 @@ class Calls(Generic[V]):
 
     def get_many(self, keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[List[Entry[V]]]:
         wanted = [(raw, len(raw).to_bytes(4, "big") + raw) for raw in map(key_bytes, keys)]
-        found, failed = yield from self.parts(b"multi_get", wanted, self.limits(timeout, consistency))
+        found, failed = yield from self.parts(MULTI_GET, wanted, self.limits(timeout, consistency))
         if failed:
             raise summary({wanted[place][0]: why for place, why in failed.items()}, len(wanted))
-        return [Entry(self, key, found[place].get(3) or [], found[place].get(4, b"")) for place, (key, _) in enumerate(wanted)]
+        return [Entry(self, key, found[place].get(api.MULTI_GET_ITEM_VALUES) or [], found[place].get(api.MULTI_GET_ITEM_CONTEXT, b""))
+                for place, (key, _) in enumerate(wanted)]
 
     def put_many(self, items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
         data = {key_bytes(key): self.dump(value) for key, value in pairs}
-        limits, life = self.limits(timeout, consistency), b"" if ttl is None else i64(5, ttl_seconds(ttl))
+        limits, life = self.limits(timeout, consistency), b"" if ttl is None else i64(api.PUT_ITEM_TTL_S, ttl_seconds(ttl))
         keys = [(key, len(key).to_bytes(4, "big") + key) for key in data]
         if keys:
             yield from self.ready(keys[0][0], limits)
-        read, unread = yield from self.parts(b"multi_get", keys, limits)
-        wanted = [(key, b"".join((text(1, key), text(2, data[key]), text(3, read[place].get(4, b"")), life, b"\0")))
+        read, unread = yield from self.parts(MULTI_GET, keys, limits)
+        wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]),
+                                  text(api.PUT_ITEM_CONTEXT, read[place].get(api.MULTI_GET_ITEM_CONTEXT, b"")), life, b"\0")))
                   for place, (key, _) in enumerate(keys) if place in read]
-        _, unwritten = yield from self.parts(b"multi_put", wanted, self.limits(timeout, consistency))
+        _, unwritten = yield from self.parts(MULTI_PUT, wanted, self.limits(timeout, consistency))
         if unread or unwritten:
             raise summary({**{keys[place][0]: why for place, why in unread.items()},
                            **{wanted[place][0]: why for place, why in unwritten.items()}}, len(keys))
@@ -266,9 +309,11 @@ class Calls(Generic[V]):
     def page(self, prefix: bytes, page: bytes, timeout: Optional[float], consistency: Optional[Consistency],
              keys_only: bool = False) -> Steps[Tuple[List[Entry[V]], bytes]]:
         """Some entries, and where the next ones begin; no bytes: these were the last."""
-        before = self._name + (text(2, page) if page else b"") + i32(3, 0) + (text(4, prefix) if prefix else b"") + (flag(6, True) if keys_only else b"")
-        good = yield from self.core.call(Try(b"scan", self.table, before, 7), None, reading(self.limits(timeout, consistency)))
-        return [Entry(self, one[1], one.get(2) or [], one.get(3, b"")) for one in good.get(2) or []], good.get(3, b"")
+        before = b"".join((self._name, text(api.SCAN_REQUEST_PAGE, page) if page else b"", i32(api.SCAN_REQUEST_LIMIT, 0),
+                           text(api.SCAN_REQUEST_PREFIX, prefix) if prefix else b"", flag(api.SCAN_REQUEST_KEYS_ONLY, True) if keys_only else b""))
+        good = yield from self.core.call(Try(b"scan", self.table, before, api.SCAN_REQUEST_OPTIONS), None, reading(self.limits(timeout, consistency)))
+        return [Entry(self, one[api.SCAN_ENTRY_KEY], one.get(api.SCAN_ENTRY_VALUES) or [], one.get(api.SCAN_ENTRY_CONTEXT, b""))
+                for one in good.get(api.SCAN_RESPONSE_ENTRIES) or []], good.get(api.SCAN_RESPONSE_PAGE, b"")
 
     # Values that merge.
 
@@ -277,9 +322,10 @@ class Calls(Generic[V]):
         if not 1 <= len(steps) <= 100:
             raise Rejected(f"{len(steps)} steps at once: a node takes 1 to 100")
         raw = key_bytes(key)
-        before = b"".join((self._name, text(2, raw), text(3, MARK + varint(len(steps)) + b"".join(steps)), i64(6, 0)))
-        good = yield from self.core.call(Try(b"put", self.table, before, 7, OPERATION, new_id(), flag(8, True)), raw, limits)
-        total: Optional[int] = good.get(4)
+        before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, MARK + varint(len(steps)) + b"".join(steps)), i64(PUT.ttl, 0)))
+        request = Try(b"put", self.table, before, PUT.options, OPERATION, new_id(), flag(api.PUT_REQUEST_OPERATION, True))
+        good = yield from self.core.call(request, raw, limits)
+        total: Optional[int] = good.get(api.PUT_RESPONSE_SUM)
         return total
 
     def add(self, key: Key, amount: int, path: Path, limits: Limits) -> Steps[int]:
@@ -297,7 +343,7 @@ class Calls(Generic[V]):
         must hear that something is written."""
         entry = yield from self.read(key_bytes(key), limits, kind=end_of)
         found, whole = entry._versions, "map" if path else kind
-        other = [kind for kind in (one.get(5, b"plain").decode() for one in found) if kind != whole]
+        other = [kind for kind in (one.get(api.VERSION_VALUE_KIND, b"plain").decode() for one in found) if kind != whole]
         if other or len(found) > 1:
             raise Rejected(f"the key holds {' and '.join(other) or 'several values'}, no {whole}")
         if not found:
@@ -322,14 +368,14 @@ def checked(timeout: float) -> float:
     return timeout
 
 
-def item_error(item: Fields, kind: int, unknown: bool) -> Tuple[bool, AshlarError]:
+def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarError]:
     """Of a failed item: whether it may be sent again, and what it becomes if that does not help."""
-    code, why = item.get(5 if kind else 6, 0), item.get(6 if kind else 7, b"").decode(errors="replace")
-    safe = item.get(7 if kind else 8, False)
-    passing = code in (2, 3, 4, 7, 8, 12)
-    if unknown or kind and item.get(9, not safe):
+    code, why = item.get(batch.code, 0), item.get(batch.detail, b"").decode(errors="replace")
+    safe = item.get(batch.safe, False)
+    passing = code in LATER or code in ELSEWHERE
+    if unknown or batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, not safe):
         return passing, OutcomeUnknown(why, code)
-    return passing, Unavailable(why, code) if passing or code == 6 else Rejected(why, code)
+    return passing, Unavailable(why, code) if passing or code == NO_SPACE else Rejected(why, code)
 
 
 def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:

@@ -1,12 +1,14 @@
 """Framed binary Thrift, as much of it as the client API needs.
 
 A request is written field by field, in the order of their numbers. An answer is read into dicts {field number: value}, whatever
-fields a newer node adds.
+fields a newer node adds. _api.py names the numbers of Ashlar's fields; those in this file are Thrift's own.
 """
 from __future__ import annotations
 
 import struct
 from typing import Any, Dict, Optional, Tuple
+
+from . import _api as api
 
 Fields = Dict[int, Any]
 
@@ -110,6 +112,17 @@ def _struct(data: bytes, at: int) -> Tuple[Fields, int]:
             return out, at + 1
 
 
+def failure(code: int, detail: bytes, safe: bool) -> Fields:
+    """A StoreError that no node has sent."""
+    return {api.STORE_ERROR_ERROR_CODE: code, api.STORE_ERROR_DETAIL: detail, api.STORE_ERROR_RETRY_SAFE: safe}
+
+
+def refusal(bad: Fields) -> Tuple[int, str, bool]:
+    """Of a StoreError: its code, its sentence, and whether a write may have been made. Nodes before 0.3.0 do not say that."""
+    return (bad[api.STORE_ERROR_ERROR_CODE], bad.get(api.STORE_ERROR_DETAIL, b"").decode(errors="replace"),
+            bool(bad.get(api.STORE_ERROR_MAY_HAVE_LANDED, not bad.get(api.STORE_ERROR_RETRY_SAFE))))
+
+
 def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]]:
     """(the response, None) or (None, the StoreError). `data` is a frame without its length. Anything else raises BadFrame."""
     try:
@@ -122,7 +135,7 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
     if end != len(data):
         raise BadFrame("a damaged answer")
     if data[3] == 3:  # Thrift's own exception: the node does not know the call
-        return None, {1: 10, 2: result.get(1, b"") + b": the node is older than this call", 3: True}
+        return None, failure(api.ERROR_UNSUPPORTED, result.get(1, b"") + b": the node is older than this call", True)
     good, bad = result.get(0), result.get(1)
     if not isinstance(good if bad is None else bad, dict):
         raise BadFrame("an answer without a result")

@@ -6,6 +6,7 @@ import time
 from datetime import datetime, timedelta, timezone
 from typing import TYPE_CHECKING, Any, Dict, Generic, List, Optional, Tuple, TypeVar, Union
 
+from . import _api as api
 from .errors import Rejected
 
 if TYPE_CHECKING:
@@ -14,7 +15,7 @@ if TYPE_CHECKING:
 V = TypeVar("V")
 W = TypeVar("W")
 Ttl = Union[int, float, timedelta]
-VALUE, WRITTEN, EXPIRES = 1, 2, 3  # fields of a VersionValue
+VALUE, WRITTEN, EXPIRES = api.VERSION_VALUE_VALUE, api.VERSION_VALUE_WRITTEN_US, api.VERSION_VALUE_EXPIRES_US
 NOT_YET: Any = object()
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 

@@ -11,7 +11,8 @@ import time
 import zlib
 from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 
-from . import _codec as codec
+from . import _api as api, _codec as codec
+from ._calls import MULTI_GET, MULTI_PUT, TABLE, Batch
 from ._codec import Fields
 from ._memory_merging import Leaves, Refused, changed, kind_of, shown, steps_of
 from ._values import MARK
@@ -32,8 +33,9 @@ class Version:
 
     def fields(self, with_value: bool) -> Fields:
         value = shown(self.leaves) if self.leaves else self.value
-        out = {1: value if with_value else b"", 2: self.written, 5: kind_of(self.leaves).encode() if self.leaves else b"plain"}
-        return {**out, 3: self.expires} if self.expires else out
+        out = {api.VERSION_VALUE_VALUE: value if with_value else b"", api.VERSION_VALUE_WRITTEN_US: self.written,
+               api.VERSION_VALUE_KIND: kind_of(self.leaves).encode() if self.leaves else b"plain"}
+        return {**out, api.VERSION_VALUE_EXPIRES_US: self.expires} if self.expires else out
 
 
 class Cell:
@@ -61,12 +63,12 @@ def seen(context: bytes) -> Callable[[int], bool]:
     return lambda number: number <= last and number not in unseen
 
 
-def each(work: Callable[[Any], Fields], item: Any, at: int) -> Fields:
-    """An item of a batch stands for itself. `at`: where its answer has an error."""
+def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
+    """An item of a batch stands for itself."""
     try:
-        return {1: 1, **work(item)}
+        return {at.status: api.STATUS_OK, **work(item)}
     except Refused as why:
-        return {1: 2, at: why.code, at + 1: str(why).encode(), at + 2: True}
+        return {at.status: api.STATUS_FAILED, at.code: why.code, at.detail: str(why).encode(), at.safe: True}
 
 
 class Table:
@@ -93,19 +95,20 @@ class Place:
             try:
                 return getattr(self, frame[12:end].decode())(wanted), None
             except Refused as why:
-                return None, {1: why.code, 2: str(why).encode(), 3: True, 6: False}
+                return None, codec.failure(why.code, str(why).encode(), True)
 
     def table(self, wanted: Fields) -> Table:
-        name = wanted[1].decode()
+        name = wanted[TABLE].decode()
         if name not in self.tables:
             raise Refused(NOT_FOUND, f"there is no table {name}: create_table(\"{name}\") makes it")
         return self.tables[name]
 
-    def entry(self, wanted: Fields) -> Tuple[Table, bytes]:
-        table, key = self.table(wanted), wanted[2]
+    def entry(self, wanted: Fields, at: int, value: bytes = b"") -> Tuple[Table, bytes]:
+        """`at`: where the request has its key."""
+        table, key = self.table(wanted), wanted[at]
         if not key:
             raise Refused(INVALID_REQUEST, "the key is empty; a key has at least 1 byte")
-        if len(key) + len(wanted.get(3, b"")) > ENTRY_MAX:
+        if len(key) + len(value) > ENTRY_MAX:
             raise Refused(INVALID_REQUEST, f"key and value have more than {ENTRY_MAX} bytes")
         return table, key
 
@@ -120,18 +123,19 @@ class Place:
         return {}
 
     def create_table(self, wanted: Fields) -> Fields:
-        name, resolver = wanted[1].decode(), wanted.get(4, b"").decode()
+        name, resolver = wanted[api.CREATE_TABLE_REQUEST_NAME].decode(), wanted.get(api.CREATE_TABLE_REQUEST_RESOLVER, b"").decode()
         if name in self.tables:
             raise Refused(CONFLICT, f"the table {name} is there")
         if resolver not in RESOLVERS:
             raise Refused(INVALID_REQUEST, f"there is no resolver {resolver}: {', '.join(RESOLVERS[1:])}")
-        self.tables[name] = Table(resolver, wanted.get(6, 0))
-        return {1: 1}
+        self.tables[name] = Table(resolver, wanted.get(api.CREATE_TABLE_REQUEST_TTL_S, 0))
+        return {api.CREATE_TABLE_RESPONSE_STATUS: api.STATUS_OK}
 
     def get(self, wanted: Fields) -> Fields:
-        table, key = self.entry(wanted)
+        table, key = self.entry(wanted, api.GET_REQUEST_KEY)
         cell = table.cells.get(key) or Cell()
-        return {2: [one.fields(not wanted.get(4)) for one in cell.alive()], 3: cell.context(), 5: table.resolver == "last_write_wins"}
+        return {api.GET_RESPONSE_VALUES: [one.fields(not wanted.get(api.GET_REQUEST_WITHOUT_VALUES)) for one in cell.alive()],
+                api.GET_RESPONSE_CONTEXT: cell.context(), api.GET_RESPONSE_LATEST_WINS: table.resolver == "last_write_wins"}
 
     def end(self, table: Table, ttl: Optional[int], expires: Optional[int]) -> int:
         now = int(time.time() * 1e6)
@@ -150,12 +154,14 @@ class Place:
         return cell.context(made)
 
     def put(self, wanted: Fields) -> Fields:
-        (table, key), value = self.entry(wanted), wanted[3]
+        value = wanted[api.PUT_REQUEST_VALUE]
+        table, key = self.entry(wanted, api.PUT_REQUEST_KEY, value)
         if table.resolver == "crdt" and value.startswith(MARK):
             return self.operate(table, key, value)
-        if wanted.get(8):
+        if wanted.get(api.PUT_REQUEST_OPERATION):
             raise Refused(INVALID_REQUEST, "the table's values do not merge: create_table(..., resolver=\"crdt\") makes one whose do")
-        return {2: self.write(table, key, value, wanted.get(4, b""), self.end(table, wanted.get(6), wanted.get(9)))}
+        end = self.end(table, wanted.get(api.PUT_REQUEST_TTL_S), wanted.get(api.PUT_REQUEST_EXPIRES_US))
+        return {api.PUT_RESPONSE_CONTEXT: self.write(table, key, value, wanted.get(api.PUT_REQUEST_CONTEXT, b""), end)}
 
     def operate(self, table: Table, key: bytes, value: bytes) -> Fields:
         cell, steps = table.cell(key), steps_of(value)
@@ -165,20 +171,21 @@ class Place:
         leaves = changed(merging[0] if merging else {}, steps, cell.last + 1)
         cell.last += 1
         cell.versions = [Version(cell.last, b"", self.now(), 0, leaves)] if leaves else []
-        out: Fields = {2: cell.context()}
-        return {**out, 4: json.loads(shown(leaves))} if kind_of(leaves) == "counter" else out
+        out: Fields = {api.PUT_RESPONSE_CONTEXT: cell.context()}
+        return {**out, api.PUT_RESPONSE_SUM: json.loads(shown(leaves))} if kind_of(leaves) == "counter" else out
 
     def put_if(self, wanted: Fields) -> Fields:
-        (table, key), expected = self.entry(wanted), wanted.get(4, b"")
+        value, expected = wanted[api.PUT_IF_REQUEST_VALUE], wanted.get(api.PUT_IF_REQUEST_EXPECTED, b"")
+        table, key = self.entry(wanted, api.PUT_IF_REQUEST_KEY, value)
         cell = table.cell(key)
-        end = self.end(table, wanted.get(5), wanted.get(7))
+        end = self.end(table, wanted.get(api.PUT_IF_REQUEST_TTL_S), wanted.get(api.PUT_IF_REQUEST_EXPIRES_US))
         if cell.alive() and expected != cell.context() or expected and expected != cell.context():
-            return {2: False, 3: cell.context()}
-        return {2: True, 3: self.write(table, key, wanted[3], cell.context(), end)}
+            return {api.PUT_IF_RESPONSE_STORED: False, api.PUT_IF_RESPONSE_CONTEXT: cell.context()}
+        return {api.PUT_IF_RESPONSE_STORED: True, api.PUT_IF_RESPONSE_CONTEXT: self.write(table, key, value, cell.context(), end)}
 
     def remove(self, wanted: Fields) -> Fields:
-        table, key = self.entry({**wanted, 3: b""})
-        cell, known = table.cell(key), seen(wanted.get(3, b""))
+        table, key = self.entry(wanted, api.REMOVE_REQUEST_KEY)
+        cell, known = table.cell(key), seen(wanted.get(api.REMOVE_REQUEST_CONTEXT, b""))
         was = bool(cell.alive())
         left = []
         for one in cell.versions:
@@ -189,28 +196,30 @@ class Place:
                 left.append(one)
         cell.last += 1
         cell.versions = left
-        return {2: cell.context(), 4: was}
+        return {api.REMOVE_RESPONSE_CONTEXT: cell.context(), api.REMOVE_RESPONSE_FOUND: was}
 
     def multi_get(self, wanted: Fields) -> Fields:
         def one(key: bytes) -> Fields:
-            found = self.get({1: wanted[1], 2: key})
-            return {3: found[2], 4: found[3]}
+            found = self.get({TABLE: wanted[TABLE], api.GET_REQUEST_KEY: key})
+            return {api.MULTI_GET_ITEM_VALUES: found[api.GET_RESPONSE_VALUES], api.MULTI_GET_ITEM_CONTEXT: found[api.GET_RESPONSE_CONTEXT]}
         self.table(wanted)
-        return {2: [{2: key, **each(one, key, 6)} for key in wanted[2]]}
+        return {MULTI_GET.items: [each(one, key, MULTI_GET) for key in wanted[MULTI_GET.wanted]]}
 
     def multi_put(self, wanted: Fields) -> Fields:
         def one(item: Fields) -> Fields:
-            life = {6: item[5]} if 5 in item else {}
-            return {3: self.put({1: wanted[1], 2: item[1], 3: item[2], 4: item.get(3, b""), **life})[2]}
+            made = self.put({TABLE: wanted[TABLE], api.PUT_REQUEST_KEY: item[api.PUT_ITEM_KEY], api.PUT_REQUEST_VALUE: item[api.PUT_ITEM_VALUE],
+                             api.PUT_REQUEST_CONTEXT: item.get(api.PUT_ITEM_CONTEXT, b""), api.PUT_REQUEST_TTL_S: item.get(api.PUT_ITEM_TTL_S)})
+            return {api.MULTI_PUT_ITEM_CONTEXT: made[api.PUT_RESPONSE_CONTEXT]}
         self.table(wanted)
-        return {2: [{2: item[1], **each(one, item, 5)} for item in wanted[2]]}
+        return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}
 
     def scan(self, wanted: Fields) -> Fields:
-        cells = self.table(wanted).cells
+        cells, prefix = self.table(wanted).cells, wanted.get(api.SCAN_REQUEST_PREFIX, b"")
+        with_values = not wanted.get(api.SCAN_REQUEST_KEYS_ONLY)
         # In no order that means something, as on nodes.
-        keys: Iterator[bytes] = iter(sorted((key for key in cells if key.startswith(wanted.get(4, b""))), key=zlib.crc32))
-        return {2: [{1: key, 2: [one.fields(not wanted.get(6)) for one in cells[key].versions], 3: cells[key].context()}
-                    for key in keys if cells[key].alive()]}
+        keys: Iterator[bytes] = iter(sorted((key for key in cells if key.startswith(prefix)), key=zlib.crc32))
+        return {api.SCAN_RESPONSE_ENTRIES: [{api.SCAN_ENTRY_KEY: key, api.SCAN_ENTRY_VALUES: [one.fields(with_values) for one in cells[key].versions],
+                                             api.SCAN_ENTRY_CONTEXT: cells[key].context()} for key in keys if cells[key].alive()]}
 
 
 PLACES: Dict[str, Place] = {}

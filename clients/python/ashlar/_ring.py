@@ -6,6 +6,7 @@ import copy
 import random
 from typing import Dict, List, Mapping, Optional, Sequence
 
+from . import _api as api
 from ._codec import Fields
 from ._token import token
 
@@ -30,22 +31,22 @@ class Ring:
 
     def __init__(self, seeds: Sequence[str], answer: Optional[Fields] = None, centre: str = "", reached: Optional[Mapping[str, str]] = None) -> None:
         answer = answer or {}
-        members: List[Fields] = answer.get(4) or []
-        self.epoch: int = answer.get(2, 0)
-        self.addresses: int = answer.get(6, 0)
-        self.partitioner = text(answer.get(3))
-        told = [text(one.get(2)) for one in members]
+        members: List[Fields] = answer.get(api.RING_RESPONSE_MEMBERS) or []
+        self.epoch: int = answer.get(api.RING_RESPONSE_EPOCH, 0)
+        self.addresses: int = answer.get(api.RING_RESPONSE_ADDRESSES, 0)
+        self.partitioner = text(answer.get(api.RING_RESPONSE_PARTITIONER))
+        told = [text(one.get(api.RING_MEMBER_ADDRESS)) for one in members]
         if reached:
             told = [reached_at(one, reached) for one in told]
         usable = [at for at, one in enumerate(told) if readable(one)]
         self.nodes: List[str] = list(dict.fromkeys(told[at] for at in usable))
-        near = {told[at] for at in usable if text(members[at].get(3)) == centre}
+        near = {told[at] for at in usable if text(members[at].get(api.RING_MEMBER_DATACENTRE)) == centre}
         self._near = near if len(near) < len(self.nodes) else set()
         self._firsts: List[int] = []
         self._owners: List[str] = []
-        claims: List[Fields] = answer.get(5) or []
+        claims: List[Fields] = answer.get(api.RING_RESPONSE_CLAIMS) or []
         for one in claims:
-            owner, first = one.get(2, 0), text(one.get(1))
+            owner, first = one.get(api.RING_CLAIM_OWNER, 0), text(one.get(api.RING_CLAIM_FIRST))
             try:
                 if 0 <= owner < len(told) and readable(told[owner]):
                     self._firsts.append(int(first, 16))

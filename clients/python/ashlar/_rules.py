@@ -10,7 +10,7 @@ import threading
 import time
 from typing import Any, Callable, Dict, Generator, List, Mapping, NamedTuple, Optional, Sequence, Set, Tuple, TypeVar, Union
 
-from . import _codec as codec
+from . import _api as api, _codec as codec
 from ._codec import Fields
 from ._nodes import NEVER, PATIENCE, Nodes, log
 from ._ring import Ring, text
@@ -24,8 +24,9 @@ REPEATS = 1000.0      # that a store may have under way or behind it without a s
 LATER_MIN, LATER_MAX = 1.0, 60.0  # seconds until a ring that is not whole is asked for again
 TOO_LATE = "its time was over before it could be sent"
 TAIL = 0.1            # seconds that an answer may take to travel, beyond what the node was told
-HELLO = codec.text(1, b"ashlar-python " + VERSION.encode()) + codec.i32(2, 6)
-ACHIEVED = {b"get": 4, b"scan": 4, b"put_if": 4, b"put": 3, b"remove": 3}  # the field of the answer that has the ring's epoch
+HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
+ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
+            b"put": api.PUT_RESPONSE_ACHIEVED, b"remove": api.REMOVE_RESPONSE_ACHIEVED}  # the field of the answer that has the ring's epoch
 
 
 class Event(NamedTuple):
@@ -94,7 +95,7 @@ class Try:
         """The node hears less time than the socket waits: what it says in the end arrives."""
         if not self.place:
             return codec.frame(self.name, self.number, self.before)
-        left = codec.i32(2, int(max(span - TAIL, 0.8 * span) * 1000) or 1)
+        left = codec.i32(api.REQUEST_OPTIONS_TIMEOUT_MS, int(max(span - TAIL, 0.8 * span) * 1000) or 1)
         return codec.frame(self.name, self.number, self.before, b"\x0c\0", bytes((self.place,)), self.level, left, self.rid, self.trace,
                            b"\0", self.after)
 
@@ -142,12 +143,13 @@ class Core(Nodes):
             self.resting.pop(node, None)
         self.silent.pop(node, None)
         if bad:
-            raise Lost(bad.get(2, b"").decode(errors="replace"), False, failure=bad)
+            raise Lost(codec.refusal(bad)[1], False, failure=bad)
         assert good is not None
-        if not good.get(6):
+        if not good.get(api.HELLO_RESPONSE_EPOCH):
             raise Lost("the node is in no ring yet", False)
-        self.batch_max, self.frame_max = good.get(8) or self.batch_max, good.get(11) or self.frame_max
-        self.first = self.first or good.get(5, b"")
+        self.batch_max = good.get(api.HELLO_RESPONSE_BATCH_MAX) or self.batch_max
+        self.frame_max = good.get(api.HELLO_RESPONSE_FRAME_BYTES_MAX) or self.frame_max
+        self.first = self.first or good.get(api.HELLO_RESPONSE_NODE, b"")
 
     # Calls.
 
@@ -182,7 +184,7 @@ class Core(Nodes):
                 good, bad = yield request
             except Lost as lost:
                 bad, sentence = lost.failure, str(lost)
-                good, code = None, bad[1] if bad else -1
+                good, code = None, bad[api.STORE_ERROR_ERROR_CODE] if bad else -1
                 if request.kind and lost.sent:
                     request.landed = request.landed or node
                 if type(lost) is Elsewhere:
@@ -199,10 +201,10 @@ class Core(Nodes):
                     walk = walk[:turn + 1] + sorted(walk[turn + 1:], key=lambda one: one not in self.known)
             else:
                 if bad:
-                    code, sentence = bad[1], bad.get(2, b"").decode(errors="replace")
+                    code, sentence, landed = codec.refusal(bad)
                     if code == NOT_FOUND and self.new_tables.get(request.table, 0.0) > now:
                         code = UNAVAILABLE
-                    if request.kind and bad.get(6, not bad.get(3)):
+                    if request.kind and landed:
                         request.landed = request.landed or node
             if self.on_call:
                 self.on_call(Event(request.name.decode(), request.table, node, len(tries) + 1, self.clock() - request.began, code,
@@ -213,7 +215,7 @@ class Core(Nodes):
                 if self.budget < REPEATS:
                     self.budget += 0.1
                 achieved = good.get(ACHIEVED.get(request.name, 0))
-                if now >= self.again or achieved and achieved.get(7, 0) > self.ring.epoch > 0:
+                if now >= self.again or achieved and achieved.get(api.ACHIEVED_EPOCH, 0) > self.ring.epoch > 0:
                     yield from self.renew(node, end, request.kind)
                 return good
             tries.append((node, sentence))
@@ -222,7 +224,7 @@ class Core(Nodes):
                 self.look_again()
             if code in LATER or turn >= len(walk) or request.landed and request.kind == OPERATION and turn > 1:
                 wait, pause = random.uniform(0, pause), min(pause * 2, 1.0)
-            told = (bad.get(4) or 0) / 1000 if bad else 0.0
+            told = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0
             left = end - self.clock()
             if left > TAIL:
                 wait = min(wait, left - TAIL)  # time for one more try
@@ -260,7 +262,7 @@ class Core(Nodes):
 
     def traced(self) -> bytes:
         parent = self.trace() if self.trace else None
-        return codec.text(5, parent.encode()) if parent else b""
+        return codec.text(api.REQUEST_OPTIONS_TRACEPARENT, parent.encode()) if parent else b""
 
     # The ring.
 
@@ -293,8 +295,8 @@ class Core(Nodes):
             return
         again, self.again = self.again, NEVER
         try:
-            known = codec.i64(1, self.ring.epoch) + codec.i64(2, self.ring.addresses) if self.ring.whole else b""
-            request = Try(b"ring", "", known, 0, kind)
+            known = codec.i64(api.RING_REQUEST_EPOCH, self.ring.epoch) + codec.i64(api.RING_REQUEST_ADDRESSES, self.ring.addresses)
+            request = Try(b"ring", "", known if self.ring.whole else b"", 0, kind)
             request.node, request.number, request.began, request.span, request.whole, request.end = (
                 node, next(self.numbers) & 0x7FFFFFFF, began, span, max(self.timeout / 4, PATIENCE) + TAIL, end)
             good, _ = yield request
@@ -306,9 +308,10 @@ class Core(Nodes):
             self.learning = 0.0
 
     def take(self, answer: Fields) -> None:
-        if answer.get(4) and answer.get(2, 0) >= self.ring.epoch:  # else nothing has changed, or the node is behind
+        members = answer.get(api.RING_RESPONSE_MEMBERS)
+        if members and answer.get(api.RING_RESPONSE_EPOCH, 0) >= self.ring.epoch:  # else nothing has changed, or the node is behind
             if not self.centre:
-                self.centre = next((text(one.get(3)) for one in answer[4] if one.get(1) == self.first), "")
+                self.centre = next((text(one.get(api.RING_MEMBER_DATACENTRE)) for one in members if one.get(api.RING_MEMBER_NODE) == self.first), "")
             before, self.ring = self.ring, Ring(self.seeds, answer, self.centre, self.reached)
             self.left(set(before.nodes) - set(self.ring.nodes))
             if before.epoch and before.epoch != self.ring.epoch:

@@ -5,13 +5,14 @@ import base64
 import json
 from typing import Any, Callable, Dict, List, Optional, Protocol, Tuple, TypeVar, Union
 
-from . import _codec as codec
+from . import _api as api, _codec as codec
 from .errors import Rejected
 
 V = TypeVar("V")
 Key = Union[str, bytes]
 Consistency = Union[str, int]
-LEVELS = {"one": 2, "two": 3, "three": 4, "quorum": 5, "all": 6, "local_one": 7, "local_quorum": 8, "each_quorum": 9, "any": 10}
+LEVELS = {"one": api.LEVEL_ONE, "two": api.LEVEL_TWO, "three": api.LEVEL_THREE, "quorum": api.LEVEL_QUORUM, "all": api.LEVEL_ALL,
+          "local_one": api.LEVEL_LOCAL_ONE, "local_quorum": api.LEVEL_LOCAL_QUORUM, "each_quorum": api.LEVEL_EACH_QUORUM, "any": api.LEVEL_ANY}
 ANY_MERGE = Callable[[List[Any]], Any]
 
 
@@ -38,9 +39,10 @@ def level(consistency: Optional[Consistency]) -> bytes:
     if consistency is None:
         return b""
     if isinstance(consistency, int) and not isinstance(consistency, bool) and consistency > 0:
-        return codec.nested(1, codec.i32(1, 1), codec.i32(2, consistency))
+        return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, api.LEVEL_COUNT),
+                            codec.i32(api.CONSISTENCY_REPLICAS, consistency))
     if consistency in LEVELS:
-        return codec.nested(1, codec.i32(1, LEVELS[str(consistency)]))
+        return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, LEVELS[str(consistency)]))
     raise Rejected(f"consistency is {consistency!r}: give the number of replicas that must answer, or one of {', '.join(LEVELS)}")
 
 

@@ -3,12 +3,24 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Dict, List, Sequence, Tuple
 
+from . import _api as api
+
 if TYPE_CHECKING:
     from ._entry import Entry
 
 # What the numbers mean is in ashlar.thrift, at ERROR_*.
-INVALID_REQUEST, UNAVAILABLE, TIMED_OUT, OVERLOADED, NOT_AUTHORIZED, NO_SPACE = 1, 2, 3, 4, 5, 6
-IO, CORRUPT, CONFLICT, UNSUPPORTED, NOT_FOUND, CLOSED = 7, 8, 9, 10, 11, 12
+INVALID_REQUEST = api.ERROR_INVALID_REQUEST
+UNAVAILABLE = api.ERROR_UNAVAILABLE
+TIMED_OUT = api.ERROR_TIMED_OUT
+OVERLOADED = api.ERROR_OVERLOADED
+NOT_AUTHORIZED = api.ERROR_NOT_AUTHORIZED
+NO_SPACE = api.ERROR_NO_SPACE
+IO = api.ERROR_IO
+CORRUPT = api.ERROR_CORRUPT
+CONFLICT = api.ERROR_CONFLICT
+UNSUPPORTED = api.ERROR_UNSUPPORTED
+NOT_FOUND = api.ERROR_NOT_FOUND
+CLOSED = api.ERROR_CLOSED
 
 
 class AshlarError(Exception):
