@@ -95,13 +95,15 @@ const (
 	putIfResponseContext  = 3
 	putIfResponseAchieved = 4
 
-	putItemKey     = 1
-	putItemValue   = 2
-	putItemContext = 3
-	putItemTtlS    = 5
+	putItemKey       = 1
+	putItemValue     = 2
+	putItemContext   = 3
+	putItemOverwrite = 4
+	putItemTtlS      = 5
 
 	putRequestValue     = 3
 	putRequestContext   = 4
+	putRequestOverwrite = 5
 	putRequestTtlS      = 6
 	putRequestOptions   = 7
 	putRequestOperation = 8

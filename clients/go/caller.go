@@ -17,6 +17,7 @@ const (
 	pauseMax   = time.Second
 	tryMin     = 250 * time.Millisecond
 	callMax    = time.Minute
+	unreadFor  = time.Minute // until a write tries again to read a table that it may not
 	logPause   = time.Minute // between two lines about a node
 )
 
@@ -34,6 +35,7 @@ type request struct {
 	after       func(w *writer)           // those behind it
 	write       bool
 	operation   bool   // on a value that merges: only the node that may have taken it knows it again
+	overwrites  bool   // whatever is there: a repeat could replace what others wrote since the first try
 	id          []byte // by which nodes know a write again; none: one is made
 }
 
@@ -90,6 +92,7 @@ type caller struct {
 	close   context.CancelFunc
 	told    sync.Map // address: when something was logged about it
 	wins    sync.Map // table: whether the latest write wins there, as its gets tell
+	unread  sync.Map // table that this program may not read: until when its writes do not try
 	made    sync.Map // table that this program has made: until when a node may not have heard of it
 }
 
@@ -147,6 +150,21 @@ func newID() ([]byte, error) {
 func (c *caller) latestWins(table string) bool {
 	wins, _ := c.wins.Load(table)
 	return wins == true
+}
+
+// mayNotRead tells whether a read before a write was refused lately.
+func (c *caller) mayNotRead(table string) bool {
+	until, is := c.unread.Load(table)
+	return is && time.Now().Before(until.(time.Time))
+}
+
+// refusesReads tells whether this error of a read before a write is for lack of the right, and remembers that.
+func (c *caller) refusesReads(table string, err error) bool {
+	if !errors.Is(err, ErrNotAuthorized) {
+		return false
+	}
+	c.unread.Store(table, time.Now().Add(unreadFor))
+	return true
 }
 
 func (c *caller) pause(l *limit, wait time.Duration) error {

@@ -10,6 +10,8 @@ import (
 var (
 	// ErrRejected: it can never succeed as it is. Show the error to a person.
 	ErrRejected = errors.New("rejected")
+	// ErrNotAuthorized: the program's user lacks a right or a certificate, and the text says which. It is ErrRejected, too.
+	ErrNotAuthorized = errors.New("not authorized")
 	// ErrUnavailable: nothing was written; it may succeed later.
 	ErrUnavailable = errors.New("unavailable")
 	// ErrOutcomeUnknown: the write may be there, or come yet. Read the key, or put it again.
@@ -82,7 +84,9 @@ func (e *Error) Error() string {
 }
 
 // Is tells what the error means: see ErrRejected and the others.
-func (e *Error) Is(target error) bool { return target == e.kind }
+func (e *Error) Is(target error) bool {
+	return target == e.kind || target == ErrNotAuthorized && e.kind == ErrRejected && e.Code == CodeNotAuthorized
+}
 
 // Unwrap gives context.Canceled or context.DeadlineExceeded if that ended the call, nil otherwise.
 func (e *Error) Unwrap() error { return e.cause }

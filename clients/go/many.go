@@ -14,6 +14,7 @@ const itemBytes = 1024 // what the protocol adds to an item, at most
 type item struct {
 	key            string
 	value, context []byte
+	overwrites     bool // as all others of its batch: it has no context
 }
 
 // fitting tells how many of the items the node takes at once.
@@ -71,7 +72,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 		options = multiPutRequestOptions
 	}
 	for pause := firstPause; ; {
-		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id}
+		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id, overwrites: items[0].overwrites}
 		q.fields = func(w *writer, h *hello) {
 			if out == nil {
 				out = make([]found, h.fitting(items))
@@ -115,7 +116,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			bad := *one.failure
 			unsure[place] = unsure[place] || q.write && bad.landed
 			failed[items[place].key] = &Error{Code: bad.code, kind: kindOf(bad.code, unsure[place]), why: bad.detail}
-			if bad.code.passing() && !(unsure[place] && t.caller.latestWins(t.name)) {
+			if bad.code.passing() && !(unsure[place] && (q.overwrites || t.caller.latestWins(t.name))) {
 				again = append(again, place)
 				if told := time.Duration(bad.afterMs) * time.Millisecond; told > wait {
 					wait = told
@@ -163,14 +164,14 @@ func summary(failed map[string]error, all int) error {
 			cause = known.cause
 		}
 	}
-	for _, kind := range []error{ErrOutcomeUnknown, ErrUnavailable, ErrRejected} {
+	for _, kind := range []error{ErrOutcomeUnknown, ErrUnavailable, ErrNotAuthorized, ErrRejected} {
 		for _, key := range keys {
 			if worst == nil && errors.Is(failed[key], kind) {
 				worst, _ = failed[key].(*Error)
 			}
 		}
 	}
-	return &Error{Code: worst.Code, Failed: failed, kind: worst.kind, cause: cause,
+	return &Error{Code: worst.Code, Tries: worst.Tries, Failed: failed, kind: worst.kind, cause: cause,
 		why: fmt.Sprintf("%d of %d keys failed, see Failed in this error; one of them: %s", len(failed), all, worst.why)}
 }
 
@@ -225,32 +226,20 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 		items = append(items, item{key: key, value: data})
 	}
 	sort.Slice(items, func(a, b int) bool { return items[a].key < items[b].key })
-	if len(items) > 0 {
-		l, err := t.caller.limit(ctx)
-		if err == nil {
-			err = t.ready(l, items[0].key)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	before, unread, err := t.all(ctx, "multi_get", items, writeKeys)
+	ready, unread, err := t.prepared(ctx, items)
 	if err != nil {
 		return err
-	}
-	ready := make([]item, 0, len(items))
-	for at, one := range items {
-		if unread[one.key] == nil {
-			one.context = before[at].context
-			ready = append(ready, one)
-		}
 	}
 	_, failed, err := t.all(ctx, "multi_put", ready, func(w *writer, items []item) {
 		w.list(multiPutRequestItems, typeStruct, len(items))
 		for _, one := range items {
 			w.text(putItemKey, one.key)
 			w.bytes(putItemValue, one.value)
-			w.bytes(putItemContext, one.context)
+			if one.overwrites {
+				w.flag(putItemOverwrite)
+			} else {
+				w.bytes(putItemContext, one.context)
+			}
 			life.ttl(w, putItemTtlS)
 			w.stop()
 		}
@@ -264,6 +253,42 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 	return summary(failed, len(items))
 }
 
+// prepared gives the items with the contexts of what is there, and why others have none. Without the right to read they overwrite.
+func (t *Table[T]) prepared(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
+	if len(items) > 0 && !t.caller.mayNotRead(t.name) {
+		ready, unread, err = t.withContexts(ctx, items)
+		if !t.caller.refusesReads(t.name, err) {
+			return ready, unread, err
+		}
+	}
+	for at := range items {
+		items[at].overwrites = true
+	}
+	return items, nil, nil
+}
+
+func (t *Table[T]) withContexts(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
+	l, err := t.caller.limit(ctx)
+	if err == nil {
+		err = t.ready(l, items[0].key)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	before, unread, err := t.all(ctx, "multi_get", items, writeKeys)
+	if err != nil {
+		return nil, nil, err
+	}
+	ready = make([]item, 0, len(items))
+	for at, one := range items {
+		if unread[one.key] == nil {
+			one.context = before[at].context
+			ready = append(ready, one)
+		}
+	}
+	return ready, unread, nil
+}
+
 // RemoveMany removes what is there under each key, one after the other, and tells under how many something was. The time of the store is
 // for each.
 func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, err error) {
@@ -275,8 +300,8 @@ func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, e
 			continue
 		}
 		wanted[key] = true
-		if stopped != nil { // the others would have to wait as long
-			failed[key] = &Error{Code: CodeUnavailable, kind: ErrUnavailable, why: "not sent"}
+		if stopped != nil {
+			failed[key] = stopped
 			continue
 		}
 		was, err := t.removeNow(ctx, key)
@@ -284,8 +309,10 @@ func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, e
 			count++
 		}
 		if err != nil {
-			if failed[key] = err; !errors.Is(err, ErrRejected) {
+			if failed[key] = err; errors.Is(err, ErrNotAuthorized) { // the right is one for the whole table
 				stopped = err
+			} else if !errors.Is(err, ErrRejected) { // the others would have to wait as long
+				stopped = &Error{Code: CodeUnavailable, kind: ErrUnavailable, why: "not sent"}
 			}
 		}
 	}

@@ -14,9 +14,10 @@ type sending struct {
 
 	tries      []Try
 	asked      []*node       // since all were asked last
-	next       *node         // must be asked; nil: whichever is best
+	next       *node         // is asked next; nil: whichever is best
 	knownFirst bool          // nodes that have ever answered come before others
 	unsure     bool          // a try may have written
+	stayUntil  time.Time     // at the node that says when to come again
 	backoff    time.Duration // the longest pause before the next try
 }
 
@@ -26,6 +27,7 @@ type setback struct {
 	code Code  // 0: no node said why
 	why  string
 	wait time.Duration // before the next try
+	told bool          // the node is well, has too much to do, and says when to come again
 }
 
 // send makes a call: it asks until there is an answer that stands, or the deadline has come. unsure: an earlier try may have
@@ -66,6 +68,9 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 func (s *sending) ask(out *found) (*node, *setback) {
 	for {
 		n := s.next
+		if !s.isBound() {
+			s.next = nil // it may have failed or left meanwhile
+		}
 		if n == nil {
 			n = s.choose(s.q, s.asked, s.knownFirst)
 		}
@@ -112,6 +117,7 @@ func (s *sending) setback(said *failure, fault *lost) *setback {
 	}
 	if said != nil {
 		bad.code, bad.why, bad.wait = said.code, said.detail, time.Duration(said.afterMs)*time.Millisecond
+		bad.told = fault == nil && bad.code == CodeOverloaded && bad.wait > 0
 		if bad.code == CodeNotFound && s.isNew(s.q.table) {
 			bad.code = CodeUnavailable
 		}
@@ -162,20 +168,19 @@ func (s *sending) hopeless(bad *setback) string {
 	if s.unsure && s.latestWins(s.q.table) {
 		return "the latest write wins in this table, so a repeat could replace a newer value"
 	}
+	if s.unsure && s.q.overwrites {
+		return "without the right to read, a repeat could replace a newer value"
+	}
 	return ""
 }
 
 // plan sets where the next try goes, and in bad.wait when.
 func (s *sending) plan(n *node, bad *setback) {
-	if s.isBound() {
+	everybody := false
+	if bad.told && s.stays() {
 		s.next = n
-	}
-	s.knownFirst = s.knownFirst || !n.known.Load() // others may be as far out of reach
-	s.asked = append(s.asked, n)
-	everybody := s.isBound() || len(s.asked) >= len(s.ring.Load().nodes)
-	if everybody {
-		s.asked = s.asked[:0]
-		s.forget()
+	} else {
+		everybody = s.leave(n)
 	}
 	if bad.code.later() || everybody {
 		if some := time.Duration(random(int64(s.backoff))); some > bad.wait {
@@ -187,15 +192,41 @@ func (s *sending) plan(n *node, bad *setback) {
 	}
 }
 
+// stays tells whether to come again to a node that says when: for a quarter of the time. A table's limit is the same at the others.
+func (s *sending) stays() bool {
+	if s.stayUntil.IsZero() {
+		s.stayUntil = time.Now().Add(s.l.left() / 4)
+	}
+	return time.Now().Before(s.stayUntil)
+}
+
+// leave lets the next try go to another node, where one can take it. True: all have been asked.
+func (s *sending) leave(n *node) bool {
+	s.stayUntil = time.Time{}
+	if s.isBound() {
+		s.next = n
+	}
+	s.knownFirst = s.knownFirst || !n.known.Load() // others may be as far out of reach
+	s.asked = append(s.asked, n)
+	everybody := s.isBound() || len(s.asked) >= len(s.ring.Load().nodes)
+	if everybody {
+		s.asked = s.asked[:0]
+		s.forget()
+	}
+	return everybody
+}
+
 // await waits for the next try; or it says why there is none.
 func (s *sending) await(bad *setback) string {
 	if s.l.left() <= bad.wait {
 		return "no time is left"
 	}
-	if s.budget.Load() < repeatCost {
-		return "nothing is repeated for now, since too many calls fail"
+	if !bad.told { // else one table at its limit would use up the repeats of all
+		if s.budget.Load() < repeatCost {
+			return "nothing is repeated for now, since too many calls fail"
+		}
+		s.budget.Add(-repeatCost)
 	}
-	s.budget.Add(-repeatCost)
 	if err := s.pause(s.l, bad.wait); err != nil {
 		return err.Error()
 	} else if s.l.left() <= 0 {
@@ -205,6 +236,9 @@ func (s *sending) await(bad *setback) string {
 }
 
 func (s *sending) failure(why string, last *setback) error {
+	if s.q.overwrites && last.code == CodeNotAuthorized { // it has no right at all, and may get both
+		s.unread.Delete(s.q.table)
+	}
 	cause := s.l.ctx.Err()
 	if cause == nil && s.l.left() <= last.wait {
 		cause = context.DeadlineExceeded

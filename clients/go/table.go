@@ -112,6 +112,17 @@ func (t *Table[T]) glance(l *limit, key string) (found, error) {
 	return t.find(l, q)
 }
 
+// before is the glance of a put or a remove. blind: the program may not read, so the node must do that.
+func (t *Table[T]) before(l *limit, key string) (out found, blind bool, err error) {
+	if t.caller.mayNotRead(t.name) {
+		return out, true, nil
+	}
+	if out, err = t.glance(l, key); t.caller.refusesReads(t.name, err) {
+		return out, true, nil
+	}
+	return out, false, err
+}
+
 func (t *Table[T]) find(l *limit, q *request) (found, error) {
 	out, _, err := t.caller.send(l, q)
 	if _, known := t.caller.wins.Load(t.name); err == nil && (out.wins || !known) {
@@ -199,11 +210,24 @@ func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (er
 	if err != nil {
 		return err
 	}
-	before, err := t.glance(l, key)
-	if err == nil {
+	before, blind, err := t.before(l, key)
+	if blind {
+		_, err = t.overwrite(l, t.request("put", key, putRequestOptions, func(w *writer) {
+			w.bytes(putRequestValue, data)
+			w.flag(putRequestOverwrite)
+			life.ttl(w, putRequestTtlS)
+		}))
+	} else if err == nil {
 		_, err = t.write(l, key, data, before.context, life)
 	}
 	return err
+}
+
+// overwrite sends a put or a remove that has no context.
+func (t *Table[T]) overwrite(l *limit, q *request) (found, error) {
+	q.write, q.overwrites = true, true
+	out, _, err := t.caller.send(l, q)
+	return out, err
 }
 
 // dataOf checks an entry that shall be saved, and gives the bytes of its value.
@@ -318,7 +342,11 @@ func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	before, err := t.glance(l, key)
+	before, blind, err := t.before(l, key)
+	if blind {
+		out, err := t.overwrite(l, t.request("remove", key, removeRequestOptions, nil))
+		return out.yes, err
+	}
 	if err != nil || len(before.versions) == 0 {
 		return false, err
 	}

@@ -242,6 +242,11 @@ export class AshlarError extends Error {
 /** It can never succeed as it is: show the sentence to a person. */
 export class Rejected extends AshlarError {}
 
+/** The program's user lacks a right or a certificate: the sentence says which, and the command that helps. */
+export class NotAuthorized extends Rejected {
+  readonly code: 5
+}
+
 /** Nothing was written; it may succeed later. */
 export class Unavailable extends AshlarError {}
 

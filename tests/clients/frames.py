@@ -34,7 +34,7 @@ UNUSED = {
     "Consistency.strict": "for nodes before 0.3.0",
     "Consistency.owners_only": "a setting of the table",
     "RequestOptions.sync": "a setting of the node",
-    "PutRequest.overwrite": "put reads first: that can be repeated",
+    "PutRequest.overwrite": "only who may not read: the case who-may-only-write",
     "PutRequest.written_us": "for imports",
     "PutItem.overwrite": "as in PutRequest",
     "PutItem.written_us": "as in PutRequest",

@@ -20,6 +20,7 @@ import cases_connections  # noqa: F401
 import cases_frames  # noqa: F401
 import cases_manners  # noqa: F401
 import cases_repeats  # noqa: F401
+import cases_rights  # noqa: F401
 import cases_routing  # noqa: F401
 import cases_tables  # noqa: F401
 import cases_writes  # noqa: F401

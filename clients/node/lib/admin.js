@@ -3,7 +3,7 @@
 const api = require('./api.js')
 const { PASSING, cancelled } = require('./caller.js')
 const { Connection, Lost, whole } = require('./connection.js')
-const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { CODES, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
 const { Over } = require('./limit.js')
 const { refusalOf, Writer } = require('./wire.js')
 
@@ -82,7 +82,7 @@ function createTable(caller, name, { resolver, replicas = 0, ttl, admin, timeout
             caller.newTables.set(name, performance.now() + HEARD_MS)
             return !bad || landed
           }
-          if (!PASSING.has(bad.code)) throw new Rejected(bad.why, bad.code, tries)
+          if (!PASSING.has(bad.code)) throw new (rejectionOf(bad.code))(bad.why, bad.code, tries)
           tries.push({ node, why: bad.why })
           landed ||= bad.landed
         }

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { PASSING, PAUSE_MOST_MS } = require('./caller.js')
-const { AshlarError, CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { AshlarError, CODES, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
 const { crypto } = require('./system.js')
 
@@ -51,8 +51,8 @@ function failure(item, why, before) {
  */
 function summary(failed, all) {
   const passing = (/** @type {Failed} */ one) => PASSING.has(one.code) || one.code === CODES.NO_SPACE
-  const worst = failed.find(one => one.unsure) ?? failed.find(passing) ?? failed[0]
-  const Kind = worst.unsure ? OutcomeUnknown : passing(worst) ? Unavailable : Rejected
+  const worst = failed.find(one => one.unsure) ?? failed.find(passing) ?? failed.find(one => one.code === CODES.NOT_AUTHORIZED) ?? failed[0]
+  const Kind = worst.unsure ? OutcomeUnknown : passing(worst) ? Unavailable : rejectionOf(worst.code)
   const error = new Kind(`${failed.length} of ${all} keys failed, see \`failed\` of this error; the first: ${worst.why}`, worst.code)
   // Not listed: a log of the error shows no keys.
   Object.defineProperty(error, 'failed', {
@@ -62,7 +62,7 @@ function summary(failed, all) {
 }
 
 /** @typedef {{ answers: Fields[], failed: Failed[], begun: boolean }} Outcome answers in the order of the items */
-/** @typedef {typeof GET & { id?: Buffer }} How multi_get or multi_put, and the numbers of its fields */
+/** @typedef {typeof GET & { id?: Buffer, overwrites?: boolean }} How multi_get or multi_put, and the numbers of its fields */
 const GET = {
   call: 'multi_get',
   write: false,
@@ -107,7 +107,7 @@ class Batches {
    * @param {Limit} limit
    */
   async #part(items, how, write, out, limit) {
-    const { call, code, write: writes, id } = how
+    const { call, code, write: writes, id, overwrites } = how
     /** @type {Item[]} */
     let part = []
     let count = 0
@@ -125,6 +125,7 @@ class Batches {
           consistency: this.options.consistency,
           write: writes,
           id,
+          overwrites,
           size: 1 << 12,
           fields: (writer, request, hello) => {
             if (!count) part = items.slice(0, count = fitting(items, hello))
@@ -152,7 +153,7 @@ class Batches {
           (failed.get(item)?.unsure || (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe]))
         failed.set(item, { item, code: answer[code], why: String(answer[how.detail]), unsure })
         wait = Math.max(wait, answer[how.after] ?? 0)
-        return PASSING.has(answer[code]) && !(unsure && this.caller.latestWins.get(this.kind.name))
+        return PASSING.has(answer[code]) && !(unsure && (overwrites || this.caller.latestWins.get(this.kind.name)))
       })
       if (again.length < part.length) {
         // The answer was full: the rest fits into the next ones, however many there are, and has the whole time, too.
@@ -216,6 +217,10 @@ class Batches {
         count += Number(await work(key))
       } catch (why) {
         if (!(why instanceof AshlarError)) throw why
+        if (why instanceof NotAuthorized) { // the right is one for the whole table
+          for (const other of keys.slice(at)) failed.push(failure({ key: other }, why))
+          break
+        }
         failed.push(failure({ key }, why))
         if (why instanceof Rejected) continue
         // The others would have to wait as long.
@@ -234,23 +239,33 @@ class Batches {
     return items.map(({ key }, at) => new Entry(this.kind, key, answers[at][api.MultiGetItem.values], answers[at][api.MultiGetItem.context]))
   }
 
-  /** @param {Item[]} items */
-  async put(items) {
-    const { ttl } = this.options
+  /**
+   * The items with the contexts of what is there, and those that have none.
+   * @param {Item[]} items
+   */
+  async #withContexts(items) {
     const keys = items.map(({ key }) => ({ key }))
     const read = await this.#read(keys)
     const unread = new Set(read.failed.map(one => one.item))
     // Copies of the contexts: what was received lies in a larger buffer, which they would keep.
     const ready = items.flatMap((item, at) =>
       unread.has(keys[at]) ? [] : [{ ...item, context: Buffer.from(read.answers[at][api.MultiGetItem.context]) }])
-    const how = { ...PUT, id: crypto.randomBytes(16) }
-    const { failed } = await this.#all(ready, how, (writer, part) => writer.structs(api.MultiPutRequest.items, part, item => {
+    return { ready, failed: read.failed }
+  }
+
+  /** @param {Item[]} items @param {() => Promise<void>} first what else is read before them */
+  async put(items, first) {
+    const { ttl } = this.options
+    const read = await this.caller.before(this.kind.name, () => first().then(() => this.#withContexts(items)))
+    const how = { ...PUT, id: crypto.randomBytes(16), overwrites: !read }
+    const { failed } = await this.#all(read?.ready ?? items, how, (writer, part) => writer.structs(api.MultiPutRequest.items, part, item => {
       writer.bytes(api.PutItem.key, item.key)
       writer.bytes(api.PutItem.value, item.data)
       writer.bytes(api.PutItem.context, item.context)
+      writer.flag(api.PutItem.overwrite, how.overwrites || undefined)
       writer.i64(api.PutItem.ttl_s, ttl)
     }))
-    const all = failed.concat(read.failed)
+    const all = failed.concat(read?.failed ?? [])
     if (all.length) throw summary(all, items.length)
   }
 }

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { Lost } = require('./connection.js')
-const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { CODES, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
 const { Limit, Over } = require('./limit.js')
 const { log } = require('./log.js')
 const { Names } = require('./names.js')
@@ -19,6 +19,7 @@ const PAUSE_MOST_MS = 1000
 const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
 const LATER_MS = 1000 // until a ring that is not whole is asked for again; then twice as long
 const LATER_MOST_MS = 60_000
+const UNREAD_MS = 60_000 // until a write tries again to read a table that it may not
 
 /** Another node may do better at once. */
 const ELSEWHERE = new Set(/** @type {number[]} */ ([CODES.IO, CODES.CORRUPT, CODES.CLOSED]))
@@ -43,6 +44,7 @@ const PASSING = new Set([...ELSEWHERE, ...LATER])
  * @property {number} [achieved] number of that field in the response
  * @property {string | number} [consistency]
  * @property {boolean} [write]
+ * @property {boolean} [overwrites] whatever is there: a repeat could replace what others wrote since the first try
  * @property {Buffer} [id] by which nodes know the write again, if it is part of one with other calls
  * @property {boolean} [operation] on a value that merges: only the node that may have taken it knows it again
  */
@@ -83,6 +85,11 @@ class Caller {
    * @type {Map<string, number>}
    */
   newTables = new Map()
+  /**
+   * Tables that this program may not read, and until when its writes do not try.
+   * @type {Map<string, number>}
+   */
+  #unread = new Map()
   /** @type {Set<Limit>} */
   #open = new Set()
   /** The newest epoch for which the ring was asked, and when to ask for it all the same. */
@@ -143,6 +150,23 @@ class Caller {
   }
 
   /**
+   * What the read before a put or a remove gives; undefined: the program may not read, so the node must do that.
+   * @template T
+   * @param {string} table
+   * @param {() => Promise<T>} read
+   */
+  async before(table, read) {
+    if ((this.#unread.get(table) ?? 0) > performance.now()) return undefined
+    try {
+      return await read()
+    } catch (why) {
+      if (!(why instanceof NotAuthorized)) throw why
+      this.#unread.set(table, performance.now() + UNREAD_MS)
+      return undefined
+    }
+  }
+
+  /**
    * @param {Request} request
    * @param {Limit} limit
    * @returns {Promise<{ good: Fields, unsure: boolean }>} unsure: an earlier try may have written, too
@@ -157,6 +181,9 @@ class Caller {
     const asked = new Set()
     /** @type {Node | undefined} */
     let only
+    /** @type {Node | undefined} */
+    let again // it has said when
+    let stayUntil = 0
     let pause = FIRST_PAUSE_MS
     let unsure = false
     let moved = false
@@ -168,13 +195,15 @@ class Caller {
 
     attempts: for (;;) {
       /** @type {Node} */
-      const node = only ?? this.#choose(request.key, asked, knownFirst)
+      const node = only ?? again ?? this.#choose(request.key, asked, knownFirst)
+      again = undefined
       const tryMs = this.#tryMs(limit.timeout)
       const openingMs = this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
       let began = performance.now()
       let queued = false // then nothing is wrong with the node
       let sent = 0
       let wait = 0
+      let told = false // the node is well, has too much to do, and says when to come again
       /** @type {Refusal | undefined} */
       let bad
       try {
@@ -251,8 +280,12 @@ class Caller {
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
-        else if (!LATER.has(code)) throw fail('')
-        else wait = Math.max(bad.afterMs, 1)
+        else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
+        else {
+          if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.#unread.delete(request.table) // it has no right at all, and may get both
+          throw fail('')
+        }
+        told = code === CODES.OVERLOADED && bad.afterMs > 0 && sent > 0
       }
 
       if (operation && unsure) {
@@ -262,8 +295,14 @@ class Caller {
       if (unsure && this.latestWins.get(request.table)) {
         throw fail('the latest write wins in this table, so a repeat could replace a newer value')
       }
+      if (unsure && request.overwrites) throw fail('without the right to read, a repeat could replace a newer value')
       moved = false
-      asked.add(node.address)
+      // A table's limit is the same at the others: it stays for a quarter of its time.
+      if (told && performance.now() < (stayUntil ||= performance.now() + limit.left / 4)) again = node
+      else {
+        stayUntil = 0
+        asked.add(node.address)
+      }
       const everybody = only !== undefined || asked.size >= this.ring.all.length
       if (everybody) {
         asked.clear()
@@ -276,6 +315,7 @@ class Caller {
         await limit.pause(ms).catch(why => { throw fail(why.message) })
       }
       if (limit.left <= 0) throw fail('no time is left')
+      if (told) continue // else one table at its limit would use up the repeats of all
       if (this.#budget < 1) throw fail('nothing is repeated for now, since too many calls fail')
       this.#budget -= 1
     }
@@ -292,7 +332,7 @@ class Caller {
     let error
     if (unsure) error = new OutcomeUnknown(`the write may be there, or come yet: read the key to know: ${why}`, code, tries)
     else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries)
-    else error = new Rejected(why, code, tries)
+    else error = new (rejectionOf(code))(why, code, tries)
     return limit.signal?.aborted ? cancelled(limit.signal, unsure ? error : undefined) : error
   }
 

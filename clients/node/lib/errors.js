@@ -1,4 +1,4 @@
-// The four errors, by what a program does next.
+// The errors, by what a program does next.
 
 const api = require('./api.js')
 
@@ -40,6 +40,22 @@ class Rejected extends AshlarError {
   }
 }
 
+class NotAuthorized extends Rejected {
+  /**
+   * Programs that tell errors by their names catch it as a Rejected, too.
+   * @override
+   */
+  get name() {
+    return 'Rejected'
+  }
+}
+
+/**
+ * For a code that stands.
+ * @param {number} code
+ */
+const rejectionOf = code => code === CODES.NOT_AUTHORIZED ? NotAuthorized : Rejected
+
 class Unavailable extends AshlarError {}
 
 class OutcomeUnknown extends AshlarError {}
@@ -53,4 +69,4 @@ class SiblingsError extends AshlarError {
   }
 }
 
-module.exports = { CODES, AshlarError, Rejected, Unavailable, OutcomeUnknown, SiblingsError }
+module.exports = { CODES, AshlarError, Rejected, NotAuthorized, Unavailable, OutcomeUnknown, SiblingsError, rejectionOf }

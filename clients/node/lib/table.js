@@ -160,6 +160,32 @@ class Table {
   }
 
   /**
+   * What a put or a remove replaces; undefined: the program may not read.
+   * @param {Buffer} key
+   * @param {CallOptions | undefined} options
+   * @param {Limit} limit
+   */
+  #before(key, options, limit) {
+    return this.#caller.before(this.name, () => this.#read(key, options, limit, true))
+  }
+
+  /** @param {Buffer} key @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
+  async #overwrite(key, data, options, limit) {
+    await this.#call('put', key, options, limit, {
+      write: true,
+      overwrites: true,
+      achieved: PUT.achieved,
+      size: data.length,
+      fields: (writer, request) => {
+        writer.bytes(PUT.value, data)
+        writer.flag(api.PutRequest.overwrite, true)
+        writer.i64(PUT.ttl, options?.ttl)
+        request(PUT.options)
+      }
+    })
+  }
+
+  /**
    * What `replace` gives with these options. The node refuses an end that has passed, by its clock: one more second is the least that
    * it takes then.
    * @template T
@@ -254,7 +280,8 @@ class Table {
     const bytes = keyBytes(key)
     const data = this.#kind.values.encode(value) // now: the program may change the value while the call is under way
     await this.#within('put', 'write', options, async limit => {
-      const entry = await this.#read(bytes, options, limit, true)
+      const entry = await this.#before(bytes, options, limit)
+      if (!entry) return this.#overwrite(bytes, data, options, limit)
       inside(entry).expires = OF_THE_TABLE
       await this.#write(entry, data, options, limit)
     })
@@ -299,20 +326,21 @@ class Table {
 
   /** @param {Buffer} key @param {Entry | undefined} given @param {CallOptions | undefined} options @param {Limit} limit @returns {Promise<boolean>} */
   async #remove(key, given, options, limit) {
-    const entry = given ?? await this.#read(key, options, limit, true)
-    if (!entry.exists) return false
-    await this.#ready(key, options, limit)
-    const { context } = inside(entry)
+    const entry = given ?? await this.#before(key, options, limit)
+    if (entry && !entry.exists) return false
+    if (entry) await this.#ready(key, options, limit)
+    const context = entry && inside(entry).context
     const { good, unsure } = await this.#call('remove', key, options, limit, {
       write: true,
+      overwrites: !entry,
       achieved: api.RemoveResponse.achieved,
-      size: context.length,
+      size: context?.length,
       fields: (writer, request) => {
         writer.bytes(api.RemoveRequest.context, context)
         request(api.RemoveRequest.options)
       }
     })
-    removed(entry, good[api.RemoveResponse.context])
+    if (entry) removed(entry, good[api.RemoveResponse.context])
     return good[api.RemoveResponse.found] || unsure
   }
 
@@ -346,10 +374,9 @@ class Table {
       return [bytes.toString('latin1'), { key: bytes, data: this.#kind.values.encode(value) }]
     }))
     const [first] = items.values()
-    await this.#told('putMany', async () => {
+    await this.#told('putMany', () => this.#batches(options).put([...items.values()], async () => {
       if (first) await this.#limited(options, limit => this.#ready(first.key, options, limit))
-      await this.#batches(options).put([...items.values()])
-    })
+    }))
   }
 
   /** @param {WriteOptions | undefined} options */

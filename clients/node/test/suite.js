@@ -1,11 +1,12 @@
 #!/usr/bin/env -S NODE_DEBUG=ashlar node
 // The test program for tests/clients/run.py, whose README.md has the commands: one a line in, an answer a line out.
 import { createInterface } from 'node:readline'
-import { connect, OutcomeUnknown, Rejected, SiblingsError, Unavailable } from '../index.js'
+import { connect, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable } from '../index.js'
 
 const ERRORS = new Map([
   [Rejected, 'rejected'], [Unavailable, 'unavailable'], [OutcomeUnknown, 'outcome_unknown'], [SiblingsError, 'siblings']
 ])
+const kindOf = why => [...ERRORS].find(([kind]) => why instanceof kind && why.name === kind.name)?.[1] ?? 'unexpected'
 class Own extends Error {}
 
 const text = value => value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
@@ -137,11 +138,12 @@ async function answer(c) {
     if (c.busy_ms) for (const end = Date.now() + c.busy_ms; Date.now() < end;);
     return { ok: await call ?? null }
   } catch (why) {
-    const error = why instanceof Own ? 'own' : why.name === 'TimeoutError' ? 'cancelled' : ERRORS.get(why.constructor) ?? 'unexpected'
+    const error = why instanceof Own ? 'own' : why.name === 'TimeoutError' ? 'cancelled' : kindOf(why)
     return {
       error,
       detail: error === 'unexpected' ? why.stack : String(error === 'cancelled' ? why.cause?.message : why.message),
       code: why.code ?? 0,
+      ...why instanceof NotAuthorized && { not_authorized: true },
       ...why.entry && { values: why.entry.siblings.map(text) },
       ...why.failed && { failed: why.failed.map(one => text(one.keyBytes)) }
     }

@@ -11,7 +11,7 @@ from ._entry import Entry
 from ._rules import Call, Event
 from ._version import VERSION as __version__
 from .blocking import Counter, Map, Register, Set, Store, Table, connect
-from .errors import AshlarError, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
-__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "Map", "OutcomeUnknown", "Register", "Rejected", "Set", "SiblingsError", "Store",
-           "Table", "Unavailable", "__version__", "connect"]
+__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "Map", "NotAuthorized", "OutcomeUnknown", "Register", "Rejected", "Set",
+           "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]

@@ -12,7 +12,7 @@ from ._connect import addresses_of
 from ._connection import OPENING, Answer, host_and_port, sentence
 from ._entry import Ttl, ttl_seconds
 from ._rules import ELSEWHERE, LATER, Core
-from .errors import CONFLICT, OutcomeUnknown, Rejected, Unavailable
+from .errors import CONFLICT, OutcomeUnknown, Unavailable, rejection
 
 if TYPE_CHECKING:
     from ._sockets import Pool
@@ -79,6 +79,6 @@ def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replic
                 return bool(good) or landed
             tries.append((node, said))
             if code and code not in LATER and code not in ELSEWHERE:
-                raise Rejected(tries[-1][1], code, tries[:-1])
+                raise rejection(tries[-1][1], code, tries[:-1])
             landed = landed or unsure
         time.sleep(PAUSE)

@@ -8,9 +8,9 @@ from . import _api as api, _codec as codec
 from ._codec import Fields, flag, i32, i64, text
 from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, key_text, ttl_seconds
 from ._nodes import PATIENCE
-from ._rules import ELSEWHERE, LATER, OPERATION, READ, WRITE, Core, Limits, Steps, Try
+from ._rules import ELSEWHERE, LATER, OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try
 from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, both_ways, key_bytes, level, merged, nothing, step, varint
-from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable, rejection
 
 V = TypeVar("V")
 R = TypeVar("R")
@@ -18,6 +18,7 @@ Change = Callable[[Any], Any]
 Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
 LIMIT_MAX = 60.0
 PART_MAX = 4 << 20  # bytes that one call of a batch sends, so that it is done long before its deadline
+UNREAD = 60.0  # seconds until a write tries again to read a table that it may not
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # as in every request
 
@@ -116,6 +117,16 @@ class Calls(Generic[V]):
         if self.table not in self.core.latest_wins:
             yield from self.glance(key, limits)
 
+    def before(self, read: Steps[R]) -> Steps[Optional[R]]:
+        """What the read before a put or a remove gives; None: the program may not read, so the node must do that."""
+        if self.core.unread and self.core.unread.get(self.table, 0.0) > self.core.clock():
+            return None
+        try:
+            return (yield from read)
+        except NotAuthorized:
+            self.core.unread[self.table] = self.core.clock() + UNREAD
+            return None
+
     def get(self, key: Key, timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         entry = yield from self.read(key_bytes(key), self.limits(timeout, consistency))
         if len(entry._versions) > 1:
@@ -151,9 +162,10 @@ class Calls(Generic[V]):
         data, limits = self.dump(value), self.limits(timeout, consistency)
         life = b"" if ttl is None else i64(PUT.ttl, ttl_seconds(ttl))
         raw = key_bytes(key)
-        entry = yield from self.glance(raw, limits)
-        before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), text(PUT.context, entry._context), life))
-        yield from self.core.call(Try(b"put", self.table, before, PUT.options, WRITE, new_id()), raw, limits)
+        entry = yield from self.before(self.glance(raw, limits))
+        kind, replaces = (OVERWRITE, flag(api.PUT_REQUEST_OVERWRITE, True)) if entry is None else (WRITE, text(PUT.context, entry._context))
+        before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), replaces, life))
+        yield from self.core.call(Try(b"put", self.table, before, PUT.options, kind, new_id()), raw, limits)
 
     def mine(self, entry: Entry[V]) -> None:
         if not isinstance(entry, Entry):
@@ -199,7 +211,10 @@ class Calls(Generic[V]):
             self.mine(what)
             entry = what
         else:
-            entry = yield from self.glance(key_bytes(what), limits)
+            found = yield from self.before(self.glance(key_bytes(what), limits))
+            if found is None:
+                return (yield from self.remove_unread(key_bytes(what), limits))
+            entry = found
         if not entry._versions:
             return False
         yield from self.ready(entry.key_bytes, limits)
@@ -208,6 +223,10 @@ class Calls(Generic[V]):
         good = yield from self.core.call(request, entry.key_bytes, limits)
         entry._versions, entry._value, entry._context = [], NOT_YET, good.get(api.REMOVE_RESPONSE_CONTEXT, b"")
         return bool(good.get(api.REMOVE_RESPONSE_FOUND)) or bool(request.landed)
+
+    def remove_unread(self, key: bytes, limits: Limits) -> Steps[bool]:
+        request = Try(b"remove", self.table, self._name + text(api.REMOVE_REQUEST_KEY, key), api.REMOVE_REQUEST_OPTIONS, OVERWRITE, new_id())
+        return bool((yield from self.core.call(request, key, limits)).get(api.REMOVE_RESPONSE_FOUND))
 
     # Many keys.
 
@@ -239,10 +258,11 @@ class Calls(Generic[V]):
             try:
                 good = yield from self.core.call(Try(batch.call, self.table, self._name + wanted, batch.options, kind, rid), None, limits)
             except AshlarError as why:
-                if len(part) == len(items) and not failed:
+                refused = isinstance(why, NotAuthorized)  # the right is one for the whole table
+                if not failed and (len(part) == len(items) or refused and not found):
                     raise
                 failed.update({place: why for place in part if not isinstance(failed.get(place), OutcomeUnknown)})
-                failed.update({place: Unavailable("not sent") for place in left[at:] if place not in failed})
+                failed.update({place: why if refused else Unavailable("not sent") for place in left[at:] if place not in failed})
                 break
             again, pause = [], 0.0
             for place, item in zip(part, good[batch.items]):
@@ -251,7 +271,7 @@ class Calls(Generic[V]):
                     failed.pop(place, None)
                     continue
                 passing, failed[place] = item_error(item, batch, place in failed and isinstance(failed[place], OutcomeUnknown))
-                if passing and not (isinstance(failed[place], OutcomeUnknown) and self.core.latest_wins.get(self.table)):
+                if passing and not (isinstance(failed[place], OutcomeUnknown) and (kind == OVERWRITE or self.core.latest_wins.get(self.table))):
                     again.append(place)
                     pause = max(pause, (item.get(batch.after) or 0) / 1000)
             if again:
@@ -272,18 +292,23 @@ class Calls(Generic[V]):
         return [Entry(self, key, found[place].get(api.MULTI_GET_ITEM_VALUES) or [], found[place].get(api.MULTI_GET_ITEM_CONTEXT, b""))
                 for place, (key, _) in enumerate(wanted)]
 
+    def contexts(self, keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]:
+        """By the places of the keys: the field of a PutItem with the context of what is there, or why there is none."""
+        if keys:
+            yield from self.ready(keys[0][0], limits)
+        read, unread = yield from self.parts(MULTI_GET, keys, limits)
+        return {place: text(api.PUT_ITEM_CONTEXT, one.get(api.MULTI_GET_ITEM_CONTEXT, b"")) for place, one in read.items()}, unread
+
     def put_many(self, items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
         data = {key_bytes(key): self.dump(value) for key, value in pairs}
         limits, life = self.limits(timeout, consistency), b"" if ttl is None else i64(api.PUT_ITEM_TTL_S, ttl_seconds(ttl))
         keys = [(key, len(key).to_bytes(4, "big") + key) for key in data]
-        if keys:
-            yield from self.ready(keys[0][0], limits)
-        read, unread = yield from self.parts(MULTI_GET, keys, limits)
-        wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]),
-                                  text(api.PUT_ITEM_CONTEXT, read[place].get(api.MULTI_GET_ITEM_CONTEXT, b"")), life, b"\0")))
-                  for place, (key, _) in enumerate(keys) if place in read]
-        _, unwritten = yield from self.parts(MULTI_PUT, wanted, self.limits(timeout, consistency))
+        read = yield from self.before(self.contexts(keys, limits))
+        replaces, unread = read or (dict.fromkeys(range(len(keys)), flag(api.PUT_ITEM_OVERWRITE, True)), {})
+        wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), replaces[place], life, b"\0")))
+                  for place, (key, _) in enumerate(keys) if place in replaces]
+        _, unwritten = yield from self.parts(MULTI_PUT if read else MULTI_PUT._replace(kind=OVERWRITE), wanted, self.limits(timeout, consistency))
         if unread or unwritten:
             raise summary({**{keys[place][0]: why for place, why in unread.items()},
                            **{wanted[place][0]: why for place, why in unwritten.items()}}, len(keys))
@@ -296,6 +321,9 @@ class Calls(Generic[V]):
         for place, key in enumerate(wanted):
             try:
                 removed += yield from self.remove(key, timeout, consistency)
+            except NotAuthorized as why:  # the right is one for the whole table
+                failed.update(dict.fromkeys(wanted[place:], why))
+                break
             except Rejected as why:
                 failed[key] = why
             except AshlarError as why:  # the others would have to wait as long
@@ -375,12 +403,12 @@ def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarE
     passing = code in LATER or code in ELSEWHERE
     if unknown or batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, not safe):
         return passing, OutcomeUnknown(why, code)
-    return passing, Unavailable(why, code) if passing or code == NO_SPACE else Rejected(why, code)
+    return passing, Unavailable(why, code) if passing or code == NO_SPACE else rejection(why, code)
 
 
 def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:
     """One error for all items: the one that says least about what is stored."""
-    worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable)))
+    worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable), isinstance(one, NotAuthorized)))
     out = type(worst)(f"{len(failed)} of {count} keys failed, see `failed` of this error; the first: {worst.args[0]}", worst.code)
     out.failed = {key_text(key): one for key, one in failed.items()}
     return out

@@ -15,10 +15,13 @@ from ._codec import Fields
 from ._nodes import NEVER, PATIENCE, Nodes, log
 from ._ring import Ring, text
 from ._version import VERSION
-from .errors import CLOSED, CORRUPT, IO, NO_SPACE, NOT_FOUND, OVERLOADED, TIMED_OUT, UNAVAILABLE, AshlarError, OutcomeUnknown, Rejected, Unavailable
+from .errors import (CLOSED, CORRUPT, IO, NO_SPACE, NOT_AUTHORIZED, NOT_FOUND, OVERLOADED, TIMED_OUT, UNAVAILABLE, AshlarError, NotAuthorized, OutcomeUnknown,
+                     Rejected, Unavailable, rejection)
 
 T = TypeVar("T")
-READ, WRITE, OPERATION = 0, 1, 2  # an operation is a change of a value that merges: only the node that took it knows it again
+# An operation is a change of a value that merges: only the node that took it knows it again. An overwrite has no context: a repeat could
+# replace what others wrote since the first try.
+READ, WRITE, OPERATION, OVERWRITE = 0, 1, 2, 3
 LATER, ELSEWHERE = (UNAVAILABLE, TIMED_OUT, OVERLOADED), (IO, CORRUPT, CLOSED)
 REPEATS = 1000.0      # that a store may have under way or behind it without a success; each success gives back a tenth
 LATER_MIN, LATER_MAX = 1.0, 60.0  # seconds until a ring that is not whole is asked for again
@@ -122,6 +125,7 @@ class Core(Nodes):
         self.left: Callable[[Set[str]], None] = lambda nodes: None  # told of nodes that are not in the ring any more
         self.batch_max, self.frame_max, self.first = 1000, 1 << 20, b""
         self.latest_wins: Dict[str, bool] = {}  # tables, as their gets tell
+        self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
         self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
 
     def after_fork(self) -> None:
@@ -164,7 +168,7 @@ class Core(Nodes):
             request.trace = self.traced()
         walk = self.walk(key)
         tries: List[Tuple[str, str]] = []
-        turn, pause = 0, 0.02
+        turn, pause, stay = 0, 0.02, 0.0
         whole = request.whole = share + TAIL
         while True:
             node = request.node = request.landed if request.landed and request.kind == OPERATION else walk[turn % len(walk)]
@@ -177,13 +181,13 @@ class Core(Nodes):
             else:
                 raise self.failure(TOO_LATE, 0, request.landed, tries)
             request.opening = self.opening(node) if self.far else NEVER
-            wait, code, sentence = 0.0, 0, ""
+            wait, code, sentence, unanswered = 0.0, 0, "", False
             good: Optional[Fields]
             bad: Optional[Fields]
             try:
                 good, bad = yield request
             except Lost as lost:
-                bad, sentence = lost.failure, str(lost)
+                bad, sentence, unanswered = lost.failure, str(lost), True
                 good, code = None, bad[api.STORE_ERROR_ERROR_CODE] if bad else -1
                 if request.kind and lost.sent:
                     request.landed = request.landed or node
@@ -191,7 +195,7 @@ class Core(Nodes):
                     walk, turn = self.walk(key), 0
                     continue
                 took = self.clock() - request.began  # waiting for a connection has moved that
-                if lost.busy:
+                if lost.busy or code == NOT_AUTHORIZED:
                     pass
                 elif request.span < whole and took > 0.9 * request.span:
                     self.unanswered(node)  # the call had no time to wait until the node is late
@@ -219,20 +223,24 @@ class Core(Nodes):
                     yield from self.renew(node, end, request.kind)
                 return good
             tries.append((node, sentence))
-            turn += 1
-            if turn >= len(walk):
-                self.look_again()
-            if code in LATER or turn >= len(walk) or request.landed and request.kind == OPERATION and turn > 1:
-                wait, pause = random.uniform(0, pause), min(pause * 2, 1.0)
             told = (bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000 if bad else 0.0
             left = end - self.clock()
+            limited = code == OVERLOADED and told > 0 and not unanswered  # the node is well, and says when to come again
+            stay = (stay or 0.75 * left) if limited else 0.0  # for a quarter of the time: a table's limit is the same at the others
+            if not limited or left < stay:
+                turn, stay = turn + 1, 0.0
+                if turn >= len(walk):
+                    self.look_again()
+            if code in LATER or turn >= len(walk) or request.landed and request.kind == OPERATION and turn > 1:
+                wait, pause = random.uniform(0, pause), min(pause * 2, 1.0)
             if left > TAIL:
                 wait = min(wait, left - TAIL)  # time for one more try
             wait = max(told, wait)
-            why = self.over(code, left - wait, request, key)
+            why = self.over(code, left - wait, request, key) or ("" if limited else self.spend())
             if why:
+                if code == NOT_AUTHORIZED and request.kind == OVERWRITE:  # it has no right at all, and may get both
+                    self.unread.pop(request.table, None)
                 raise self.failure(why, code, request.landed, tries) from None
-            self.budget -= 1
             if wait > 0:
                 yield wait
                 if self.closed:
@@ -246,18 +254,27 @@ class Core(Nodes):
             return "the answer was lost, and no node would know the operation again"
         if request.landed and request.kind == WRITE and self.latest_wins.get(request.table):
             return "the latest write wins in this table, so a repeat could replace a newer value"
+        if request.landed and request.kind == OVERWRITE:
+            return "without the right to read, a repeat could replace a newer value"
         if self.closed:
             return "the store was closed meanwhile"
         if left <= 0.01:
             return "no answer in time" if code < 0 else "no success in time"
-        return "too many calls fail: no more repeats for now" if self.budget < 1 else ""
+        return ""
+
+    def spend(self) -> str:
+        """Takes one of the store's repeats, or says that there is none. Not for who waits as told: one table at its limit would use up all."""
+        if self.budget < 1:
+            return "too many calls fail: no more repeats for now"
+        self.budget -= 1
+        return ""
 
     def failure(self, why: str, code: int, landed: str, tries: List[Tuple[str, str]]) -> AshlarError:
         code = max(code, 0)
         if landed:
             return OutcomeUnknown(f"the write may be there, or come yet: {why}", code, tries)
         if code and code not in LATER and code not in ELSEWHERE and code != NO_SPACE:
-            return Rejected(tries[-1][1], code, tries[:-1])
+            return rejection(tries[-1][1], code, tries[:-1])
         return Unavailable(why, code, tries)
 
     def traced(self) -> bytes:
@@ -273,6 +290,8 @@ class Core(Nodes):
         try:
             self.take((yield from self.call(Try(b"ring", "", b"", 0), None, limits)))
             self.mapped = True
+        except NotAuthorized:
+            raise  # the ring takes no right: the node lets this program do nothing
         except Rejected:
             self.mapped = True  # the node does not know the call: any takes any request
         finally:

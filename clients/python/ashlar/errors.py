@@ -49,6 +49,15 @@ class Rejected(AshlarError):
     """The request can never succeed as it is: show the sentence to a person."""
 
 
+class NotAuthorized(Rejected):
+    """The program's user lacks a right or a certificate: the sentence says which, and the command that helps."""
+
+
+def rejection(why: str, code: int, tries: Sequence[Tuple[str, str]] = ()) -> Rejected:
+    """For a node's code that stands."""
+    return (NotAuthorized if code == NOT_AUTHORIZED else Rejected)(why, code, tries)
+
+
 class Unavailable(AshlarError):
     """Nothing was written. The same call may succeed later."""
 

@@ -106,7 +106,10 @@ def field_changed(fields, verb, argument, path):
 def error_answer(failure):
     names = {ashlar.Rejected: "rejected", ashlar.Unavailable: "unavailable", ashlar.OutcomeUnknown: "outcome_unknown",
              ashlar.SiblingsError: "siblings", Own: "own"}
-    out = {"error": names[type(failure)], "detail": str(failure), "code": getattr(failure, "code", 0)}
+    name, = (name for kind, name in names.items() if isinstance(failure, kind))
+    out = {"error": name, "detail": str(failure), "code": getattr(failure, "code", 0)}
+    if isinstance(failure, ashlar.NotAuthorized):
+        out["not_authorized"] = True
     if isinstance(failure, ashlar.SiblingsError):
         out["values"] = [said(one) for one in failure.values]
     if getattr(failure, "failed", None):

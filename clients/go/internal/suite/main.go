@@ -399,6 +399,9 @@ func told(out any, err error) answer {
 	if siblings, is := out.([]string); is {
 		result["values"] = siblings
 	}
+	if errors.Is(err, ashlar.ErrNotAuthorized) {
+		result["not_authorized"] = true
+	}
 	var known *ashlar.Error
 	if errors.As(err, &known) {
 		result["code"] = known.Code
