@@ -28,10 +28,10 @@ const tableField, keyField = getRequestTable, getRequestKey
 type request struct {
 	call, table string
 	key         string
-	routed      bool // by its key
+	routed      bool // by its key: it is one for one key
 	options     int  // number of the field for RequestOptions
 	level       Consistency
-	fields      func(w *writer, h *hello) // those before it
+	fields      func(w *writer, h *hello) // those before it, but for table and key
 	after       func(w *writer)           // those behind it
 	write       bool
 	operation   bool   // on a value that merges: only the node that may have taken it knows it again
@@ -46,7 +46,12 @@ func (q *request) put(w *writer, h *hello, until time.Time, trace string) {
 		return
 	}
 	w.text(tableField, q.table)
-	q.fields(w, h)
+	if q.routed {
+		w.text(keyField, q.key)
+	}
+	if q.fields != nil {
+		q.fields(w, h)
+	}
 	w.structure(q.options)
 	q.level.write(w, q.write)
 	if ms := int(time.Until(until) / time.Millisecond); ms > 0 {

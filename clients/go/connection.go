@@ -50,6 +50,7 @@ type connection struct {
 	plain  net.Conn // the same, or what is under TLS
 	in     *bufio.Reader
 	out    writer
+	head   [4]byte // the length of an answer; here, so that it is not allocated for each
 	number int32
 	hello  hello
 	used   time.Time
@@ -92,8 +93,7 @@ func (c *connection) exchange() ([]byte, error) {
 }
 
 func (c *connection) receive() ([]byte, error) {
-	var head [4]byte
-	if size, err := io.ReadFull(c.in, head[:]); err != nil {
+	if size, err := io.ReadFull(c.in, c.head[:]); err != nil {
 		var timeout net.Error
 		if errors.Is(err, io.EOF) {
 			err = errors.New("the node closed the connection")
@@ -102,7 +102,7 @@ func (c *connection) receive() ([]byte, error) {
 		}
 		return nil, err
 	}
-	size := int64(binary.BigEndian.Uint32(head[:]))
+	size := int64(binary.BigEndian.Uint32(c.head[:]))
 	if size > frameMax {
 		return nil, fmt.Errorf("a damaged answer: it claims to have %d bytes", size)
 	}

@@ -178,7 +178,7 @@ func summary(failed map[string]error, all int) error {
 // GetMany reads any number of keys, in their order. The time of the store is for each part that a node takes at once. If entries
 // have several values and no function merges them, all entries come with ErrSiblings.
 func (t *Table[T]) GetMany(ctx context.Context, keys ...string) (entries []*Entry[T], err error) {
-	defer t.caller.begin(&ctx, "GetMany", t.name)(&err)
+	defer t.caller.begin(&ctx, "GetMany", t.name).end(&err)
 	items := make([]item, len(keys))
 	for at, key := range keys {
 		items[at].key = key
@@ -212,7 +212,7 @@ func writeKeys(w *writer, items []item) {
 
 // PutMany replaces what is there now, under any number of keys.
 func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL) (err error) {
-	defer t.caller.begin(&ctx, "PutMany", t.name)(&err)
+	defer t.caller.begin(&ctx, "PutMany", t.name).end(&err)
 	life, err := lifeOf(ofTheTable, ttl)
 	if err != nil {
 		return err
@@ -292,7 +292,7 @@ func (t *Table[T]) withContexts(ctx context.Context, items []item) (ready []item
 // RemoveMany removes what is there under each key, one after the other, and tells under how many something was. The time of the store is
 // for each.
 func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, err error) {
-	defer t.caller.begin(&ctx, "RemoveMany", t.name)(&err)
+	defer t.caller.begin(&ctx, "RemoveMany", t.name).end(&err)
 	failed, wanted := map[string]error{}, map[string]bool{}
 	var stopped error
 	for _, key := range keys {
@@ -361,7 +361,7 @@ func (s *Scanner[T]) Next(ctx context.Context) bool {
 }
 
 func (s *Scanner[T]) fetch(ctx context.Context) (err error) {
-	defer s.table.caller.begin(&ctx, "Scan", s.table.name)(&err)
+	defer s.table.caller.begin(&ctx, "Scan", s.table.name).end(&err)
 	l, err := s.table.caller.limit(ctx)
 	if err != nil {
 		return err

@@ -62,7 +62,7 @@ func (p *place) change(ctx context.Context, steps ...step) (err error) {
 		*p.steps = append(*p.steps, steps...)
 		return nil
 	}
-	defer p.caller.begin(&ctx, "Change", p.table)(&err)
+	defer p.caller.begin(&ctx, "Change", p.table).end(&err)
 	l, err := p.caller.limit(ctx)
 	if err == nil {
 		_, err = p.send(l, steps)
@@ -81,7 +81,6 @@ func (p *place) send(l *limit, steps []step) (*int64, error) {
 	}
 	out, _, err := p.caller.send(l, &request{call: "put", table: p.table, key: p.key, routed: true, options: putRequestOptions, level: p.level,
 		write: true, operation: true, after: func(w *writer) { w.flag(putRequestOperation) }, fields: func(w *writer, _ *hello) {
-			w.text(keyField, p.key)
 			w.bytes(putRequestValue, data)
 			w.i64(putRequestTtlS, 0)
 		}})
@@ -91,14 +90,13 @@ func (p *place) send(l *limit, steps []step) (*int64, error) {
 // read gives what a reader gets; nil: nothing is there.
 func (p *place) read(ctx context.Context, kind string) (value []byte, err error) {
 	if !p.within {
-		defer p.caller.begin(&ctx, "Value", p.table)(&err)
+		defer p.caller.begin(&ctx, "Value", p.table).end(&err)
 	}
 	l, err := p.caller.limit(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out, _, err := p.caller.send(l, &request{call: "get", table: p.table, key: p.key, routed: true, options: getRequestOptions, level: p.level,
-		fields: func(w *writer, _ *hello) { w.text(keyField, p.key) }})
+	out, _, err := p.caller.send(l, &request{call: "get", table: p.table, key: p.key, routed: true, options: getRequestOptions, level: p.level})
 	if err != nil || len(out.versions) == 0 {
 		return nil, err
 	}
@@ -200,7 +198,7 @@ func (c *Counter) Add(ctx context.Context, by int64) (now int64, err error) {
 	if c.steps != nil {
 		return 0, c.change(ctx, one)
 	}
-	defer c.caller.begin(&ctx, "Change", c.table)(&err)
+	defer c.caller.begin(&ctx, "Change", c.table).end(&err)
 	l, err := c.caller.limit(ctx)
 	if err != nil {
 		return 0, err

@@ -78,27 +78,32 @@ func lifeOf(kept lifetime, ttl []TTL) (span, error) {
 	return span{seconds: int64(math.Ceil(time.Duration(ttl[0]).Seconds()))}, nil
 }
 
-// begin calls what the program does around its calls. The result is to be called with the error of the call.
-func (c *caller) begin(ctx *context.Context, name, table string) func(*error) {
+// begin calls what the program does around its calls. The result is to be ended with the error of the call.
+func (c *caller) begin(ctx *context.Context, name, table string) begun {
 	if c.options.Around == nil {
-		return func(*error) {}
+		return nil
 	}
 	inner, done := c.options.Around(*ctx, Call{Name: name, Table: table})
 	*ctx = inner
-	return func(err *error) {
-		if done != nil {
-			done(*err)
-		}
+	return done
+}
+
+// begun is the program's function for the end of a call; nil: it has none.
+type begun func(error)
+
+// end is a method, since an error whose address a closure gets would be allocated for each call.
+func (done begun) end(err *error) {
+	if done != nil {
+		done(*err)
 	}
 }
 
 func (t *Table[T]) request(call, key string, options int, fields func(w *writer)) *request {
-	return &request{call: call, table: t.name, key: key, routed: true, options: options, level: t.level, fields: func(w *writer, _ *hello) {
-		w.text(keyField, key)
-		if fields != nil {
-			fields(w)
-		}
-	}}
+	q := &request{call: call, table: t.name, key: key, routed: true, options: options, level: t.level}
+	if fields != nil {
+		q.fields = func(w *writer, _ *hello) { fields(w) }
+	}
+	return q
 }
 
 func (t *Table[T]) read(l *limit, key string) (found, error) {
@@ -143,7 +148,7 @@ func (t *Table[T]) ready(l *limit, key string) error {
 // Get reads what is there. Nothing is an entry, too. With several values and no function to merge them the error is ErrSiblings,
 // and the entry has them.
 func (t *Table[T]) Get(ctx context.Context, key string) (e *Entry[T], err error) {
-	defer t.caller.begin(&ctx, "Get", t.name)(&err)
+	defer t.caller.begin(&ctx, "Get", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
 	if err != nil {
 		return nil, err
@@ -197,7 +202,7 @@ func (t *Table[T]) bytesOf(value T) ([]byte, error) {
 
 // Put replaces what is there now.
 func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (err error) {
-	defer t.caller.begin(&ctx, "Put", t.name)(&err)
+	defer t.caller.begin(&ctx, "Put", t.name).end(&err)
 	data, err := t.bytesOf(value)
 	if err != nil {
 		return err
@@ -244,7 +249,7 @@ func (t *Table[T]) dataOf(e *Entry[T]) ([]byte, error) {
 
 // Save replaces exactly what was read. What came between stays beside it as a sibling. The entry can then be saved again.
 func (t *Table[T]) Save(ctx context.Context, e *Entry[T], ttl ...TTL) (err error) {
-	defer t.caller.begin(&ctx, "Save", t.name)(&err)
+	defer t.caller.begin(&ctx, "Save", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
 	if err != nil {
 		return err
@@ -275,7 +280,7 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 // Update reads, changes and saves: what to use by default. change gets the zero value where nothing is. Of several values without a
 // function to merge them it gets the one written last.
 func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, error), ttl ...TTL) (e *Entry[T], err error) {
-	defer t.caller.begin(&ctx, "Update", t.name)(&err)
+	defer t.caller.begin(&ctx, "Update", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
 	if err != nil {
 		return nil, err
@@ -299,7 +304,7 @@ func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, er
 // SaveIfUnchanged is false, and writes nothing, if the key has changed since the entry was read. It is no lock: of two at the same
 // time both may win.
 func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL) (saved bool, err error) {
-	defer t.caller.begin(&ctx, "SaveIfUnchanged", t.name)(&err)
+	defer t.caller.begin(&ctx, "SaveIfUnchanged", t.name).end(&err)
 	data, err := t.dataOf(e)
 	if err != nil {
 		return false, err
@@ -333,7 +338,7 @@ func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL)
 
 // Remove removes what is there. False: there was nothing.
 func (t *Table[T]) Remove(ctx context.Context, key string) (was bool, err error) {
-	defer t.caller.begin(&ctx, "Remove", t.name)(&err)
+	defer t.caller.begin(&ctx, "Remove", t.name).end(&err)
 	return t.removeNow(ctx, key)
 }
 
@@ -356,7 +361,7 @@ func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
 
 // RemoveEntry removes exactly what was read.
 func (t *Table[T]) RemoveEntry(ctx context.Context, e *Entry[T]) (was bool, err error) {
-	defer t.caller.begin(&ctx, "RemoveEntry", t.name)(&err)
+	defer t.caller.begin(&ctx, "RemoveEntry", t.name).end(&err)
 	if err := e.of(t); err != nil {
 		return false, err
 	}

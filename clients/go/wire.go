@@ -102,6 +102,10 @@ func (r *reader) number() int {
 
 // field gives the number of the next field of a struct, which must be read or skipped; 0 behind the last.
 func (r *reader) field() int {
+	if data := r.data; len(data) >= 3 && data[0] != 0 && data[1] == 0 && data[2] != 0 { // nearly all, in one step
+		r.kind, r.data = data[0], data[3:]
+		return int(data[2])
+	}
 	if r.kind = r.byte(); r.kind == 0 {
 		return 0
 	}
@@ -168,7 +172,6 @@ func (r *reader) skip() {
 	if r.depth++; r.depth > depthMax {
 		r.kind = 0
 	}
-	defer func() { r.depth-- }()
 	switch r.kind {
 	case typeBool, 3:
 		r.take(1)
@@ -191,6 +194,7 @@ func (r *reader) skip() {
 	default:
 		r.err, r.data = errDamaged, nil
 	}
+	r.depth--
 }
 
 // rest passes over the fields of a struct.

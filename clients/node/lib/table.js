@@ -82,9 +82,19 @@ class Table {
    * @param {() => Promise<T>} work
    * @returns {Promise<T>}
    */
-  async #told(name, work) {
+  #told(name, work) {
     const { around } = this.#caller.options
-    if (!around) return work()
+    return around ? this.#around(around, name, work) : work() // not async: that would cost each call a promise more
+  }
+
+  /**
+   * @template T
+   * @param {(call: { name: string, table: string }, work: () => Promise<T>) => unknown} around
+   * @param {string} name
+   * @param {() => Promise<T>} work
+   * @returns {Promise<T>}
+   */
+  async #around(around, name, work) {
     /** @type {Promise<T> | undefined} */
     let done
     await around({ name, table: this.name }, () => {
@@ -102,14 +112,17 @@ class Table {
    * @param {Partial<import('./caller.js').Request> & Pick<import('./caller.js').Request, 'fields' | 'achieved'>} more
    */
   #call(call, key, options, limit, more) {
-    const { fields } = more
+    const { fields, achieved, write, overwrites, operation, size = 0 } = more // by name: spreading them is slow
     return this.#caller.call({
       call,
       table: this.name,
       key,
       consistency: options?.consistency ?? this.#options.consistency,
-      ...more,
-      size: this.#name.length + key.length + (more.size ?? 0),
+      achieved,
+      write,
+      overwrites,
+      operation,
+      size: this.#name.length + key.length + size,
       fields: (writer, request, hello) => {
         writer.bytes(api.GetRequest.table, this.#name) // as in every request for one key
         writer.bytes(api.GetRequest.key, key)

@@ -221,7 +221,7 @@ function read(data) {
   try {
     const reader = new Reader(data)
     const head = reader.number()
-    reader.bytes()
+    reader.at = 8 + data.readUInt32BE(4) // behind the name of the call
     const number = reader.number()
     const result = reader.struct()
     if (reader.at === data.length) {

@@ -18,6 +18,7 @@ ANSWER_MAX = 256 << 20  # bytes; nodes keep far below
 _text, _i32, _i64 = struct.Struct(">BhI"), struct.Struct(">Bhi"), struct.Struct(">Bhq")
 _head = struct.Struct(">I4sI")
 _int, _long = struct.Struct(">i").unpack_from, struct.Struct(">q").unpack_from
+_int_field, _long_field, _size_field = (struct.Struct(">xH" + kind).unpack_from for kind in "iqI")  # its number, and what follows
 _whole = int.from_bytes
 
 
@@ -99,13 +100,18 @@ def _struct(data: bytes, at: int) -> Tuple[Fields, int]:
     while True:
         kind = data[at]
         if kind == I32:  # the most frequent ones without a call
-            out[data[at + 1] << 8 | data[at + 2]] = _int(data, at + 3)[0]
+            number, value = _int_field(data, at)
+            out[number] = value
             at += 7
         elif kind == BYTES:
+            number, size = _size_field(data, at)
             start = at + 7
-            end = start + _whole(data[at + 3:start], "big")
-            out[data[at + 1] << 8 | data[at + 2]] = data[start:end]
-            at = end
+            at = start + size
+            out[number] = data[start:at]
+        elif kind == I64:
+            number, value = _long_field(data, at)
+            out[number] = value
+            at += 11
         elif kind:
             out[data[at + 1] << 8 | data[at + 2]], at = _read(data, at + 3, kind)
         else:
