@@ -148,7 +148,7 @@ class Framework:
 
     def test_the_example_of_the_readme(self):
         with open(os.path.join(PYTHON, "README.md"), encoding="utf-8") as text:
-            example, = re.findall(r"```py\n((?:(?!```).)*%s.*?)```" % self.word, text.read(), re.DOTALL)
+            example, = re.findall(r"```py\n((?:(?!```).)*%s\b.*?)```" % self.word, text.read(), re.DOTALL)
         patient = example.replace("connect()", "connect(timeout=30)").replace('{"table"', '{"timeout": 30, "table"')
         done = subprocess.run([sys.executable, "-c", patient], capture_output=True, text=True, timeout=PATIENCE_S, check=False,
                               env=clean_environment(PYTHONPATH=PYTHON, ASHLAR_ENDPOINTS=cluster.daemons[0].endpoint))

@@ -1,0 +1,87 @@
+"""The cache of Django in an Ashlar table: CACHES = {"default": {"BACKEND": "ashlar.django_cache.Cache"}}.
+
+LOCATION may name the nodes, OPTIONS the `table` ("cache" by default) and whatever else `ashlar.connect` takes.
+"""
+# Django has no types, and need not be there to check these.
+# mypy: no-warn-unused-ignores
+from __future__ import annotations
+
+import threading
+from typing import Any, Dict, Iterable, List, Mapping, Optional, Tuple
+
+from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache  # type: ignore
+
+from . import _cache
+from ._connect import Nodes
+from .blocking import connect
+
+Version = Optional[int]
+OF_DJANGO = ("MAX_ENTRIES", "CULL_FREQUENCY")  # options of its own backends: here values leave when they expire
+
+_opened: List[Tuple[Nodes, Dict[str, Any], _cache.Cache]] = []
+_lock = threading.Lock()
+
+
+def opened(nodes: Nodes, options: Dict[str, Any]) -> _cache.Cache:
+    """Django makes a backend for each thread and each task: those with the same settings share a store."""
+    with _lock:
+        for its_nodes, its_options, cache in _opened:
+            if (its_nodes, its_options) == (nodes, options):
+                return cache
+        rest = {name: value for name, value in options.items() if name not in ("table", *OF_DJANGO)}
+        cache = _cache.Cache(connect(nodes, **rest), options.get("table", "cache"), "django:")
+        _opened.append((nodes, dict(options), cache))
+        return cache
+
+
+class Cache(BaseCache):  # type: ignore
+    def __init__(self, location: Nodes, params: Dict[str, Any]) -> None:
+        super().__init__(params)
+        self._cache = opened(location, params.get("OPTIONS", {}))
+
+    def _key(self, key: Any, version: Version) -> str:
+        made: str = self.make_key(key, version=version)
+        self.validate_key(made)
+        return made
+
+    def _life(self, timeout: Any) -> _cache.Life:
+        life: _cache.Life = self.default_timeout if timeout is DEFAULT_TIMEOUT else timeout
+        return life
+
+    def get(self, key: Any, default: Any = None, version: Version = None) -> Any:
+        return self._cache.get(self._key(key, version), default)
+
+    def get_many(self, keys: Iterable[Any], version: Version = None) -> Dict[Any, Any]:
+        given = {self._key(key, version): key for key in keys}
+        return {given[key]: value for key, value in self._cache.get_many(given).items()}
+
+    def has_key(self, key: Any, version: Version = None) -> bool:
+        return self._cache.has(self._key(key, version))
+
+    def set(self, key: Any, value: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> None:
+        self._cache.set(self._key(key, version), value, self._life(timeout))
+
+    def set_many(self, data: Mapping[Any, Any], timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> List[Any]:
+        given = {self._key(key, version): key for key in data}
+        return [given[key] for key in self._cache.set_many({key: data[its] for key, its in given.items()}, self._life(timeout))]
+
+    def add(self, key: Any, value: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> bool:
+        return self._cache.add(self._key(key, version), value, self._life(timeout))
+
+    def touch(self, key: Any, timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> bool:
+        return self._cache.touch(self._key(key, version), self._life(timeout))
+
+    def incr(self, key: Any, delta: int = 1, version: Version = None) -> int:
+        total = self._cache.increase(self._key(key, version), delta)
+        if total is None:
+            raise ValueError(f"Key '{key}' not found")
+        return total
+
+    def delete(self, key: Any, version: Version = None) -> bool:
+        return self._cache.delete(self._key(key, version))
+
+    def delete_many(self, keys: Iterable[Any], version: Version = None) -> None:
+        self._cache.delete_many([self._key(key, version) for key in keys])
+
+    def clear(self) -> None:
+        self._cache.clear()

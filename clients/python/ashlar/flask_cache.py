@@ -1,0 +1,78 @@
+"""The cache of Flask-Caching in an Ashlar table: CACHE_TYPE = "ashlar.flask_cache.Cache".
+
+CACHE_OPTIONS may name the `table` ("cache" by default), the `nodes`, and whatever else `ashlar.connect` takes. It is a cache of cachelib,
+too, for whatever takes one.
+"""
+# Flask-Caching need not be there to check these.
+# mypy: no-warn-unused-ignores
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import Any, Dict, List, Mapping, Optional, Union
+
+from flask_caching.backends.base import BaseCache  # type: ignore
+
+from . import _cache
+from ._connect import Nodes
+from .blocking import connect
+
+Timeout = Union[int, timedelta, None]
+PREFIX = "flask_cache_"  # as Flask-Caching has it
+
+
+class Cache(BaseCache):  # type: ignore
+    def __init__(self, nodes: Nodes = None, table: str = "cache", default_timeout: int = 300, key_prefix: str = PREFIX, **options: Any) -> None:
+        super().__init__(default_timeout=default_timeout)  # type: ignore
+        self._cache = _cache.Cache(connect(nodes, **options), table, key_prefix)
+
+    @classmethod
+    def factory(cls, app: Any, config: Mapping[str, Any], args: List[Any], kwargs: Dict[str, Any]) -> Cache:
+        kwargs.setdefault("key_prefix", config.get("CACHE_KEY_PREFIX") or PREFIX)
+        return cls(*args, **kwargs)
+
+    def _life(self, timeout: Timeout) -> _cache.Life:
+        """Here 0 is for ever."""
+        given = self.default_timeout if timeout is None else timeout
+        return (given.total_seconds() if isinstance(given, timedelta) else given) or None
+
+    def get(self, key: str) -> Any:
+        return self._cache.get(key)
+
+    def get_many(self, *keys: str) -> List[Any]:
+        found = self._cache.get_many(keys)
+        return [found.get(key) for key in keys]
+
+    def has(self, key: str) -> bool:
+        return self._cache.has(key)
+
+    def set(self, key: str, value: Any, timeout: Timeout = None) -> bool:
+        return self._cache.set(key, value, self._life(timeout))
+
+    def set_many(self, mapping: Mapping[str, Any], timeout: Timeout = None) -> List[str]:
+        failed = self._cache.set_many(mapping, self._life(timeout))
+        return [key for key in mapping if key not in failed]
+
+    def add(self, key: str, value: Any, timeout: Timeout = None) -> bool:
+        return self._cache.add(key, value, self._life(timeout))
+
+    def inc(self, key: str, delta: int = 1) -> Optional[int]:
+        """From 0 where nothing is."""
+        total = self._cache.increase(key, delta)
+        if total is None and self.set(key, delta):
+            return delta
+        return total
+
+    def dec(self, key: str, delta: int = 1) -> Optional[int]:
+        return self.inc(key, -delta)
+
+    def delete(self, key: str) -> bool:
+        return self._cache.delete(key)
+
+    def delete_many(self, *keys: str) -> List[str]:
+        """All of them are gone afterwards, also behind one that was not there."""
+        self._cache.delete_many(keys)
+        return list(keys)
+
+    def clear(self) -> bool:
+        self._cache.clear()
+        return True

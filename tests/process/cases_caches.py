@@ -1,0 +1,179 @@
+"""Caches of Django and Flask in a table: what their calls promise, values that are too large, and a node that is killed."""
+
+import importlib.util
+import os
+import re
+import subprocess
+import sys
+import threading
+import unittest
+
+from client import admin
+from cluster import QUICK, Cluster
+from harness import PATIENCE_S, ROOT, Workspace, clean_environment, wait_until
+
+PYTHON = os.path.join(ROOT, "clients", "python")
+
+
+def setUpModule():
+    global cluster, table
+    workspace = Workspace()
+    unittest.addModuleCleanup(workspace.close)
+    cluster = Cluster(workspace, **QUICK).start()
+    with cluster.operator(0) as operator:
+        operator.create_table(admin.CreateTableRequest(name="cache"))
+    cluster.wait_table("cache")
+    sys.path.append(PYTHON)
+    import ashlar
+    table = ashlar.connect(cluster.daemons[0].endpoint, timeout=30).table("cache")
+
+
+class Framework:
+    """What holds for each. `prefix` stands before its keys in the table, and `never` is its timeout for that."""
+
+    def setUp(self):
+        self.cache = self.opened()
+        self.addCleanup(self.cache.clear)
+
+    def life(self, key):
+        entry = table.get(self.prefix + key)
+        return entry.expires and round((entry.expires - entry.written).total_seconds(), -2)
+
+    def test_values_of_any_type(self):
+        for value in ("tea", b"", 0, False, {"cups": [1.5, None]}, "a long page " * 10_000):
+            self.cache.set("cup", value)
+            self.assertEqual(self.cache.get("cup"), value)
+        self.assertFalse(self.cache.add("cup", "milk"))
+        self.assertEqual([self.cache.delete("cup"), self.cache.delete("cup"), self.cache.get("cup")], [True, False, None])
+        self.assertTrue(self.cache.add("cup", "milk"))
+        self.assertEqual(self.cache.get("cup"), "milk")
+
+    def test_how_long_they_live(self):
+        self.cache.set("usual", 1)
+        self.cache.set_many({"hour": 1}, 3600)
+        self.cache.add("always", 1, self.never)
+        self.assertEqual(self.increase("hour", 4), 5)
+        self.assertEqual([self.life(key) for key in ("usual", "hour", "always")], [300, 3600, None])
+        self.cache.set("usual", 2, -1)
+        self.assertIsNone(self.cache.get("usual"))
+        self.cache.set("hour", 1, 1)
+        wait_until("its end", lambda: self.cache.get("hour") is None)
+
+    def test_what_is_too_large_is_not_cached_nor_is_what_was_there(self):
+        self.cache.set_many({"page": "old", "other": "old"})
+        with self.assertLogs("ashlar", "WARNING") as told:
+            self.cache.set("page", os.urandom(20_000))
+            self.assertFalse(self.cache.add("page", os.urandom(20_000)))
+            self.assertEqual(self.cache.set_many({"small": "new", "other": os.urandom(20_000)}), self.of_set_many)
+        self.assertEqual([self.cache.get(key) for key in ("page", "other", "small")], [None, None, "new"])
+        self.assertEqual(len([line for line in told.output if "not cached" in line]), 1, told.output)
+
+    def test_a_table_that_is_not_there_is_an_error(self):
+        import ashlar
+        self.assertRaises(ashlar.Rejected, self.opened(table="none").set, "cup", "tea")
+
+    def test_clear_leaves_the_keys_of_others(self):
+        table.put("of another program", b"tea")
+        self.cache.set_many({"a": 1, "b": 2})
+        self.cache.clear()
+        self.assertEqual(list(table.keys()), ["of another program"])
+
+    def test_of_values_written_at_the_same_moment_the_later_one_counts(self):
+        self.cache.set("cup", "tea")
+        before = table.get(self.prefix + "cup")
+        self.cache.set("cup", "milk")
+        table.save(before)
+        self.assertEqual(self.cache.get("cup"), "tea")
+
+    def test_a_node_is_killed(self):
+        rounds, failures, over = [], [], threading.Event()
+
+        def work(key):
+            try:
+                while not over.is_set():
+                    said = [self.cache.add(key, 1), self.increase(key, 1), self.cache.set_many({key: 7}) is None, self.cache.get(key),
+                            self.cache.delete(key), self.cache.get(key)]
+                    self.assertEqual(said, [True, 2, False, 7, True, None])
+                    rounds.append(key)
+            except Exception as failure:
+                failures.append(repr(failure))
+
+        def let_them_work():
+            enough = len(rounds) + 40
+            wait_until("some rounds", lambda: failures or len(rounds) >= enough)
+        workers = [threading.Thread(target=work, args=("key-%d" % at,)) for at in range(8)]
+        for one in workers:
+            one.start()
+        try:
+            let_them_work()
+            cluster.kill(1)
+            let_them_work()
+        finally:
+            over.set()
+            for one in workers:
+                one.join()
+        cluster.restart(1)
+        cluster.wait_settled()
+        self.assertEqual(failures, [])
+
+    def test_the_example_of_the_readme(self):
+        with open(os.path.join(PYTHON, "README.md"), encoding="utf-8") as text:
+            example, = re.findall(r"```py\n((?:(?!```).)*%s.*?)```" % self.word, text.read(), re.DOTALL)
+        done = subprocess.run([sys.executable, "-c", example.replace('{"table"', '{"timeout": 30, "table"')], capture_output=True, text=True,
+                              timeout=PATIENCE_S, check=False, env=clean_environment(PYTHONPATH=PYTHON, ASHLAR_ENDPOINTS=cluster.daemons[0].endpoint))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stdout.splitlines(), re.findall(r"print\(.*\)  # (.*)$", example, re.MULTILINE))
+
+
+@unittest.skipIf(importlib.util.find_spec("django") is None, "there is no Django here: apt install python3-django")
+class DjangoCache(Framework, unittest.TestCase):
+    word, prefix, never, of_set_many = "ashlar.django_cache", "django::1:", None, ["other"]
+
+    def opened(self, **options):
+        from ashlar.django_cache import Cache
+        return Cache(cluster.daemons[0].endpoint, {"OPTIONS": {"timeout": 30, "MAX_ENTRIES": 10, **options}})
+
+    def increase(self, key, amount):
+        return self.cache.incr(key, amount)
+
+    def test_its_other_calls(self):
+        self.cache.set_many({"cup": None, 7: "seven"}, version=2)
+        self.assertEqual(self.cache.get_many(["cup", 7, "pot"], version=2), {"cup": None, 7: "seven"})
+        self.assertEqual((self.cache.has_key("cup", version=2), "cup" in self.cache, self.cache.get("cup", "nothing")), (True, False, "nothing"))  # noqa: W601
+        self.assertRaises(ValueError, self.cache.incr, "pot")
+        self.cache.set("pot", "tea")
+        self.assertEqual((self.cache.touch("pot", 3600), self.life("pot"), self.cache.get("pot"), self.cache.touch("cup")), (True, 3600, "tea", False))
+        self.cache.delete_many(["pot", "cup"])
+        self.assertNotIn("pot", self.cache)
+
+    def test_the_backends_of_all_threads_share_their_connections(self):
+        self.assertIs(self.opened()._cache, self.cache._cache)
+
+
+@unittest.skipIf(importlib.util.find_spec("flask_caching") is None, "there is no Flask-Caching here: apt install python3-flask-caching")
+class FlaskCache(Framework, unittest.TestCase):
+    word, prefix, never, of_set_many = "ashlar.flask_cache", "flask_cache_", 0, ["small"]
+
+    def opened(self, **options):
+        import flask
+        import flask_caching
+        self.app = flask.Flask("shop")
+        self.extension = flask_caching.Cache(self.app, config={
+            "CACHE_TYPE": "ashlar.flask_cache.Cache", "CACHE_OPTIONS": {"nodes": cluster.daemons[0].endpoint, "timeout": 30, **options}})
+        return self.extension.cache
+
+    def increase(self, key, amount):
+        return self.cache.inc(key, amount)
+
+    def test_its_other_calls(self):
+        self.assertEqual([self.cache.inc("cups"), self.cache.dec("cups", 3), self.cache.has("cups"), self.cache.has("pots")], [1, -2, True, False])
+        self.assertEqual(self.cache.get_many("pots", "cups"), [None, -2])
+        self.cache.delete_many("pots", "cups")
+        self.assertEqual(self.cache.get_dict("cups"), {"cups": None})
+
+    def test_results_of_functions(self):
+        asked = []
+        double = self.extension.memoize(60)(lambda number: asked.append(number) or 2 * number)
+        self.assertEqual([double(1), double(1), double(2)], [2, 2, 4])
+        self.extension.delete_memoized(double)
+        self.assertEqual((double(1), asked), (2, [1, 2, 1]))
