@@ -4,7 +4,7 @@ import time
 from typing import Any
 
 from scripted_node import Arrival, answer, cut, echo, error, hang, silent
-from trial import Trial, case, expect
+from trial import Program, Trial, case, expect
 
 
 @case(timeout_ms=24000)
@@ -80,6 +80,22 @@ def two_event_loops(t: Trial) -> None:
     t.nodes[0].does(get=[echo])
     expect(t.ask("loops", keys=["a", "b"]) == [["a"] * 200, ["b"] * 200], "not every call got its answer")
     expect(t.nodes[0].accepted <= 6, f"{t.nodes[0].accepted} connections for two loops")
+
+
+@case(nodes=3)
+def programs_are_not_in_step(t: Trial) -> None:
+    """Each draws numbers of its own, or all come back as one wave after a failure. It shows where a call may go to any node."""
+    def asked(program: Program) -> list[str]:
+        program.ask("get", key="a")
+        for _ in range(30):
+            program.ask("scan")
+        return [one.node.address for one in t.calls("scan")[-30:]]
+    other = Program(t.command)
+    try:
+        other.ask("connect", **t.options)
+        expect(asked(t) != asked(other), "two programs chose the same one of three nodes, 30 times running")
+    finally:
+        other.stop()
 
 
 @case(nodes=2)

@@ -398,11 +398,12 @@ def batch_of_very_many_keys(t: Trial) -> None:
 @case(timeout_ms=60000)
 def batch_given_up(t: Trial) -> None:
     """When its first part is written: the program hears which keys are not, or that some may be."""
+    def is_second(arrival: Arrival) -> bool:  # not by their order: the first of a call that was given up may arrive during the next
+        return len(arrival.request["items"]) == 500
+    t.nodes[0].does(multi_put=[lambda arrival: (error("OVERLOADED", after_ms=40000) if is_second(arrival) else answer())(arrival)])
     for cancel_ms in (1500, 10000):
-        t.nodes[0].does(multi_put=[answer(), error("OVERLOADED", after_ms=40000)])
-        before = len(t.calls("multi_put"))
         said = t.told({"do": "put_many", "items": [[f"key-{at:04}", "new"] for at in range(1500)], "cancel_ms": cancel_ms})
-        if len(t.calls("multi_put")) > before + 1:
+        if any(map(is_second, t.calls("multi_put"))):
             break  # else it was given up before
     expect(said.get("error") == "cancelled", f"it gave {str(said)[:300]}")
     expect(len(said.get("failed") or []) == 500 or "written" in said["detail"] or "may be there" in said["detail"], f"it says {str(said)[:300]}")

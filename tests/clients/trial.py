@@ -63,7 +63,7 @@ class Program:
     """A library's test program, which runs until end() or stop()."""
 
     def __init__(self, command: list[str], may_skip: bool = False) -> None:
-        self.may_skip = may_skip
+        self.command, self.may_skip = command, may_skip
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True, encoding="utf-8")
         self.lines: queue.Queue[str] = queue.Queue()
