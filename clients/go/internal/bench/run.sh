@@ -5,9 +5,10 @@ set -eu
 root=$(cd "$(dirname "$0")/../../../.." && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir -p "$work/src/example.org/ashlar/clients"
-ln -s "$root/clients/go" "$work/src/example.org/ashlar/clients/go"
+module=$work/src/$(sed -n 's/^module //p' "$root/clients/go/go.mod")
+mkdir -p "$(dirname "$module")"
+ln -s "$root/clients/go" "$module"
 thrift --gen go -out "$work/src" "$root/interfaces/thrift/ashlar.thrift"
-cd "$work/src/example.org/ashlar/clients/go/internal/bench"
+cd "$module/internal/bench"
 GO111MODULE=off GOPATH="$work:/usr/share/gocode" go build -tags bench -o "$work/bench" .
 "$work/bench"
