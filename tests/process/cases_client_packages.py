@@ -3,6 +3,7 @@
 Each example prints what stands behind its `console.log` or `fmt.Println`.
 """
 
+import filecmp
 import json
 import os
 import re
@@ -15,8 +16,16 @@ from client import Operator, admin
 from harness import ASHLAR, PATIENCE_S, ROOT, Workspace, clean_environment
 
 CLIENTS = os.path.join(ROOT, "clients")
-TYPES = [one for one in ("/usr/share/nodejs/@types", os.path.join(ROOT, "build-languages", "node_modules", "@types"))
-         if os.path.isdir(os.path.join(one, "node"))]
+MODULES = os.path.join(ROOT, "build-languages", "node_modules")
+TYPES = [one for one in (os.path.join(MODULES, "@types"), "/usr/share/nodejs/@types") if os.path.isdir(os.path.join(one, "node"))]
+TSC = shutil.which("tsc", path=os.path.join(MODULES, ".bin")) or shutil.which("tsc")
+with open(os.path.join(CLIENTS, "go", "go.mod"), encoding="utf-8") as go_mod:
+    GO_PATH = go_mod.read().split()[1]
+
+
+def needs(package):
+    return unittest.skipUnless(shutil.which("node") and os.path.isdir(os.path.join(MODULES, package)),
+                               "there is no %s here: tools/setup --packages-only languages npm installs it" % package)
 
 
 def examples(language, fences):
@@ -93,6 +102,41 @@ async function read(key: string, signal?: AbortSignal): Promise<string> {
 export default read
 """
 
+# With the settings that `tsc --init` makes, and the library's own types checked, too. It has none of Node.js.
+AS_TSC_BEGINS = """
+import { connect, NotAuthorized, Rejected, type StoreOptions } from 'ashlar'
+
+export async function read(key: string, signal?: AbortSignal): Promise<number> {
+  const options: StoreOptions = { tls: { servername: 'n1' }, timeout: undefined }
+  await using store = connect('n1', options)
+  try {
+    const { value } = await store.table('cups').get(key, { signal })
+    // @ts-expect-error bytes are not `any`
+    value satisfies string | undefined
+    return value?.length ?? 0
+  } catch (why) {
+    if (why instanceof NotAuthorized) return why.code
+    if (why instanceof Rejected) return why.code
+    throw why
+  }
+}
+"""
+
+# Around the example of the README.
+TRACED = """
+import { NodeTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+
+const spans = new InMemorySpanExporter()
+new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(spans)] }).register()
+%s
+await tracer.startActiveSpan('request', async request => {
+  await store.table('none').put('ann', Buffer.from('tea')).catch(why => console.log(why.name))
+  for (const one of spans.getFinishedSpans()) {
+    console.log(one.name, one.status.code === SpanStatusCode.ERROR, one.parentSpanContext?.spanId === request.spanContext().spanId)
+  }
+})
+"""
+
 # What programs wrote for 0.6.0, with stand-ins of their own for tests: what a store gained since must not be asked of them.
 STAND_INS = """
 import { connect, type Entry, type Store, type StoreOptions, type Table, type TableOptions, type Values } from 'ashlar'
@@ -126,7 +170,7 @@ import (
     "fmt"
     "os"
 
-    ashlar "example.org/ashlar/clients/go"
+    ashlar "%s"
 )
 
 func main() {
@@ -147,7 +191,7 @@ func main() {
     cup, err := store.Table("default").Get(context.Background(), "cup")
     fmt.Println(len(cup.Value))
 }
-"""
+""" % GO_PATH
 
 
 class Project(unittest.TestCase):
@@ -169,8 +213,8 @@ class Project(unittest.TestCase):
         """A module that uses the Go library, and nothing from a network."""
         folder = self.project("shop")
         self.run_in(folder, "go", "mod", "init", "shop", **alone)
-        self.run_in(folder, "go", "mod", "edit", "-replace", "example.org/ashlar/clients/go=" + os.path.join(CLIENTS, "go"), **alone)
-        self.run_in(folder, "go", "get", "example.org/ashlar/clients/go", **alone)
+        self.run_in(folder, "go", "mod", "edit", "-replace", GO_PATH + "=" + os.path.join(CLIENTS, "go"), **alone)
+        self.run_in(folder, "go", "get", GO_PATH, **alone)
         return folder
 
 
@@ -209,12 +253,12 @@ class Packages(Project):
         for at, example in enumerate(found):
             with open(os.path.join(folder, "example%d.ts" % at), "w", encoding="utf-8") as file:
                 file.write(example)
-        if shutil.which("tsc") and TYPES:
+        if TSC and TYPES:
             for program in (STRICT, STAND_INS):
                 with open(os.path.join(folder, "example%d.ts" % len(found)), "w", encoding="utf-8") as file:
                     file.write(program)
                 found.append(program)
-            self.run_in(folder, "tsc", "--strict", "--target", "es2022", "--module", "node16", "--skipLibCheck", "--types", "node",
+            self.run_in(folder, TSC, "--strict", "--target", "es2022", "--module", "node16", "--skipLibCheck", "--types", "node",
                         "--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess",
                         "--typeRoots", ",".join(TYPES), "--outDir", ".", *("example%d.ts" % at for at in range(len(found))))
         else:  # none of them has a type but this
@@ -224,6 +268,40 @@ class Packages(Project):
         for at, example in enumerate(found):
             with self.subTest(example):
                 self.assertEqual(self.run_in(folder, "node", "example%d.js" % at).splitlines(), printed(example))
+
+    def with_library(self, name, files):
+        """A project that has the library, and these files."""
+        folder = self.project(name)
+        shutil.copytree(os.path.join(CLIENTS, "node"), os.path.join(folder, "node_modules", "ashlar"))
+        for file, text in {"package.json": '{"type": "module"}', **files}.items():
+            self.workspace.file(os.path.join(name, file), text)
+        return folder
+
+    @needs("esbuild")
+    def test_node_in_bundles(self):
+        example = examples("node", "js")[0]
+        imports, rest = example.split("\n", 1)
+        folder = self.with_library("bundles", {"program.js": "%s\nvoid (async () => {%s})()" % (imports, rest)})
+        bundles = {"cjs": "bundle.cjs", "esm": "bundle.mjs"}
+        for kind, bundle in bundles.items():
+            self.run_in(folder, os.path.join(MODULES, ".bin", "esbuild"), "program.js", "--bundle", "--minify", "--platform=node",
+                        "--format=" + kind, "--outfile=" + bundle)
+        shutil.rmtree(os.path.join(folder, "node_modules"))
+        for bundle in bundles.values():
+            self.assertEqual(self.run_in(folder, "node", bundle).splitlines(), printed(example))
+
+    @needs("typescript")
+    def test_node_in_a_new_typescript_project(self):
+        folder = self.with_library("typescript", {"program.ts": AS_TSC_BEGINS})
+        self.run_in(folder, TSC, "--init")
+        self.run_in(folder, TSC, "--noEmit", "--skipLibCheck", "false", "--skipDefaultLibCheck")
+
+    @needs("@opentelemetry/sdk-trace-node")
+    def test_node_with_opentelemetry(self):
+        example, = examples("node", "mjs")
+        folder = self.with_library("traces", {"program.js": TRACED % example.replace("around:", "timeout: 30_000, around:")})
+        os.symlink(os.path.join(MODULES, "@opentelemetry"), os.path.join(folder, "node_modules", "@opentelemetry"))
+        self.assertEqual(self.run_in(folder, "node", "program.js").splitlines(), ["Rejected", "get playground false false", "put none true true"])
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")
     def test_node_was_busy(self):
@@ -263,24 +341,50 @@ class Packages(Project):
         example = examples("node", "js")[0]
         self.assertEqual(self.run_in(folder, "node", "--input-type=module", "-e", example).splitlines(), printed(example))
 
-    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
-    def test_go_from_a_git_url(self):
+    def served(self, clone):
         """The server of the documentation is a clone on this machine: git takes its address for that. Nothing else is asked: with
         GOPROXY=direct Go would look for the module's own path at example.org, and a git that does not know GIT_CONFIG_COUNT ends at the
         proxy, which is not there."""
-        clone, folder = self.clone(), self.project("shop-by-git")
-        alone = {**go_alone(), "GOFLAGS": "-mod=mod -modcacherw", "GOPRIVATE": "git.shop.example", "https_proxy": "http://127.0.0.1:1",
-                 "GIT_ALLOW_PROTOCOL": "file:https", "GIT_CONFIG_COUNT": "1",
-                 "GIT_CONFIG_KEY_0": "url.file://%s.insteadOf" % clone, "GIT_CONFIG_VALUE_0": "https://git.shop.example/ashlar"}
+        return {**go_alone(), "GOFLAGS": "-mod=mod -modcacherw", "GOPRIVATE": "git.shop.example", "https_proxy": "http://127.0.0.1:1",
+                "GIT_ALLOW_PROTOCOL": "file:https", "GIT_CONFIG_COUNT": "1",
+                "GIT_CONFIG_KEY_0": "url.file://%s.insteadOf" % clone, "GIT_CONFIG_VALUE_0": "https://git.shop.example/ashlar"}
+
+    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    def test_go_under_a_path_of_ones_own(self):
+        """In a repository that has only the library."""
+        clone, folder = self.project("renamed"), self.project("shop-of-renamed")
+        source = shutil.copytree(os.path.join(CLIENTS, "go"), os.path.join(clone, "clients", "go"))
+        with open(os.path.join(source, "README.md"), encoding="utf-8") as text:
+            command, = re.findall(r"clients/go/set-path \S+", text.read())
+        self.run_in(clone, *command.split())
+        path = command.split()[1]
+        self.run_in(source, "go", "list", "-deps", "-test", "./...", **go_alone())  # it finds all imports
+        for words in ("init -b main", "add .", "-c user.name=ann -c user.email=ann@shop.example commit -m path"):
+            self.run_in(clone, "git", *words.split())
+        alone = {**self.served(clone), "GOMODCACHE": self.workspace.file("modules-of-renamed")}
+        self.run_in(folder, "go", "mod", "init", "shop", **alone)
+        self.run_in(folder, "go", "get", path + "@main", **alone)
+        with open(os.path.join(source, "README.md"), encoding="utf-8") as text:
+            example = re.findall(r"```go\n(.*?)```", text.read(), re.DOTALL)[1]  # with memory://
+        self.workspace.file("shop-of-renamed/main.go", example)
+        self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
+
+    @unittest.skipUnless(shutil.which("go"), "there is no go here: tools/setup languages installs it")
+    def test_go_from_a_git_url(self):
+        alone, folder = self.served(self.clone()), self.project("shop-by-git")
         with open(os.path.join(CLIENTS, "go", "README.md"), encoding="utf-8") as text:
             replace, = re.findall(r"go mod edit -replace (\S+@\S+)", text.read())
         self.run_in(folder, "go", "mod", "init", "shop", **alone)
         self.run_in(folder, "go", "mod", "edit", "-replace", replace, **alone)
-        self.run_in(folder, "go", "get", "example.org/ashlar/clients/go", **alone)
+        self.run_in(folder, "go", "get", GO_PATH, **alone)
         example = examples("go", "go")[0]
         with open(os.path.join(folder, "main.go"), "w", encoding="utf-8") as file:
             file.write(example)
         self.assertEqual(self.run_in(folder, "go", "run", ".", **alone).splitlines(), printed(example))
+
+    def test_each_has_the_licence(self):
+        for language in ("go", "node", "python"):
+            self.assertTrue(filecmp.cmp(os.path.join(CLIENTS, language, "LICENSE"), os.path.join(ROOT, "LICENSE"), shallow=False), language)
 
     def test_their_version_is_that_of_the_nodes(self):
         version = subprocess.run([ASHLAR, "--version"], capture_output=True, text=True, check=True).stdout.split()[1]

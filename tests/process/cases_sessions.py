@@ -287,7 +287,7 @@ class Django(Framework, unittest.TestCase):
 
 
 @unittest.skipUnless(shutil.which("node") and os.path.isdir(os.path.join(MODULES, "express-session")),
-                     "there is no Express here: npm install --prefix build-languages express express-session")
+                     "there is no Express here: tools/setup --packages-only languages npm installs it")
 class Express(Framework, unittest.TestCase):
     resave = "false"
 
