@@ -107,7 +107,9 @@ void add_get(Verb& ashlar) {
     get.option("--strict", &got.strict, "Exit 6 when there are siblings");
     get.number("--sibling", got.sibling, "Print only this one of the siblings, counted from 1", 1);
     get.request_options(got.options, Verb::Requests::read);
+}
 
+void add_exists(Verb& ashlar) {
     Verb& exists = ashlar.verb("exists", "Say whether a key is there (exit 0 or 5)");
     auto& sought = exists.does<Exists>(run);
     exists.key(sought.key);
