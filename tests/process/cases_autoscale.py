@@ -44,8 +44,8 @@ class ScalingCluster(unittest.TestCase):
         self.assertEqual(told.returncode, 0, told.stderr)
         return told.stdout
 
-    def members(self):
-        return sorted(node.name for node in self.cluster.status(0).nodes if node.member)
+    def members(self, at=0):
+        return sorted(node.name for node in self.cluster.status(at).nodes if node.member)
 
     def run_autoscale(self, *words, **environment):
         log = self.workspace.file("autoscale.log")
@@ -151,10 +151,10 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
             """ % (shlex.quote(self.calls), *self.racks[:2], shlex.quote(SCRIPT))))
         self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-2"}, check=False)
 
-    def start(self, **environment):
-        return self.run_autoscale("--most", "4", "--least", "4", "--short-for", "5s", "--machine-time", "0s", "--timeout", "10m",
-                                  "--every", "30" if environment else "1", "--add-command", self.machine + " add",
-                                  "--remove-command", self.machine + " remove", **environment)
+    def start(self, nodes, *words, **environment):
+        return self.run_autoscale("--most", nodes, "--least", nodes, *words, "--short-for", "5s",
+                                  "--machine-time", "0s", "--timeout", "10m", "--every", "30" if environment else "1",
+                                  "--add-command", self.machine + " add", "--remove-command", self.machine + " remove", **environment)
 
     def called(self):
         with open(self.calls, encoding="utf-8") as lines:
@@ -162,7 +162,7 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
 
     def test_the_third_zone_is_found_and_the_next_autoscale_knows_why(self):
         first, second, third = self.racks
-        said = self.start(LD_PRELOAD=self.clock)
+        said = self.start("4", LD_PRELOAD=self.clock)
         wait_until("the broken machine is returned", lambda: "add node-2 " + third in self.called(), 3 * PATIENCE_S)
         wait_until("the nodes know it", lambda: "racks %s, %s" % (first, second) in self.ashlar("cluster", "status"))
         self.end_autoscale()
@@ -178,11 +178,28 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         # The node that is asked first has forgotten it.
         self.cluster.terminate(0)
         self.cluster.restart(0)
-        said = self.start()
+        said = self.start("4")
         wait_until("a fourth member", lambda: self.members() == ["n1", "n2", "n3", "node-2"], 3 * PATIENCE_S)
-        wait_until("it is told again", lambda: sentence in self.ashlar("status"))
-        self.assertIn(sentence, said())
+        # By the quick clock both failed in the future, which is now for this one: either may be named as the last.
+        remembered = sentence.partition("(")[0]
+        self.assertIn(remembered, said())
+        wait_until("it is told again", lambda: remembered in self.ashlar("status"))
         self.assertLessEqual(set(self.called()[6:]), {"add node-2 " + third})
+
+    def test_the_successor_of_a_node_that_died_with_its_zone_comes_in_another(self):
+        first, _, third = self.racks
+        self.environment["ASHLAR_SEEDS"] = self.cluster.layout["nodes"][1]["background"]
+        self.cluster.kill(0)
+        said = self.start("3", "--replace-dead-after", "5s", LD_PRELOAD=self.clock)
+        wait_until("the third zone", lambda: "add node-2 " + third in self.called(), 3 * PATIENCE_S)
+        wait_until("the nodes know it", lambda: "gets no nodes in racks" in self.ashlar("cluster", "status"))
+        self.end_autoscale()
+        self.assertEqual(self.called()[:3], ["add node-1 " + first] * 3, said())
+        said = self.start("3", "--replace-dead-after", "5s")  # a real node gets real minutes
+        try:
+            wait_until("a successor", lambda: self.members(at=1) == ["n2", "n3", "node-2"], 3 * PATIENCE_S)
+        except AssertionError as error:
+            raise AssertionError("%s\n%s" % (error, said())) from error
 
 
 class AutoscaleOfFourNodes(ScalingCluster):

@@ -142,6 +142,21 @@ class Playground(unittest.TestCase):
             self.assertEqual((code, words), (0, ""))
             self.assertIn(": 0 failed, 0 lost. ", json.loads(out.splitlines()[-1])["result"])
 
+    def test_a_load_notices_a_value_that_is_gone_and_a_cluster_that_is(self):
+        with Playing(self.workspace, "--json", "--nodes", "1", "--load") as playing:
+            node, = playing.document()["nodes"]
+            key = ("--table", "playground", "load:000000000007")
+            cli = Cli(endpoints=node["clients"])
+            wait_until("its first write", lambda: cli("exists", *key).returncode == 0)
+            self.assertEqual(cli("remove", *key).returncode, 0)
+            told = wait_until("a loss", lambda: (one := playing.document()).get("lost") and one)
+            self.assertEqual((told["lost"], told["failed"]), (1, 0))
+            os.kill(node["process"], signal.SIGKILL)
+            wait_until("requests that fail", lambda: playing.document().get("failed"))
+            code, out, _ = playing.end()
+            self.assertEqual(code, 1)
+            self.assertIn("key load:000000000007 has not the value that was last acknowledged", out)
+
     def test_a_node_that_waits_is_taken_in_by_hand(self):
         with Playing(self.workspace, "--json", "--nodes", "1", "--waiting", "1") as playing:
             told = playing.document()
