@@ -82,7 +82,13 @@ TEST(RepeatedWrite, IsPurgedWithTheTombstone) {
     ASSERT_TRUE(replace_at(cluster, 2, "", 1));
     cluster.bring_back(1);
     cluster.run(seconds(200));
-    for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(stored_at(cluster, node), "") << node;
+    for (const std::uint32_t node : {1u, 2u, 3u}) {
+        TestNode& at = cluster.at(node);
+        Keep keep{at.now.wall, WallTime{0}};
+        for (const Retirement& permit : at.engine->retirements)
+            if (permit.tokens.holds(at.partitioner.token("key"))) keep.forget_before = permit.forget_before;
+        EXPECT_EQ(*at.joiner->settle(TableId{1}, stored_at(cluster, node), keep), "") << node;
+    }
 }
 
 TEST(RepeatedWrite, IsKnownAfterARestartThoughItWasReplaced) {

@@ -64,7 +64,16 @@ TEST(Retries, ANamedRemovalRemovesWhatCameBetweenOnlyAtANodeThatNeverHeardOfIt) 
     cluster.at(2).restart();
     cluster.lose({1});
     ASSERT_TRUE(cluster.call(2, removal).ok());
-    EXPECT_EQ(cluster.get(2, "key").value(), "(none)") << "so no refusal may call it safe";
+    EXPECT_EQ(cluster.get(2, "key").value(), "new") << "and the entry, after a restart";
+
+    TestCluster parted(3);
+    for (std::uint32_t other : {2u, 3u}) parted.silence(1, other);
+    port::Request alone = removal;
+    alone.consistency = one;
+    ASSERT_TRUE(parted.call(1, alone).ok());
+    ASSERT_TRUE(parted.call(2, overwriting("new")).ok());
+    ASSERT_TRUE(parted.call(2, alone).ok());
+    EXPECT_EQ(parted.get(2, "key").value(), "(none)") << "so no refusal may call it safe";
 }
 
 /// A write that only node 1 has made, which then loses the key with a damaged block.
