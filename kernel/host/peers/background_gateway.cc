@@ -14,7 +14,9 @@
 #include <climits>
 #include <cstddef>
 
+#include "host/event_loop/clocks.h"
 #include "host/net/bound_port.h"
+#include "host/peers/zmq_socket.h"
 #include "host/security/node_proof.h"
 #include "kit/text.h"
 
@@ -129,8 +131,10 @@ BackgroundGateway::BackgroundGateway(PeerContext shared, const PeerLimits& limit
 BackgroundGateway::~BackgroundGateway() {
     while (!openings_.empty()) close(Shared(openings_.back()));
     for (auto& [name, guest] : guests_) guest.relay->close();
+    // The last messages of a node say that it stops. ZeroMQ's sockets are closed by now, and still send them.
+    const Instant until = steady_now() + milliseconds(last_messages_ms);
     for (const auto& one : dialled_)
-        if (const auto relay = one.lock()) relay->close();
+        if (const auto relay = one.lock()) relay->finish(until);
 }
 
 Result<std::string> BackgroundGateway::listen(const ListenAddress& address) {

@@ -1,11 +1,14 @@
 #include "host/peers/background_relay.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
 
+#include "host/event_loop/clocks.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -39,6 +42,17 @@ void BackgroundRelay::close() {
     error_code ignored;
     node_.close(ignored);
     zeromq_.close(ignored);
+}
+
+void BackgroundRelay::finish(Instant until) {
+    while (is_open_ && flush(outward_)) {
+        const bool waits = !outward_.unsent.empty();
+        pollfd wanted{(waits ? node_ : zeromq_).native_handle(), static_cast<short>(waits ? POLLOUT : POLLIN), 0};
+        const std::int64_t left_ms = std::max<std::int64_t>((until - steady_now()).us / 1000, 0);
+        if (::poll(&wanted, 1, static_cast<int>(left_ms)) != 1) break;
+        if (!waits) take(outward_);
+    }
+    close();
 }
 
 void BackgroundRelay::end(const std::string& why) {

@@ -30,6 +30,9 @@ public:
 
     void start();
     void close();
+    /// For a loop that has stopped: passes on what ZeroMQ sends until it closes its side, and closes. Blocks, at most
+    /// until then.
+    void finish(Instant until);
     /// As if the other node had ended it.
     void end(const std::string& why);
     /// Bytes handed to ZeroMQ.

@@ -64,8 +64,8 @@ private:
     std::uint64_t cluster_ = 0;
     zmq::context_t context_;
     PortSecurity& security_;
-    SecurityMode mode_;  ///< in which it works now
-    BackgroundGateway gateway_;
+    SecurityMode mode_;          ///< in which it works now
+    BackgroundGateway gateway_;  ///< ends after the sockets, whose last messages it passes on
     std::shared_ptr<ZmqSocket> listener_;
     BackgroundInbound connections_;
     BackgroundSenders senders_;

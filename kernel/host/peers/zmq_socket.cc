@@ -73,6 +73,7 @@ Result<void> ZmqSocket::bind(const std::string& endpoint) {
 
 Result<void> ZmqSocket::connect(const std::string& endpoint) {
     try {
+        socket_.set(zmq::sockopt::linger, last_messages_ms);
         socket_.connect(endpoint);
         return {};
     } catch (const zmq::error_t& error) {

@@ -21,6 +21,9 @@ namespace ashlar::host {
 /// limits.
 inline constexpr std::size_t background_bytes_max = 2 << 20;
 
+/// How long a socket that connects goes on sending after it was closed.
+inline constexpr int last_messages_ms = 500;
+
 class ZmqSocket : public std::enable_shared_from_this<ZmqSocket> {
 public:
     /// Fails if ZeroMQ or the system has no more sockets.

@@ -188,6 +188,16 @@ TEST(Background, StrangersAreCountedAndNodesServed) {
     heard_once(a, b, 1);
 }
 
+TEST(Background, WhatIsSentInTheLastTurnArrives) {
+    PeerNode b({.node = 2});
+    {
+        PeerNode a({.node = 1});
+        heard_once(a, b, 1);
+        a.in_last_turn = [&] { a.background().send({b.id(), b.background_at()}, wire::Probe{wire::Ref{2}, NodeId{}}); };
+    }
+    EXPECT_TRUE(wait_for([&] { return b.words().back().ref == 2; }));
+}
+
 TEST(Background, ADialThatHangsIsGivenUpAndTriedAgain) {
     PeerNode a({.node = 1, .limits = {.handshake = milliseconds(50)}});
     const BlackHole hole;

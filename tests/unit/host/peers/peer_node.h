@@ -103,9 +103,14 @@ public:
         thread_ = std::thread([this] { reactor_.run(); });
     }
     ~PeerNode() {
-        on_loop([this] { reactor_.stop(); });
+        on_loop([this] {
+            if (in_last_turn) in_last_turn();
+            reactor_.stop();
+        });
         thread_.join();
     }
+
+    std::function<void()> in_last_turn;
 
     void heard(const wire::Sender& from, View proven_name, port::Channel channel,
                const wire::Message& message) override {
