@@ -20,28 +20,6 @@ constexpr std::int64_t hour = 3600 * second;
 using enum SettingType;
 using port::Limits;
 
-/// What a SettingSpec has no place for. The rows below add to it when the program starts.
-struct BoundMember {
-    std::string default_text;
-    std::function<void(const Config&, ConfiguredLimits&)> fill;
-};
-std::deque<BoundMember> bound_members;
-
-/// The row of a setting that fills a member of ConfiguredLimits. The member's initialiser is the default.
-template <class T, class Owner>
-SettingSpec member(View name, T Owner::*at, std::int64_t min, std::int64_t max, const char* sentence,
-                   const char* formerly = nullptr) {
-    const View section = name.substr(0, name.find('.'));
-    const char* key = name.data() + section.size() + 1;
-    const SettingType type = std::is_same_v<T, Duration> ? duration : name.ends_with("_bytes") ? bytes : integer;
-    using Number = std::conditional_t<std::is_same_v<T, Duration>, std::int64_t, T>;
-    const auto fill = [=](const Config& from, Owner& out) {
-        out.*at = T{static_cast<Number>(from.section(section).integer(key))};
-    };
-    bound_members.push_back({default_text(type, static_cast<std::int64_t>(std::bit_cast<Number>(Owner{}.*at))), fill});
-    return {key, type, bound_members.back().default_text.c_str(), min, max, nullptr, sentence, formerly};
-}
-
 constexpr std::array cluster{
     SettingSpec{"name", text, "ashlar", 0, 0, nullptr,
                 "Name of the cluster. Nodes reject other clusters and the data of other clusters."},
@@ -128,92 +106,126 @@ constexpr std::array security{
         "is required."},
 };
 
-const std::array limits{
-    member("limits.entry_bytes", &Limits::entry_bytes, 64, 4 * mib, "Largest entry: key and value together."),
-    member("limits.context_bytes", &Limits::context_bytes, 256, mib, "Largest context that a client may send."),
-    member("limits.siblings_warn", &Limits::siblings_warn, 1, 10'000,
-           "Number of siblings of a key that counts as a warning."),
-    member("limits.siblings_refuse", &Limits::siblings_refuse, 2, 10'000,
-           "Number of siblings from which a key refuses writes without a context."),
-    member("limits.batch_items", &Limits::batch_items, 1, 1024, "Largest number of items in a multi_get or multi_put."),
-    member("limits.page_entries", &Limits::page_entries, 1, 100'000, "Entries in a scan page: default and maximum."),
-    member("limits.page_bytes", &Limits::page_bytes, 64 * kib, 64 * mib,
-           "Size at which a scan page ends. Values above 12 MiB count as 12 MiB."),
-    member("limits.scan_bytes", &Limits::scan_bytes, mib, 64 * gib,
-           "Memory for scans of clients, and as much again for scans of other nodes. More scans wait or are "
-           "refused as overloaded."),
-    member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
-           "Requests that may wait for the disk or other nodes; more are refused as overloaded.", "waiting_orders"),
-    member("limits.tombstone_grace", &Limits::tombstone_grace, second, 400 * 24 * hour,
-           "Minimum age at which tombstones and request ids are purged. At least limits.request_timeout_max + 1 "
-           "min, so that no write in flight brings deleted data back."),
-    member("limits.request_timeout", &DeadlineRules::usual, ms, hour, "Default timeout of a request."),
-    member("limits.request_timeout_max", &DeadlineRules::longest, ms, hour,
-           "Longest timeout that a request may ask for."),
-    member("limits.frame_bytes", &ListenerLimits::frame_bytes, 64 * kib, 256 * mib,
-           "Largest request; a larger one is refused, and `hello` tells clients this limit."),
-    member("limits.connections", &ListenerLimits::connections, 1, 1'000'000, "Maximum number of client connections."),
-    member("limits.connections_per_address", &ListenerLimits::connections_per_address, 1, 1'000'000,
-           "Maximum number of client connections from one address."),
-    SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr, "Maximum number of operator connections."},
-    member("limits.peer_connections", &PeerLimits::connections, 8, 65'536,
-           "Maximum number of connections from other nodes to each port; a quarter of it from one address."),
-    member("limits.hint_bytes", &Limits::hint_bytes, mib, 1024 * gib,
-           "Disk space for hints. When it is used up, writes go to the next stand-in or fail."),
-    member("limits.clock_skew", &Limits::clock_skew, second, 24 * hour,
-           "Clock difference between nodes above which status and log warn. With last_write_wins, contexts "
-           "further in the future are refused."),
-    member("limits.speculative_read_after", &Limits::speculative_read_after, ms, hour,
-           "If a replica has not answered a read after this time, another one is asked, too. Sooner if the "
-           "table's p99 is lower.",
-           "speculate_after"),
-    member("limits.background_backoff_p99", &Limits::background_backoff_p99, ms, hour,
-           "Hints and repair slow down while the p99 latency of clients is above this.", "foreground_p99"),
-    member("limits.peer_queue_bytes", &PeerLimits::queue_bytes, mib, gib,
-           "Send queue for each node. When it is full, requests to that node fail."),
-    member("limits.pipeline_depth", &ListenerLimits::pipeline_depth, 1, 10'000,
-           "Requests of one connection processed at once; more wait in the socket."),
-    SettingSpec{"buffer_bytes", bytes, "256 MiB", mib, 64 * gib, nullptr,
-                "Memory for all connection buffers. Above it the node stops reading, then closes connections."},
-    member("limits.idle_timeout", &ListenerLimits::idle, 100 * ms, 24 * hour,
-           "Idle connections are closed after this time."),
-    member("limits.handshake_timeout", &ListenerLimits::handshake, 10 * ms, hour,
-           "Time for the first complete request of a connection. At the connection limit, a new connection "
-           "replaces the one idle longest, if it has been idle for this time."),
-    member("limits.frame_timeout", &ListenerLimits::frame, 10 * ms, hour,
-           "Time for receiving a complete request, and for sending a reply."),
+/// The sections whose rows name members. They are made at the first use, since their defaults are no constants.
+struct MemberRows {
+    /// What a SettingSpec has no place for. Each call of member() adds one.
+    struct BoundMember {
+        std::string default_text;
+        std::function<void(const Config&, ConfiguredLimits&)> fill;
+    };
+    std::deque<BoundMember> bound_members;
+
+    /// The row of a setting that fills a member of ConfiguredLimits. The member's initialiser is the default.
+    template <class T, class Owner>
+    SettingSpec member(View name, T Owner::*at, std::int64_t min, std::int64_t max, const char* sentence,
+                       const char* formerly = nullptr) {
+        const View section = name.substr(0, name.find('.'));
+        const char* key = name.data() + section.size() + 1;
+        const SettingType type = std::is_same_v<T, Duration> ? duration : name.ends_with("_bytes") ? bytes : integer;
+        using Number = std::conditional_t<std::is_same_v<T, Duration>, std::int64_t, T>;
+        const auto fill = [=](const Config& from, Owner& out) {
+            out.*at = T{static_cast<Number>(from.section(section).integer(key))};
+        };
+        bound_members.push_back(
+            {default_text(type, static_cast<std::int64_t>(std::bit_cast<Number>(Owner{}.*at))), fill});
+        return {key, type, bound_members.back().default_text.c_str(), min, max, nullptr, sentence, formerly};
+    }
+
+    const std::vector<SettingSpec> limits{
+        member("limits.entry_bytes", &Limits::entry_bytes, 64, 4 * mib, "Largest entry: key and value together."),
+        member("limits.context_bytes", &Limits::context_bytes, 256, mib, "Largest context that a client may send."),
+        member("limits.siblings_warn", &Limits::siblings_warn, 1, 10'000,
+               "Number of siblings of a key that counts as a warning."),
+        member("limits.siblings_refuse", &Limits::siblings_refuse, 2, 10'000,
+               "Number of siblings from which a key refuses writes without a context."),
+        member("limits.batch_items", &Limits::batch_items, 1, 1024,
+               "Largest number of items in a multi_get or multi_put."),
+        member("limits.page_entries", &Limits::page_entries, 1, 100'000,
+               "Entries in a scan page: default and maximum."),
+        member("limits.page_bytes", &Limits::page_bytes, 64 * kib, 64 * mib,
+               "Size at which a scan page ends. Values above 12 MiB count as 12 MiB."),
+        member("limits.scan_bytes", &Limits::scan_bytes, mib, 64 * gib,
+               "Memory for scans of clients, and as much again for scans of other nodes. More scans wait or are "
+               "refused as overloaded."),
+        member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
+               "Requests that may wait for the disk or other nodes; more are refused as overloaded.", "waiting_orders"),
+        member("limits.tombstone_grace", &Limits::tombstone_grace, second, 400 * 24 * hour,
+               "Minimum age at which tombstones and request ids are purged. At least limits.request_timeout_max + 1 "
+               "min, so that no write in flight brings deleted data back."),
+        member("limits.request_timeout", &DeadlineRules::usual, ms, hour, "Default timeout of a request."),
+        member("limits.request_timeout_max", &DeadlineRules::longest, ms, hour,
+               "Longest timeout that a request may ask for."),
+        member("limits.frame_bytes", &ListenerLimits::frame_bytes, 64 * kib, 256 * mib,
+               "Largest request; a larger one is refused, and `hello` tells clients this limit."),
+        member("limits.connections", &ListenerLimits::connections, 1, 1'000'000,
+               "Maximum number of client connections."),
+        member("limits.connections_per_address", &ListenerLimits::connections_per_address, 1, 1'000'000,
+               "Maximum number of client connections from one address."),
+        SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr, "Maximum number of operator connections."},
+        member("limits.peer_connections", &PeerLimits::connections, 8, 65'536,
+               "Maximum number of connections from other nodes to each port; a quarter of it from one address."),
+        member("limits.hint_bytes", &Limits::hint_bytes, mib, 1024 * gib,
+               "Disk space for hints. When it is used up, writes go to the next stand-in or fail."),
+        member("limits.clock_skew", &Limits::clock_skew, second, 24 * hour,
+               "Clock difference between nodes above which status and log warn. With last_write_wins, contexts "
+               "further in the future are refused."),
+        member("limits.speculative_read_after", &Limits::speculative_read_after, ms, hour,
+               "If a replica has not answered a read after this time, another one is asked, too. Sooner if the "
+               "table's p99 is lower.",
+               "speculate_after"),
+        member("limits.background_backoff_p99", &Limits::background_backoff_p99, ms, hour,
+               "Hints and repair slow down while the p99 latency of clients is above this.", "foreground_p99"),
+        member("limits.peer_queue_bytes", &PeerLimits::queue_bytes, mib, gib,
+               "Send queue for each node. When it is full, requests to that node fail."),
+        member("limits.pipeline_depth", &ListenerLimits::pipeline_depth, 1, 10'000,
+               "Requests of one connection processed at once; more wait in the socket."),
+        SettingSpec{"buffer_bytes", bytes, "256 MiB", mib, 64 * gib, nullptr,
+                    "Memory for all connection buffers. Above it the node stops reading, then closes connections."},
+        member("limits.idle_timeout", &ListenerLimits::idle, 100 * ms, 24 * hour,
+               "Idle connections are closed after this time."),
+        member("limits.handshake_timeout", &ListenerLimits::handshake, 10 * ms, hour,
+               "Time for the first complete request of a connection. At the connection limit, a new connection "
+               "replaces the one idle longest, if it has been idle for this time."),
+        member("limits.frame_timeout", &ListenerLimits::frame, 10 * ms, hour,
+               "Time for receiving a complete request, and for sending a reply."),
+    };
+
+    const std::vector<SettingSpec> sync{
+        SettingSpec{
+            "mode", text, "always", 0, 0, "always|interval|never",
+            "When a write is acknowledged. always: after it is synced to the disk. interval: in memory, synced every "
+            "sync.interval. never: in memory, synced when the operating system does. Requests can override it."},
+        member("sync.interval", &Limits::sync_interval, ms, hour,
+               "With mode interval: the most that a power failure can lose."),
+        member("sync.write_interval", &Limits::write_interval, ms, hour,
+               "With modes interval and never: the most that a crash of the process can lose."),
+    };
+
+    const std::vector<SettingSpec> repair{
+        member("repair.convergence_target", &Limits::convergence_target, second, 400 * 24 * hour,
+               "Replicas are compared three times in this period. Status reports partitions not verified for longer."),
+        SettingSpec{"window", text, "", 0, 0, nullptr,
+                    "Daily period (UTC) for comparing replicas, such as 22:00-06:00. Empty: always. Known gaps and "
+                    "operator requests are repaired at any time."},
+        member("repair.keys_per_bucket", &Limits::keys_per_bucket, 16, 1'000'000,
+               "Keys per leaf of the hash trees. Fewer use more memory (64 bytes per leaf), more cause more reads "
+               "after each write."),
+    };
+
+    const std::vector<SettingSpec> storage{
+        member("storage.maintenance_slice_bytes", &Limits::maintain_slice_bytes, 64 * kib, gib,
+               "Input of one step of a flush or compaction.", "maintain_slice_bytes"),
+    };
 };
 
-const std::array sync{
-    SettingSpec{
-        "mode", text, "always", 0, 0, "always|interval|never",
-        "When a write is acknowledged. always: after it is synced to the disk. interval: in memory, synced every "
-        "sync.interval. never: in memory, synced when the operating system does. Requests can override it."},
-    member("sync.interval", &Limits::sync_interval, ms, hour,
-           "With mode interval: the most that a power failure can lose."),
-    member("sync.write_interval", &Limits::write_interval, ms, hour,
-           "With modes interval and never: the most that a crash of the process can lose."),
-};
-
-const std::array repair{
-    member("repair.convergence_target", &Limits::convergence_target, second, 400 * 24 * hour,
-           "Replicas are compared three times in this period. Status reports partitions not verified for longer."),
-    SettingSpec{"window", text, "", 0, 0, nullptr,
-                "Daily period (UTC) for comparing replicas, such as 22:00-06:00. Empty: always. Known gaps and "
-                "operator requests are repaired at any time."},
-    member("repair.keys_per_bucket", &Limits::keys_per_bucket, 16, 1'000'000,
-           "Keys per leaf of the hash trees. Fewer use more memory (64 bytes per leaf), more cause more reads "
-           "after each write."),
-};
+const MemberRows& member_rows() {
+    static const MemberRows made;
+    return made;
+}
 
 constexpr std::array threads{
     SettingSpec{"read", integer, "4", 1, 256, nullptr, "Threads for reads and scans that need the disk.",
                 "read_threads"},
-};
-
-const std::array storage{
-    member("storage.maintenance_slice_bytes", &Limits::maintain_slice_bytes, 64 * kib, gib,
-           "Input of one step of a flush or compaction.", "maintain_slice_bytes"),
 };
 
 constexpr std::array log_{
@@ -255,11 +267,11 @@ ConfigSchema kernel_schema() {
         {"listen", "Addresses the node listens on; loopback by default.", listen},
         {"security", "Encryption, and who gets in. `systemctl reload ashlard` takes changed settings and files.",
          security},
-        {"limits", "Limits. A request above one gets an error.", limits},
-        {"sync", "Durability of acknowledged writes.", sync},
-        {"repair", "Anti-entropy: comparing and repairing replicas.", repair},
+        {"limits", "Limits. A request above one gets an error.", member_rows().limits},
+        {"sync", "Durability of acknowledged writes.", member_rows().sync},
+        {"repair", "Anti-entropy: comparing and repairing replicas.", member_rows().repair},
         {"threads", "Worker threads.", threads, "lanes"},
-        {"storage", "Work that every storage engine does.", storage, "lanes"},
+        {"storage", "Work that every storage engine does.", member_rows().storage, "lanes"},
         {"log", "The log, on standard error.", log_},
         {"plugins", "Plugins: shared modules.", plugins},
         {"partitioner", "The partitioner. Its own settings are in the section with its name.", partitioner},
@@ -272,7 +284,7 @@ ConfigSchema kernel_schema() {
 
 ConfiguredLimits configured_limits(const Config& config) {
     ConfiguredLimits out;
-    for (const BoundMember& one : bound_members) one.fill(config, out);
+    for (const auto& one : member_rows().bound_members) one.fill(config, out);
     return out;
 }
 
