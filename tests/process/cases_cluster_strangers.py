@@ -267,6 +267,19 @@ class Strangers(WholeCluster):
         # The allocator keeps what it was freed.
         self.before = self.node.resident_kib()
 
+    def test_endless_empty_parts_on_many_connections_to_the_background_port(self):
+        """What waits between the gateway and ZeroMQ is read even after a connection was closed."""
+        many = [zmtp.dealer(self.node.background_port) for _ in range(200)]
+        for _ in range(10):
+            for connection in many:
+                with contextlib.suppress(ConnectionError):
+                    connection.sendall(b"\x01\x00" * 50000)
+        for connection in many:
+            connection.close()
+        wait_until("all to be closed", lambda: self.counted("background_open") < 10)
+        self.assertLess(self.node.resident_kib(most=True) - self.before, 8 * GROWTH_KIB)
+        self.before = self.node.resident_kib()
+
     def test_noise_on_the_background_port(self):
         connections = []
         for data in GARBAGE.values():

@@ -38,6 +38,9 @@ constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 constexpr std::chrono::seconds no_room_rest{1};
 /// ZeroMQ connects again as soon as its connection ends.
 constexpr Duration failed_rest = seconds(1);
+/// Of a Unix socket towards ZeroMQ, which reads what is in it even after the connection was closed for sending too
+/// much, and may take 32 bytes of memory for each.
+constexpr int inward_buffer_bytes = 8 * 1024;
 /// Until ZeroMQ's thread has read what was sent to it.
 constexpr Duration linger = seconds(1);
 
@@ -281,6 +284,7 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
     zeromq.emplace(shared_.reactor.io());
     error_code error;
     zeromq->open(stream_protocol(), error);
+    if (!error) zeromq->set_option(stream_protocol::socket::send_buffer_size(inward_buffer_bytes), error);
     if (!error && take_name(zeromq->native_handle())) zeromq->connect(abstract_endpoint(inner_name_), error);
     const std::string name = name_of_socket(zeromq->native_handle(), ::getsockname);
     if (error || name.empty()) {
