@@ -140,7 +140,7 @@ private:
     /// They ask the other members about this node before it is made.
     PeerTransports transports_{{reactor_, loop_, process_.random, meter_, log_}, setup_, security_};
     /// What handlers and pages may tell of the parts above.
-    NodeInfo info_{setup_,   ledger_, node_, meter_, transports_, loop_, loop_.now().steady, loop_.sync_times(),
+    NodeInfo info_{setup_,    ledger_, node_, meter_, transports_, loop_, loop_.now().steady, loop_.sync_times(),
                    security_, log_};
     // Handlers and budgets outlive the listeners, which close their connections when they end.
     ClientHandler client_handler_{calls_, loop_, client_info(info_), deadline_rules(config_)};

@@ -125,8 +125,8 @@ struct ForwardRequest {
     Consistency read;
     Consistency write;
     Duration left{0};
-    WallTime unused{0};  ///< always 0
-    bool waits = false;  ///< answer with ForwardReady, and make nothing before ForwardStart
+    WallTime unused{0};   ///< always 0
+    bool waits = false;   ///< answer with ForwardReady, and make nothing before ForwardStart
     WallTime expires{0};  ///< given: exactly then, whatever is left of `ttl`
     WallTime written{0};  ///< given: the value is as old as that
 };
