@@ -259,7 +259,7 @@ class ReleasedBackups(Released):
 
 class NewerData(unittest.TestCase):
     def test_each_file_names_the_version_that_reads_it(self):
-        """Format 400 is that of 0.4.0, whatever the file."""
+        """Format 900 is that of 0.9.0, whatever the file."""
         with Workspace() as workspace:
             unpack("one-node", workspace)
             for name, place in (("ledger", 8), ("engine/current", 8), ("engine/manifest-*", 8), ("engine/log-*", 8), ("engine/table-*", -12)):
@@ -269,14 +269,14 @@ class NewerData(unittest.TestCase):
                     path = sorted(glob.glob(os.path.join(data, name)))[-1]
                     with open(path, "r+b") as file:
                         content = bytearray(file.read())
-                        content[place:place + 4] = (400).to_bytes(4, "little")
+                        content[place:place + 4] = (900).to_bytes(4, "little")
                         content[place - 1] ^= 1 if place < 0 else 0  # a newer table file has another checksum
                         file.seek(0)
                         file.write(content)
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)
                     code, said = daemon.refuses()
                     self.assertEqual(code, 1)
-                    self.assertRegex(said, "has format 400, and this version reads formats up to (1|5|300): use Ashlar 0.4.0 or later")
+                    self.assertRegex(said, "has format 900, and this version reads formats up to (1|5|300|700): use Ashlar 0.9.0 or later")
                     shutil.rmtree(data)
 
 

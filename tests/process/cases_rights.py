@@ -13,7 +13,7 @@ from cases_crdt import increment
 from cases_tls_nodes import SETTINGS, SecureCluster, UnderLoad, keys
 from certificates import Authority, client_context, openssl
 from client import *  # noqa: F403
-from harness import Cli, Workspace, manual_section, wait_until
+from harness import Cli, Workspace, manual_section, plugin_directory, wait_until
 from monitoring import ask
 
 NOT_AUTHORIZED = constants.ERROR_NOT_AUTHORIZED
@@ -217,6 +217,56 @@ class Closing(WithUsers):
         self.does("admin", "import -t copy --create-table " + self.workspace.file("carts.jsonl"))
         self.cannot("web", "get -t copy k", "'web' may not read 'copy'")
         self.assertEqual(self.does("admin", "get -t copy k"), "v")
+
+
+class Tools(WithUsers):
+    """Each needs no more than the right for its job."""
+
+    PLUGINS = {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
+
+    def closed_node(self):
+        self.one_node("web", "nightly", "loader")
+        for line in ("table create carts", "cluster grant admin admin", "cluster grant nightly backup", "table grant carts web read,write",
+                     "table grant carts loader write", "cluster alter --named-only --tables-named-only"):
+            self.does("admin", line)
+
+    def new_cluster(self, name):
+        self.daemon = self.workspace.daemon(name, node__name="node1", security__mode="required",
+                                            security__bundle=self.workspace.file("keys/node-node1.pem")).start()
+
+    def test_a_backup_comes_back_closed_and_with_its_rights_when_asked(self):
+        self.closed_node()
+        self.does("loader", "put -t carts ann cup")
+        self.does("admin", "keys revoke loader")
+        place = self.workspace.file("backups")
+        for line in "create --to", "list --from", "verify --from", "prune --keep-last 1 --from":
+            self.does("nightly", "backup %s %s" % (line, place), **self.PLUGINS)
+        saved = self.does("admin", "rights --json")
+        self.new_cluster("without")
+        self.does("admin", "cluster grant admin admin")
+        self.assertIn("--rights sets that", self.does("admin", "backup restore -t carts --from " + place, **self.PLUGINS))
+        self.cannot("web", "get -t carts ann", "'web' may not read 'carts'")
+        self.does("admin", "backup restore -t carts --into copy --rights --from " + place, **self.PLUGINS)
+        self.assertEqual(self.does("web", "get -t copy ann"), "cup")
+        self.cannot("nightly", "get -t copy ann", "'nightly' may not read 'copy'")
+        self.new_cluster("with")
+        self.does("admin", "backup restore --rights --from " + place, **self.PLUGINS)
+        self.assertEqual(self.does("admin", "rights --json"), saved)
+        self.assertEqual(self.does("web", "get -t carts ann"), "cup")
+        self.cannot("loader", "put -t carts ann tea", "was revoked")
+
+    def test_a_limit_slows_import_and_export_and_fails_neither(self):
+        self.closed_node()
+        self.does("admin", "table alter carts --requests-a-second 500")
+        lines = "".join('{"key": "k%04d", "value": "v"}\n' % number for number in range(1500))
+        self.does("loader", "import -t carts -", stdin=lines.encode())
+        self.does("admin", "table alter carts --requests-a-second 1")
+        exported = self.workspace.file("carts.jsonl")
+        self.does("web", "export -t carts -o " + exported)
+        with open(exported, encoding="ascii") as lines:
+            text = lines.read()
+        self.assertEqual(text.count('"key"'), 1500)
+        self.assertIn('"named_only":true', text)
 
 
 class Thieves(WithUsers):

@@ -141,6 +141,7 @@ std::string manifest_text(const Manifest& manifest) {
                         {"missing", json::value_from(manifest.missing)},
                         {"tables", std::move(tables)},
                         {"nodes", std::move(nodes)}};
+    if (!manifest.rights.empty()) out["rights"] = manifest.rights;
     if (manifest.given_up) out["given_up"] = true;
     const std::string body = json::serialize(out) + "\n";
     return body + std::string(seal_begin) + kit::hex16(kit::hash64(body)) + "\"}\n";
@@ -180,6 +181,8 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     out.cluster = text_of(from, "cluster");
     out.cluster_id = text_of(from, "cluster_id");
     out.given_up = from.contains("given_up");
+    if (const json::value* rights = from.if_contains("rights"); rights != nullptr && rights->is_object())
+        out.rights = rights->get_object();
     out.began_us = number_of(from, "began_us");
     out.ended_us = number_of(from, "ended_us");
     for (const json::value& one : list_of(from, "missing"))

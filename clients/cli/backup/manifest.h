@@ -64,6 +64,7 @@ struct Manifest {
     std::vector<BackupTable> tables;
     std::vector<BackupNode> nodes;
     std::vector<std::string> missing;  ///< nodes of the ring that are not in it, or lacked data themselves
+    boost::json::object rights = {};   ///< rights_json(); empty where nobody was named and nothing closed
 
     std::uint64_t bytes() const;
     const BackupTable* table(std::string_view name) const;

@@ -64,6 +64,7 @@ struct BackupRestore {
     std::string into;                 ///< another name for the only table
     bool overwrite = false;           ///< what is there
     bool keep_existing = false;       ///< also into tables that were in use since the backup
+    bool rights = false;              ///< also who may do what
     bool dry_run = false;
     bool allow_missing = false;  ///< what damaged files held, and no other node's
     bool verify = true;          ///< read everything again afterwards

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/byte_progress.h"
+#include "backup/kept_rights.h"
 #include "backup/room.h"
 #include "commands/daemon_program.h"
 #include "import/interrupt.h"
@@ -193,6 +194,12 @@ Result<Done> Restoration::run(const std::string& directory) {
     if (!wanted_.dry_run)
         for (const auto& table : tables_)
             if (auto done = table->create(); !done) return done;
+    // Before the data, so that applications may write meanwhile.
+    if (wanted_.rights && !wanted_.dry_run) {
+        std::map<std::string, std::string> names;
+        for (const auto& table : tables_) names[table->from.name] = table->name;
+        if (auto done = restore_rights(session_, manifest_, names, wanted_.tables.empty()); !done) return done;
+    }
     begun_ = !wanted_.dry_run;
     state_.identity = identity();
     state_.place = tables_.front()->target().place();

@@ -8,6 +8,7 @@
 #include "backup/byte_progress.h"
 #include "backup/catalogue.h"
 #include "backup/coverage.h"
+#include "backup/kept_rights.h"
 #include "backup/node_checkpoint.h"
 #include "backup/place_options.h"
 #include "backup/transfer.h"
@@ -145,6 +146,16 @@ Result<Done> Creation::look_at_tables() {
         into.replicas = 0;
         for (const Copies& some : replicas) into.replicas += some.there;
     }
+    if (!tables->__isset.node) return Done{};  // a release without rights
+    const auto cluster = nodes_.nodes().front().link->ask(Repeat::never, [](Client& client) {
+        thrift::ClusterResponse out;
+        client.describe_cluster(out, thrift::DescribeClusterRequest());
+        return out;
+    });
+    if (!cluster) return cluster.failure();
+    AllRights rights{settings_of(*cluster), {}};
+    for (const thrift::TableDescription& table : tables->tables) rights.tables[table.name] = settings_of(table);
+    keep_rights(rights, manifest_);
     return Done{};
 }
 

@@ -106,6 +106,8 @@ void introduce(const Found& found, const BackupRestore& wanted, Session& session
                          (found.whose.empty() ? "" : ", " + escape(found.whose)));
     session.out.flush();
     for (const std::string& other : found.passed_over) session.out.complain(escape(other));
+    if (!manifest.rights.empty() && !wanted.rights)
+        session.out.remark("(the backup also says who may do what: --rights sets that)");
     std::vector<std::string> open = found.lacks;
     std::erase_if(open, [&](const std::string& table) {
         return !wanted.tables.empty() && std::ranges::find(wanted.tables, table) == wanted.tables.end();
@@ -235,6 +237,7 @@ void add_backup_restore(Verb& ashlar) {
     verb.option("--keep-existing", &asked.keep_existing,
                 "Write missing keys also to tables that were in use since the backup")
         .excludes("--overwrite");
+    verb.option("--rights", &asked.rights, "Also who may use these tables; without --table also the cluster");
     verb.option("--dry-run", &asked.dry_run, "Read everything and say what would change");
     verb.option("--changes", &asked.changes_file,
                 "Write each key to this file that has another value or was removed: whether it stays so or not")

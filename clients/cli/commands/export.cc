@@ -66,6 +66,12 @@ void Exporting::look_at_table() {
     const TableFacts facts = table_facts(session_, wanted_.table, ring_nodes(session_));
     if (facts.table) {
         settings_ = json_settings(*facts.table);
+        const auto hello = session_.data.ask(Repeat::elsewhere, [](auto& client) {
+            thrift::HelloResponse out;
+            client.hello(out, thrift::HelloRequest());
+            return out;
+        });
+        if (hello && hello->tables_named_only) (*settings_)["named_only"] = true;  // wherever it is imported
         kinds_.know(facts.table->resolver == "crdt");
     } else if (!facts.told) {
         session_.out.remark("(without the settings of the table, which an import makes it with: " + facts.why_not +

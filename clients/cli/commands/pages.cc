@@ -1,16 +1,24 @@
 #include "commands/pages.h"
 
+#include "import/patience.h"
+
 namespace ashlar::cli {
 
 Result<Done> each_page(Session& session, thrift::ScanRequest& request,
                        const std::function<bool(const thrift::ScanResponse&)>& take) {
+    import::Patience patience;
     while (true) {
         auto answer = session.data.ask(Repeat::elsewhere, [&](auto& client) {
             thrift::ScanResponse out;
             client.scan(out, request);
             return out;
         });
-        if (!answer) return answer.failure();
+        if (!answer) {
+            const auto wait_ms = answer.failure().retry_after_ms;  // as at the limit of a table
+            if (wait_ms && patience.wait(*wait_ms)) continue;
+            return answer.failure();
+        }
+        patience = {};
         if (!take(*answer) || !answer->__isset.page) return Done{};
         if (request.__isset.page && request.page == answer->page) {
             return failed("the node gave the same page twice: stopped instead of turning for ever");

@@ -16,7 +16,9 @@ constexpr std::int64_t pause_max_ms = 2000;
 }  // namespace
 
 bool Patience::wait(std::int64_t not_before_ms) {
-    if (++attempts_ >= attempts_max || interrupted() != 0) return false;
+    // A node that asks for longer than a pause, as at a low limit of a table, is not given up on meanwhile.
+    if (not_before_ms <= pause_max_ms) ++attempts_;
+    if (attempts_ >= attempts_max || interrupted() != 0) return false;
     std::this_thread::sleep_for(std::chrono::milliseconds(std::clamp(not_before_ms, pause_ms_, pause_max_ms)));
     pause_ms_ = std::min(pause_ms_ * 2, pause_max_ms);
     return true;
