@@ -423,3 +423,35 @@ class Keys(UnderLoad, Mixed):
         said = cluster.command()("keys", "status", "--dir", workspace.file("keys")).stdout.decode()
         self.assertIn("clients of n1 (it tells them once it runs this release)", said)
         cluster.wait_settled()
+
+    def test_rights_wait_for_the_last_node_and_released_clients_go_on_while_the_cluster_closes(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = SecureCluster(workspace, "required", build=LATEST, **SMALL)
+        for daemon in cluster.daemons[:2]:
+            daemon.run_by(NEW)
+        cluster.start()
+        keys(workspace, "client", "web")
+
+        def run(build, user, line):
+            done = Cli(cluster.daemons[0], build=build)("--keys", workspace.file("keys/client-" + user), *line.split())
+            return done.returncode, (done.stdout + done.stderr).decode()
+
+        for line in "cluster grant admin admin", "table alter default --read-only":
+            code, said = run(NEW, "admin", line)
+            self.assertTrue(code and "n3" in said, said)
+        self.assertEqual(cluster.terminate(2), 0)
+        cluster.daemons[2].run_by(NEW)
+        cluster.restart(2)
+        cluster.wait_settled()
+
+        def close():
+            for line in "cluster grant admin admin", "table grant default web read,write", "cluster alter --named-only --tables-named-only":
+                for build, user, words in (NEW, "admin", line), (LATEST, "web", "put k v"):
+                    code, said = run(build, user, words)
+                    self.assertEqual(code, 0, said)
+
+        self.under_load(cluster, close)
+        self.assertEqual(run(LATEST, "web", "get k"), (0, "v"))
+        self.assertIn("ashlar cluster grant web admin", run(LATEST, "web", "table create mine")[1])
+        self.assertEqual(run(LATEST, "admin", "table create mine")[0], 0)

@@ -291,6 +291,9 @@ class Thieves(WithUsers):
         cluster.restart(2)
         with Store(cluster.daemons[2].client_port, tls=stolen) as again:
             self.assertIn("was revoked", refusal_of(again.hello, HelloRequest()))
+        self.does("admin", "cluster alter --revoked=-" + re.search("revoked: (.*)", self.does("admin", "rights")).group(1))
+        with Store(cluster.daemons[2].client_port, tls=stolen) as pardoned:
+            pardoned.get(self.GET)
 
     def test_a_node_that_is_cut_off_is_named_and_can_be_told_by_hand(self):
         cluster = self.three_nodes("web", "ann")
