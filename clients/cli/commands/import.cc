@@ -64,7 +64,7 @@ private:
     std::unique_ptr<SourceText> text_;
     NoteFile note_;
     import::Found first_;  ///< read ahead: it may say what the table is like
-    State state_;  ///< tally: of this run and those it goes on from
+    State state_;          ///< tally: of this run and those it goes on from
     SeenKeys seen_;
     Batch batch_;
     bool slow_ = false;        ///< batch_ is the restorer's

@@ -20,11 +20,11 @@ namespace ashlar::cli::play {
 /// What the applications have met.
 struct LoadCount {
     bench::Latencies requests;  ///< that were answered
-    std::int64_t written = 0;  ///< values that the cluster has acknowledged
-    std::int64_t proven = 0;   ///< of them: read back
-    std::int64_t failed = 0;   ///< requests that were given up
-    std::int64_t lost = 0;     ///< reads that gave another value than the last one acknowledged
-    std::string trouble;       ///< the first failure or loss, in a sentence
+    std::int64_t written = 0;   ///< values that the cluster has acknowledged
+    std::int64_t proven = 0;    ///< of them: read back
+    std::int64_t failed = 0;    ///< requests that were given up
+    std::int64_t lost = 0;      ///< reads that gave another value than the last one acknowledged
+    std::string trouble;        ///< the first failure or loss, in a sentence
 
     void add(const LoadCount& other);
 };

@@ -1,7 +1,7 @@
 // The console: a page for people, and what it asks for under /api/v1/. Loop only.
 //
-// Every figure comes from what this node knows by gossip; only for the uses of rights others are asked. An answer is made once a second, and
-// otherwise served as it was, so that no number of pages slows down clients; while nobody looks, nothing is made.
+// Every figure comes from what this node knows by gossip; only for the uses of rights others are asked. An answer is
+// made once a second and then served as it was: no number of pages slows down clients, and unasked nothing is made.
 //
 // The figures need the right `status`. Keys, values, plans and changes also need a ticket, which the admin port gives
 // (`ashlar console`): at each use it has the rights that the user who asked for it has then.

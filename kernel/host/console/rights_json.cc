@@ -11,9 +11,8 @@ boost::json::object rights_json(const ledger::Agreed& state, const port::User& y
     namespace json = boost::json;
     json::object cluster;
     for (const auto& row : kit::cluster_settings)
-        kit::json_of(row, state.settings, [&](const std::string& name, const auto& value) {
-            json::value_from(value).swap(cluster[name]);
-        });
+        kit::json_of(row, state.settings,
+                     [&](const std::string& name, const auto& value) { json::value_from(value).swap(cluster[name]); });
     json::array tables, history;
     for (const port::Table& table : state.tables)
         tables.push_back({{"name", table.name},
@@ -39,7 +38,8 @@ boost::json::object unnamed_json(const port::UnnamedUses& found) {
                         {"ago_s", use.ago.us / 1'000'000},
                         {"address", use.address},
                         {"grant", use.user.empty() ? "" : kit::grant_command(use.user, use.right, use.table)}});
-    return {{"uses", std::move(uses)}, {"silent", boost::json::value_from(found.silent)}, {"counted", found.are_counted}};
+    return {
+        {"uses", std::move(uses)}, {"silent", boost::json::value_from(found.silent)}, {"counted", found.are_counted}};
 }
 
 }  // namespace ashlar::host

@@ -60,7 +60,7 @@ private:
 
     HttpServer& server_;
     boost::asio::ip::tcp::socket socket_;
-    boost::asio::ip::address from_;         ///< the socket no longer knows it once the other side has gone
+    boost::asio::ip::address from_;  ///< the socket no longer knows it once the other side has gone
     port::User user_;
     std::shared_ptr<Handshake> handshake_;  ///< under way: the socket is its own
     std::unique_ptr<TlsSession> tls_;       ///< nullptr: plain

@@ -15,7 +15,8 @@ namespace ashlar::host {
 
 class ConsoleLog final : public Log {
 public:
-    /// Drops lines below `least`, but none with the field `audit`. Only one instance per process: its signal handlers write the last lines at a crash.
+    /// Drops lines below `least`, but none with the field `audit`. Only one instance per process: its signal handlers
+    /// write the last lines at a crash.
     ConsoleLog(LogLevel least, std::shared_ptr<Meter> meter);
     ~ConsoleLog() override;
     void write(LogLevel level, View line) noexcept override { write_fields(level, line, {}); }

@@ -21,8 +21,8 @@ bool is_another(const Operation& op, const tables::ServedTable& table, const Ver
 
 /// Whether the entry has a record of the write.
 bool is_recorded(const Operation& op, View entry) {
-    return kit::has_records(entry) && tables::RequestRecords(entry).has(tables::fingerprint_of(
-                                          op.request, op.call == port::Call::remove, op.value));
+    return kit::has_records(entry) && tables::RequestRecords(entry).has(
+                                          tables::fingerprint_of(op.request, op.call == port::Call::remove, op.value));
 }
 
 }  // namespace
@@ -84,7 +84,8 @@ bool Coordinator::same_write(const port::Turn& turn, base::SlotId id, const Read
         if (table.resolver.stamps_decide()) op.stamp = version->wall;
         note_sum(turn, op, held);
     } else if (!op.drawn && !reading.versions.empty() && is_recorded(op, held)) {
-        // It was replaced since. What is held is sent on in its place, and the writer gets a context that covers nothing.
+        // It was replaced since. What is held is sent on in its place, and the writer gets a context that covers
+        // nothing.
         op.written.clear();
         op.writing.made = reading.versions.front().dot;
     } else {

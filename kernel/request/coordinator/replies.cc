@@ -80,8 +80,8 @@ void Replies::send_found(const port::Turn& turn, const Operation& op, const Read
 void Replies::send_written(const port::Turn& turn, const Operation& op) {
     port::Reply reply;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key},
-                 Given{op.written, op.stamp}, reply_context_);
+    wrap_context(ContextOf{op.table, table != nullptr ? table->resolver.tag : 0, op.key}, Given{op.written, op.stamp},
+                 reply_context_);
     reply.item.context = reply_context_;
     reply.found = op.writing.found;
     if (!op.without_values) reply.sum = op.writing.sum;

@@ -117,7 +117,8 @@ TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
 TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
     const port::User report = user_of("report");
     cluster_.at(2).node->guard().connected(cluster_.at(2).now, report);
-    EXPECT_TRUE(alter({{"named-only", "true"}}).value().starts_with("refused: this might refuse report: uses are counted"));
+    EXPECT_TRUE(
+        alter({{"named-only", "true"}}).value().starts_with("refused: this might refuse report: uses are counted"));
     const Answer granted = alter({{"readers", "+wbe"}});
     EXPECT_EQ(granted.confirmation->members, 3u);
     EXPECT_EQ(granted.confirmation->notes,
@@ -142,7 +143,8 @@ TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
 
 TEST_F(Rights, NothingIsClosedWithAnOpenNodeASilentOneOrWithoutOneself) {
     secure(3, false);
-    EXPECT_TRUE(alter({{"named-only", "true"}}, true).value().starts_with("refused: node 3 has security.mode off or both"));
+    EXPECT_TRUE(
+        alter({{"named-only", "true"}}, true).value().starts_with("refused: node 3 has security.mode off or both"));
     secure(3, true);
     const port::AlterCluster close{{{"named-only", "true"}}};
     EXPECT_EQ(administer(close, user_of("ann")).value(),
@@ -207,7 +209,8 @@ TEST_F(Rights, ARevokedCertificateIsOutAndTheNextOneOfItsUserIsNot) {
 }
 
 TEST_F(Rights, MembersAreRevokedKnowinglyAndNeverMostOfThem) {
-    EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}}).value().starts_with("refused: node 2 would leave the cluster"));
+    EXPECT_TRUE(
+        alter_cluster({{"revoked", "+serial:B2"}}).value().starts_with("refused: node 2 would leave the cluster"));
     EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B2,+name:node 3"}}, true).ok());
     EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}}, true).ok());
     EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B3"}}, true).ok()) << "one after the other";

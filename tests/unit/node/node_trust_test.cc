@@ -17,7 +17,8 @@ Bytes claiming(NodeId node, std::uint64_t counter, View key = "key") {
     context.add(Dot{Actor{node, 1, 0}, counter});
     const Bytes causal = context.encoded();
     Bytes wrapped;
-    request::wrap_context({TableId{1}, kit::resolver_tag("dotted_version_vector"), key}, request::Given{causal}, wrapped);
+    request::wrap_context({TableId{1}, kit::resolver_tag("dotted_version_vector"), key}, request::Given{causal},
+                          wrapped);
     return wrapped;
 }
 

@@ -4,7 +4,6 @@
 #include "kit/bytes.h"
 #include "kit/context.h"
 #include "kit/hash.h"
-#include "kit/hash.h"
 #include "request/scan/page_token.h"
 #include "request/versions/client_context.h"
 

@@ -50,7 +50,8 @@ TEST_F(AuditFileTest, AFullDiskIsSaidAndLeavesANoteOnceThereIsRoom) {
     ASSERT_TRUE(file.drain(seconds(60)));
     EXPECT_NE(file.problem().find("No space left on device"), std::string::npos) << file.problem();
     std::filesystem::remove(path);
-    for (int i = 0; i < 6000 && !file.problem().empty(); ++i) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    for (int i = 0; i < 6000 && !file.problem().empty(); ++i)
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
     EXPECT_EQ(file.problem(), "");
     EXPECT_NE(read("audit").find("1 lines are missing here"), std::string::npos);
 }
