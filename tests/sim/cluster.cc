@@ -53,7 +53,7 @@ void Cluster::draw() {
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
-    if (std::ranges::count(plan_.without, "haste") == 0)
+    if (!plan_.scales && std::ranges::count(plan_.without, "haste") == 0)
         draw_haste(storm_, swarm_, SeededRandom(plan_.seed ^ 0x6861737465));
     // It takes other faults away.
     if (std::ranges::count(plan_.without, "ring") == 0)
