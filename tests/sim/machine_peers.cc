@@ -193,10 +193,14 @@ Result<Machine::Held> Machine::held(const std::string& name, View key, WallTime 
     auto found = engine_->snapshot()->get(EntryKey{token, table->id, key});
     if (!found) return found.error();
     if (found->state != Found::State::present) return out;
-    out.entry.assign(found->entry());
+    // A duplicate becomes a tombstone when it is next compacted, at each owner in its own time. Nothing else is
+    // settled.
+    const ashlar::tables::DeduplicatingResolver resolver(*making_);
+    auto settled = resolver.settle(found->entry(), Keep{WallTime{0}, WallTime{0}});
+    if (!settled) return settled.error();
+    out.entry = std::move(*settled);
     Reading reading;
-    if (auto read = ashlar::tables::DeduplicatingResolver(*making_).read(out.entry, wall, reading); !read)
-        return read.error();
+    if (auto read = resolver.read(out.entry, wall, reading); !read) return read.error();
     for (const Version& version : reading.versions) {
         if (version.kind == VersionKind::value) out.values.emplace_back(version.value);
     }
