@@ -52,6 +52,7 @@ void Cluster::draw() {
     draw_more(storm_, swarm_, more_, plan_.recipe.partitioner);
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
+    if (plan_.rights) storm_.older = 0;  // beside one of them nobody is granted anything
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
     if (!plan_.scales && std::ranges::count(plan_.without, "haste") == 0)
         draw_haste(storm_, swarm_, SeededRandom(plan_.seed ^ 0x6861737465));
@@ -111,6 +112,7 @@ void Cluster::build() {
             // Who has left the ring has nothing to lose.
             if (i < storm_.nodes || is_member(*posts_[i])) model_->disk_lost();
             posts_[i]->highest = Epoch{};
+            users_.disk_lost(i);
         };
         reports.agreed = [this, i] { agreed(i); };
         if (scaling_) {
@@ -183,6 +185,10 @@ Verdict Cluster::run() {
     schedule(storm_.cut_site_every, &Cluster::cut_site);
     schedule(swarm_.table_change_every, &Cluster::change_table);
     schedule(storm_.ring_change_every, &Cluster::change_ring);
+    if (plan_.rights) {
+        schedule(milliseconds(700), &Cluster::change_rights);
+        schedule(milliseconds(40), &Cluster::use_rights);
+    }
     make_crowd();
     if (storm_.alters) schedule(Duration{storm_.ring_change_every.us / 2}, &Cluster::alter);
     if (storm_.death_within.us != 0)

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client.h"
+#include "users.h"
 #include "verdict.h"
 
 namespace ashlar::cli::autoscale {
@@ -91,6 +92,10 @@ private:
     /// A machine serves another epoch: it is a later one, and the same to all.
     void agreed(std::uint32_t place);
     void compare_tables();
+
+    // cluster_rights.cc
+    void change_rights();
+    void use_rights();
 
     // cluster_crowd.cc
     void draw_crowd(SeededRandom random);
@@ -181,6 +186,7 @@ private:
     Trace trace_;
     Agenda agenda_;
     TableWatch watch_;
+    Users users_;
     Verdict verdict_;
     std::unique_ptr<Model> model_;
     std::unique_ptr<Network> network_;

@@ -131,6 +131,7 @@ bool Cluster::hints_owed() const {
 std::string Cluster::unsettled() const {
     if (watch_.state == TableWatch::State::changing) return kit::text("table ", watch_.name, " is being changed");
     if (rival_busy_) return kit::text("table ", rival_, " is being changed");
+    if (users_.is_changing) return "rights are being changed";
     if (const std::string moves = moving(); !moves.empty()) return moves;
     if (buried_ && is_to_be_given_up(*serving().front()->machine))
         return kit::text("n", *buried_, " is still a member");
@@ -140,7 +141,8 @@ std::string Cluster::unsettled() const {
         if (!machine.up()) return kit::text("n", machine.place(), " is down");
         node::Facts facts = machine.node()->facts();
         if (facts.epoch.value == 0) return kit::text("n", machine.place(), " is in no ring: ", facts.problem);
-        if (facts.epoch != agreed_.rbegin()->first)
+        if (machine.node()->ring().epoch != agreed_.rbegin()->first ||
+            facts.epoch != posts.front()->machine->agreed().epoch())
             return kit::text("n", machine.place(), " is still in epoch ", facts.epoch.value);
         std::size_t alive = 0;
         for (const member::MemberStatus& standing : facts.standings) {

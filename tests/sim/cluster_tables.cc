@@ -15,6 +15,11 @@ constexpr std::size_t epochs_kept = 1000;
 void Cluster::agreed(std::uint32_t place) {
     Post& post = *posts_[place];
     Agreed now{post.machine->node()->ring(), post.machine->node()->tables()};
+    // Rights and limits change within one epoch of the ring.
+    for (port::Table& table : now.tables) {
+        table.readers = table.writers = {};
+        table.requests_a_second = 0;
+    }
     Epoch epoch = now.ring.epoch;
     if (epoch < post.highest)
         complain(kit::text("n", place, " served epoch ", post.highest.value, " and now serves ", epoch.value));

@@ -48,6 +48,7 @@ struct OwnedItem {
 struct OwnedOrder {
     port::Call call = port::Call::get;
     std::string table = "default";
+    std::string user;  ///< empty: nobody is asked for rights
     OwnedItem item;
     std::vector<OwnedItem> items;
     Sync sync = Sync::table_default;
@@ -88,6 +89,7 @@ struct OwnedAnswer {
     port::Failure failure;
     std::optional<port::Table> table;
     std::optional<port::RingReport> ring;
+    port::Confirmation confirmation;
 };
 using Answered = std::function<void(const OwnedAnswer&)>;
 
@@ -245,6 +247,7 @@ private:
     void drop_early();
     std::string move_text() const;
     void bend(port::AdminRequest& order);
+    void bend(port::Request& order);
     void forget_protocols();
     // machine_peers.cc
     void say_what_was_gathered();
@@ -325,7 +328,10 @@ private:
     Instant wakes_at_ = port::never;
     std::uint64_t timer_ = 0;  ///< the one that counts
     std::map<port::WorkQueue, Lane> lanes_;
-    std::set<std::uint64_t> outdated_;  ///< questions of an older term that the planted bug answers
+    std::set<std::uint64_t> outdated_;                     ///< questions of an older term that the planted bug answers
+    std::map<std::string, port::User> connections_;        ///< of this life, by user
+    std::set<std::pair<std::string, port::Call>> let_in_;  ///< and what the planted bugs remember
+    kit::TableSettings dropped_;
 
     // While it is up; the later die before the earlier.
     std::unique_ptr<SubDisk> ledger_disk_, engine_disk_;

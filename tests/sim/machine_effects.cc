@@ -70,6 +70,9 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered) {
     order.limit = owned.limit;
     order.reverse = owned.reverse;
     order.keys_only = owned.keys_only;
+    if (!owned.user.empty())
+        order.user = &connections_.try_emplace(owned.user, port::User{{owned.user, {}, {}}}).first->second;
+    bend(order);
     port::Ticket ticket = order.ticket;
     open_[ticket] = Open{answered, false};
     expect_answer(ticket, agenda_.now() + owned.timeout + answer_slack);
@@ -90,6 +93,8 @@ void Machine::expect_answer(port::Ticket ticket, Instant by) {
 void Machine::administer(port::AdminRequest order, Answered answered) {
     if (!up()) return;
     bend(order);
+    // As the admin port does: a change of rights asks all members before its vote, and after it.
+    if (!std::holds_alternative<port::ChangeRing>(order.call)) order.deadline = steady() + admin_max;
     order.ticket = port::Ticket{++tickets_};
     open_[order.ticket] = Open{std::move(answered), true};
     expect_answer(order.ticket, agenda_.now() + admin_max + answer_slack);
@@ -130,7 +135,11 @@ void Machine::refuse(port::Ticket ticket, const port::Failure& failure) {
 
 void Machine::answer(port::Ticket ticket, const port::AdminAnswer& given) {
     OwnedAnswer out;
-    if (const auto* changed = std::get_if<port::TableChanged>(&given)) out.table = changed->table;
+    if (const auto* changed = std::get_if<port::TableChanged>(&given)) {
+        out.table = changed->table;
+        out.confirmation = changed->confirmation;
+    }
+    if (const auto* changed = std::get_if<port::ClusterChanged>(&given)) out.confirmation = changed->confirmation;
     if (const auto* report = std::get_if<port::RingReport>(&given)) out.ring = *report;
     answer(ticket, std::move(out));
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/setting_text.h"
+#include "access/guard.h"
 #include "machine.h"
 
 namespace ashlar::sim {
@@ -118,8 +119,25 @@ void Machine::drop_early() {
     }
 }
 
+void Machine::bend(port::Request& order) {
+    if (recipe_.sabotage != Sabotage::keep_old_rights || order.user == nullptr) return;
+    const port::Table* table = access::table_named(agreed(), order.table);
+    const kit::Rights right = order.call == port::Call::get ? kit::right::read : kit::right::write;
+    const std::pair use{order.user->name(), order.call};
+    if (table != nullptr && node_->guard().allows(*order.user, right, table)) let_in_.insert(use);
+    if (let_in_.contains(use)) order.user = nullptr;
+}
+
 /// What an operator asks comes to something else.
 void Machine::bend(port::AdminRequest& order) {
+    if (recipe_.sabotage == Sabotage::inherit_rights) {
+        if (const auto* drop = std::get_if<port::DropTable>(&order.call))
+            if (const port::Table* table = access::table_named(agreed(), drop->name)) dropped_ = *table;
+        if (auto* make = std::get_if<port::CreateTable>(&order.call); make != nullptr && make->table.named_only) {
+            make->table.readers = dropped_.readers;
+            make->table.writers = dropped_.writers;
+        }
+    }
     auto* change = std::get_if<port::ChangeRing>(&order.call);
     if (change == nullptr) return;
     port::RingRequest& asked = change->ring;

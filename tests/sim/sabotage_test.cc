@@ -144,6 +144,29 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedWhereSizeFollowsLoad,
                                          Planted{Sabotage::shrink_while_down, "shrink_while_down", 5}),
                          [](const auto& param) { return std::string(param.param.name); });
 
+class PlantedInRights : public testing::TestWithParam<Planted> {};
+
+Verdict run_with_rights(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan;
+    plan.seed = seed;
+    plan.recipe.engine = "lsm";
+    plan.recipe.sabotage = sabotage;
+    plan.cluster = plan.rights = true;
+    return run(plan);
+}
+
+TEST_P(PlantedInRights, IsCaughtByASeedThatIsCleanWithoutIt) {
+    const auto seed = noticing_seed(GetParam(), run_with_rights);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    const Verdict honest = run_with_rights(*seed, Sabotage::none);
+    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedInRights,
+                         testing::Values(Planted{Sabotage::keep_old_rights, "keep_old_rights", 1},
+                                         Planted{Sabotage::inherit_rights, "inherit_rights", 4}),
+                         [](const auto& param) { return std::string(param.param.name); });
+
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
     EXPECT_EQ(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3002, Sabotage::none).trace_hash);
     EXPECT_NE(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3003, Sabotage::none).trace_hash);

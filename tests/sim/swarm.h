@@ -47,6 +47,8 @@ enum class Sabotage : std::uint8_t {
     hire_twice,               ///< a machine is started for each request, whatever its name
     shrink_while_down,        ///< a node that is down does not keep another one from leaving
     forget_request_records,   ///< entries do not remember who wrote what they replaced, so a late duplicate comes back
+    keep_old_rights,          ///< a connection that was let in once is not judged again
+    inherit_rights,           ///< a new table has the grants of the dropped one of its name
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -1,0 +1,111 @@
+// Cluster: an operator who grants, revokes and limits, and users who try whether each machine obeys.
+//
+// No request succeeds at a machine that has confirmed its refusal, and none is refused where its grant was confirmed.
+#include <algorithm>
+
+#include "cluster.h"
+#include "kit/text.h"
+
+namespace ashlar::sim {
+namespace {
+
+std::string user_name(std::size_t number) {
+    return kit::text("user", number);
+}
+
+struct RightsOrder {
+    port::AdminCall call;
+    std::vector<Users::Fact*> facts;
+    bool holds = false;  ///< of all these, afterwards
+};
+
+RightsOrder draw_rights_order(Users& users, SeededRandom& random) {
+    if (!users.has_table || random.one_in(8)) {
+        RightsOrder out{port::DropTable{Users::table}, {}};
+        for (Users::User& user : users.users) out.facts.insert(out.facts.end(), {&user.reads, &user.writes});
+        if (users.has_table) return out;
+        port::CreateTable made{{{}, {}, Users::table}};
+        made.table.replication.replicas = 0;
+        made.table.named_only = true;
+        out.call = std::move(made);
+        return out;
+    }
+    const std::size_t number = random.below(Users::count);
+    Users::User& user = users.users[number];
+    const std::uint64_t kind = random.below(8);
+    if (kind == 0)
+        return {port::AlterTable{Users::table, {{"requests-a-second", random.one_in(3) ? "2" : "0"}}, true}, {}};
+    if (kind <= 2) {
+        const bool revokes = random.one_in(3);
+        const std::string entry = kit::text(revokes ? "+" : "-", "name:", user_name(number));
+        return {port::AlterCluster{{{"revoked", entry}}, {}, true}, {&user.revoked}, revokes};
+    }
+    const bool reads = random.one_in(2), grants = !random.one_in(3);
+    const std::string entry = (grants ? "+" : "-") + user_name(number);
+    return {port::AlterTable{Users::table, {{reads ? "readers" : "writers", entry}}, true},
+            {reads ? &user.reads : &user.writes},
+            grants};
+}
+
+/// Nothing: the operator cannot know.
+std::optional<bool> is_let_in(const Users::Fact& right, const Users::Fact& revoked, std::size_t place) {
+    if (right.at(place) == false || revoked.at(place) == true) return false;
+    if (right.at(place) == true && revoked.at(place) == false) return true;
+    return std::nullopt;
+}
+
+}  // namespace
+
+void Cluster::change_rights() {
+    Machine* machine = anybody_listening();
+    if (machine == nullptr || users_.is_changing) return;
+    RightsOrder order = draw_rights_order(users_, random_);
+    for (Users::Fact* fact : order.facts) *fact = {order.holds, {}, fact->changes + 1};
+    const auto is_in = [this, machine](std::size_t place) {
+        return machine->up() && machine->agreed().member(posts_[place]->machine->node_id()) != nullptr;
+    };
+    users_.confirming.clear();
+    for (std::size_t place = 0; place < posts_.size(); ++place)
+        if (is_in(place)) users_.confirming.insert(place);
+    users_.is_changing = true;
+    const bool makes = std::holds_alternative<port::CreateTable>(order.call);
+    const bool drops = std::holds_alternative<port::DropTable>(order.call);
+    machine->administer({std::move(order.call)}, [=, this, facts = order.facts](const OwnedAnswer& answer) {
+        users_.is_changing = false;
+        const bool done = answer.kind == OwnedAnswer::Kind::reply;
+        const bool lacks = answer.kind == OwnedAnswer::Kind::failure && answer.failure.error.code == Code::not_found;
+        users_.has_table = !lacks && (makes || (users_.has_table && !(drops && done)));
+        if (!done || answer.confirmation.members == 0) return;
+        const auto& unconfirmed = answer.confirmation.unconfirmed;
+        for (const std::size_t place : users_.confirming) {
+            if (!is_in(place) || std::ranges::count(unconfirmed, posts_[place]->machine->name()) != 0) continue;
+            for (Users::Fact* fact : facts) fact->known_at.insert(place);
+        }
+    });
+}
+
+void Cluster::use_rights() {
+    const std::size_t place = random_.below(posts_.size()), number = random_.below(Users::count);
+    const bool reads = random_.one_in(2);
+    const Users::Fact &right = reads ? users_.users[number].reads : users_.users[number].writes,
+                      &revoked = users_.users[number].revoked;
+    const std::optional<bool> expected = is_let_in(right, revoked, place);
+    OwnedOrder order;
+    order.call = reads ? port::Call::get : port::Call::put;
+    order.table = Users::table;
+    order.user = user_name(number);
+    order.item.key = kit::text("k", random_.below(16));
+    order.item.overwrite = !reads;
+    const std::uint64_t changes = right.changes + revoked.changes;
+    posts_[place]->machine->send(order, [=, this, &right, &revoked](const OwnedAnswer& answer) {
+        if (!expected || changes != right.changes + revoked.changes || expected != is_let_in(right, revoked, place))
+            return;
+        const bool refused =
+            answer.kind == OwnedAnswer::Kind::failure && answer.failure.error.code == Code::not_authorized;
+        if (*expected ? !refused : answer.kind != OwnedAnswer::Kind::reply) return;
+        complain(kit::text("n", place, *expected ? " refused " : " allowed ", order.user,
+                           reads ? " to read" : " to write", ", though it had confirmed the opposite"));
+    });
+}
+
+}  // namespace ashlar::sim
