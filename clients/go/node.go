@@ -217,6 +217,14 @@ func (n *node) take(ctx context.Context, until time.Time) (*connection, *lost) {
 
 func (n *node) open(coming *opening, until time.Time) {
 	made, err := n.connect(until)
+	// Where calls are cancelled sooner than this, none may be there to hear that the node hangs.
+	if wanted := n.opened(coming, made, err); !wanted && err != nil && !err.busy && n.known.Load() {
+		n.failed(true)
+	}
+}
+
+// opened hands the outcome to the call that wants it, if there is one.
+func (n *node) opened(coming *opening, made *connection, err *lost) (wanted bool) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	delete(n.opening, coming)
@@ -231,6 +239,7 @@ func (n *node) open(coming *opening, until time.Time) {
 		n.turns.over()
 	}
 	close(coming.done)
+	return coming.wanted
 }
 
 func (n *node) pop() *connection {

@@ -63,6 +63,7 @@ FAULTS: dict[str, list[Patch]] = {
     "one-node-is-slow": [("_nodes.py", "rest.until, rest.tried = now + rest.pause, False", "rest.until, rest.tried = 0.0, False")],
     "node-that-hangs-is-left-by-hasty-calls": [("_nodes.py", "if now - self.silent.setdefault(node, now) >= PATIENCE:", "if False:")],
     "node-that-hangs-is-left-by-rare-hasty-calls": [("_nodes.py", "if now - self.silent.setdefault(node, now) >= PATIENCE:", "if False:")],
+    "node-that-hangs-is-left-by-rare-cancelled-calls": [ASYNC, ("_nodes.py", "if now - self.silent.setdefault(node, now) >= PATIENCE:", "if False:")],
     "hasty-call-on-a-shared-connection": [ASYNC, ("_streams.py", "request.number, request.whole, request.end", "request.number, request.span, request.end")],
     "cancelled": [ANY_NUMBER, KEPT_AFTER_A_FAULT],
     "no-connection-free": [ANY_NUMBER_OF_CONNECTIONS],

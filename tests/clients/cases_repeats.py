@@ -151,6 +151,18 @@ def node_that_hangs_is_left_by_rare_hasty_calls(t: Trial) -> None:
     expect(False, "20 short calls were all made to the node that hangs")
 
 
+@case(nodes=2, timeout_ms=2000)
+def node_that_hangs_is_left_by_rare_cancelled_calls(t: Trial) -> None:
+    """None of them is there when a new connection to it comes to nothing."""
+    t.ask("get", key="a")
+    t.nodes[0].does(get=[hang], hello=[hang])
+    for _ in range(20):
+        if "ok" in t.told({"do": "get", "key": "a", "cancel_ms": 100}):
+            return
+        time.sleep(0.7)
+    expect(False, "20 cancelled calls were all made to the node that hangs")
+
+
 @case()
 def hasty_call_on_a_shared_connection(t: Trial) -> None:
     """It ends, and the others go on: the node is not late yet."""
