@@ -158,6 +158,7 @@ class Teams(WithUsers):
         cluster.kill(0)
         last = lambda: self.does("auditor", "cluster history", daemon=cluster.daemons[2]).splitlines()[-1]  # noqa: E731
         wait_until("the auditor to know", lambda: re.search(r"n1 +'admin' from 127.0.0.1 +drop table 'hits'$", last()))
+        cluster.daemons[2].wait_told("changed by 'admin' from 127.0.0.1 at n1: drop table 'hits'")
 
     def test_who_may_only_write_hears_no_sum(self):
         self.one_node("meter")
