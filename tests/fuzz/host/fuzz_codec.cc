@@ -3,9 +3,12 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "host/admin/admin_method.h"
+#include "host/admin/method_kinds.h"
 #include "host/thrift/client_codec.h"
 #include "host/thrift/hot_codec.h"
+#include "kit/cluster_settings.h"
+#include "kit/setting_text.h"
+#include "kit/table_settings.h"
 
 using namespace ashlar;
 using namespace ashlar::host;
@@ -37,6 +40,34 @@ void compare(ClientMethod method, port::Call call, View payload, View body) {
     if (judged) must(request.deadline.us <= DeadlineRules{}.longest.us);
 }
 
+/// A setting that is taken can be written, and then reads the same.
+template <class Settings, class Rows>
+void take_settings(const Rows& rows, const std::vector<thrift::Fact>& facts) {
+    kit::SettingTexts texts;
+    for (const thrift::Fact& fact : facts) texts[fact.name] = fact.text;
+    Settings taken, again;
+    if (!kit::apply_texts(rows, texts, taken)) return;
+    for (const auto& row : rows) {
+        const std::string text = kit::text_of(row, taken);
+        if (kit::apply_texts(rows, {{std::string(row.name), text}}, again)) must(kit::text_of(row, again) == text);
+    }
+}
+
+template <class Request>
+void read_admin(WireFormat format, View payload) {
+    Arguments<Request> asked;
+    if (read_args(format, payload, asked) != ReadOutcome::fine) return;
+    if constexpr (std::is_same_v<Request, thrift::SetTableRequest>)
+        take_settings<kit::TableSettings>(kit::table_settings, asked.request.settings);
+    if constexpr (std::is_same_v<Request, thrift::SetClusterRequest>)
+        take_settings<kit::ClusterSettings>(kit::cluster_settings, asked.request.settings);
+}
+
+template <class... Requests>
+void read_as(WireFormat format, View payload) {
+    (read_admin<Requests>(format, payload), ...);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -58,14 +89,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)parse_hello(head->format, payload, hello);
     KnownRing known;
     (void)parse_ring(head->format, payload, known);
-    // There is no node here: whoever has no right gets no further than the request.
-    AdminInfo no_node;
-    no_node.admit = [](const port::User&, const port::Need&) -> Result<void> { return fail(Code::not_authorized, ""); };
-    for (const AdminMethods& some : admin_methods())
-        for (const AdminMethod* method : some) {
-            const Taken taken = method->take({head->format, head->number, method->name}, payload, {no_node, {}});
-            if (taken.for_node) std::visit([](const auto& call) { must(call.need().rights != 0); }, *taken.for_node);
-        }
+    read_as<thrift::CancelErrandRequest, thrift::ChangeRingRequest, thrift::CheckpointRequest, thrift::ConfigRequest,
+            thrift::CreateTableRequest, thrift::DescribeClusterRequest, thrift::DescribeTablesRequest,
+            thrift::DropTableRequest, thrift::ErrandsRequest, thrift::ExplainKeyRequest, thrift::HistoryRequest,
+            thrift::OpenConsoleRequest, thrift::OwnershipRequest, thrift::PluginsRequest, thrift::ReadCheckpointRequest,
+            thrift::RepairRequest, thrift::ScrubRequest, thrift::SetClusterRequest, thrift::SetTableRequest,
+            thrift::StatusRequest, thrift::UnnamedUsesRequest>(head->format, payload);
     Bytes reply;
     encode_unknown_method(head->format, head->number, head->method, reply);
     must(reply.size() < 300);
