@@ -240,11 +240,13 @@ class Keeping(Places):
         self.ok("backup", "verify", "--from", self.place)
 
     def test_killed_backups_do_not_block_the_next(self):
-        slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "sleep 30"}
         for number in range(4):
+            # By then it has its checkpoint. Their number says nothing: the node may have removed one meanwhile.
+            began = self.workspace.file("began-%d" % number)
+            slow = {**self.commands, "ASHLAR_BACKUP_TO_COMMAND": "touch '%s'; sleep 30" % began}
             with subprocess.Popen([ASHLAR, "backup", "create"], env={**self.cli.environment, **PLUGINS, **slow}, stderr=subprocess.DEVNULL) as process:
-                wait_until("a checkpoint", lambda number=number: number < len(
-                    [name for name in os.listdir(self.daemon.data + "/engine") if name.startswith("backup-")]))
+                wait_until("its first file", lambda began=began, process=process: os.path.exists(began) or process.poll() is not None)
+                self.assertIsNone(process.poll())
                 process.kill()
         self.ok("backup", "create", "--to", self.place)
 

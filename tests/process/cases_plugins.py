@@ -33,7 +33,7 @@ class NodeByNode(WholeCluster):
         subprocess.run(["g++", "-std=c++20", "-O1", "-shared", "-fPIC", "-fvisibility=hidden", "-ffp-contract=off",
                         "-Wl,--version-script=" + names, "-I" + ROOT + "/interfaces", "-I" + BUILD + "/interfaces/generated",
                         self.cluster.workspace.file(name + ".cc", text), "-lxxhash", "-o", path + "/conflict_resolver_greatest.so"],
-                       check=True, timeout=PATIENCE_S)
+                       check=True, timeout=10 * PATIENCE_S)  # beside the build of all else
         os.chmod(path + "/conflict_resolver_greatest.so", 0o755)
         return path
 

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 
 from cases_elastic import ChangingCluster, PatientTraffic
 from client import *  # noqa: F403
@@ -120,7 +121,7 @@ class OtherReplicator(ChangingCluster):
     def test_a_node_that_lacks_the_plugin_is_named(self):
         self.assertIn("no plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
         self.assertIn("changes nothing else", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))
-        poorer = plugin_directory()
+        poorer = shutil.copytree(plugin_directory(), self.cluster.workspace.file("poorer"))  # other cases need all of them
         os.remove(os.path.join(poorer, "replicator_datacentre_aware.so"))
         self.cluster.terminate(3)
         self.rewrite(3, r'"directory":"[^"]*"', '"directory":"%s"' % poorer)
