@@ -3,8 +3,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "kit/setting_text.h"
 #include "access/guard.h"
+#include "kit/setting_text.h"
 #include "machine.h"
 
 namespace ashlar::sim {
