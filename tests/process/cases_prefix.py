@@ -40,11 +40,13 @@ class Prefix(unittest.TestCase):
         libraries = next(path for path, folders, _ in os.walk(prefix) if "pkgconfig" in folders)
 
         installed = {"PATH": prefix + "/bin:" + os.environ["PATH"], "PKG_CONFIG_PATH": libraries + "/pkgconfig"}
+        few_seeds = "--seed 2 --seeds 4"  # those in which the ring keeps changing take minutes with the template's many claims
         for kind in KINDS:
             project = self.workspace.file(kind)
+            test = ["meson", "test", "-C", project + "/build", "--print-errorlogs", "--timeout-multiplier", "10"]
             self.run_all([prefix + "/share/ashlar/template/create", kind, "my_own", project],
                          ["meson", "setup", "--buildtype=plain", project + "/build", project], ["ninja", "-C", project + "/build"],
-                         ["meson", "test", "-C", project + "/build", "--print-errorlogs", "--timeout-multiplier", "10"],
+                         [*test, "contract"], [*test, "simulation", "--test-args", few_seeds],
                          ["meson", "install", "-C", project + "/build"], **installed, ASHLAR_BRIEF="1")
             self.assertTrue(os.path.exists(os.path.join(libraries, "ashlar", "plugins", kind + "_my_own.so")))
             if shutil.which("dh_gencontrol"):
