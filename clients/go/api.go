@@ -3,7 +3,7 @@
 package ashlar
 
 const (
-	apiVersion          = 6
+	apiVersion          = 7
 	errorInvalidRequest = 1
 	errorUnavailable    = 2
 	errorTimedOut       = 3

@@ -21,6 +21,7 @@ struct TableSettings {
     bool named_only = false;
     std::uint32_t requests_a_second = 0;
     bool read_only = false;
+    std::string group_by;
     bool operator==(const TableSettings&) const = default;
 };
 
@@ -40,6 +41,7 @@ inline constexpr Setting<TableSettings> table_settings[] = {
     {"requests-a-second", &TableSettings::requests_a_second, 700,
      "Each node takes at most so many from its clients. 0: no limit", 10'000'000},
     {"read-only", &TableSettings::read_only, 700, "Refuse all puts and removes, as while it is copied", 0, Use::local},
+    {"group-by", &TableSettings::group_by, 800, "What stands before this byte places a key: / or 0x00", 0, Use::fixed},
 };
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");

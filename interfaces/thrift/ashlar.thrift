@@ -26,7 +26,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 6
+const i32 API_VERSION = 7
 
 /** Response status: the answer is real. */
 const i32 STATUS_OK = 1
@@ -71,7 +71,7 @@ const i32 ERROR_NO_SPACE = 6
 /** A disk failed, or what it holds is damaged: at another node. */
 const i32 ERROR_IO = 7
 const i32 ERROR_CORRUPT = 8
-/** What shall be made is there already. */
+/** What shall be made is there already; in a serial table also: the key has changed since the read of the context. */
 const i32 ERROR_CONFLICT = 9
 /** As INVALID_REQUEST; NOT_FOUND: no such table. */
 const i32 ERROR_UNSUPPORTED = 10
@@ -137,15 +137,19 @@ struct RequestOptions {
   /** SYNC_*; writes only */
   3: optional i32 sync
   /**
-   * 16 bytes chosen by the client for one write of a key, or one multi_put: a replica that took the write knows it by
-   * them when it comes again, and does not make it anew. It remembers the last 65,536 writes with an id, and after a
-   * restart those whose value is still there. A replica that has not heard of the first try makes another write: so this
-   * makes a repeat less likely to stand beside the first one, not safe. Another write of the key with the same id is
-   * refused where the first is known.
+   * 16 bytes chosen by the client for one write of a key, or one multi_put. A write that comes again with them is not made
+   * anew (docs/guarantees.md says for how long, and in which tables). Another write of the key with the same id is refused
+   * where the first is known. For a serial table the first six bytes are the time at which the id was made: milliseconds
+   * since 1970 UTC, big-endian, as in a UUID of version 7.
    */
   4: optional binary request_id
   /** W3C traceparent; reserved: taken and not used yet */
   5: optional string traceparent
+  /**
+   * the write was sent before, with this request_id, and may have arrived. A serial table then answers as it did the first
+   * time, or fails with may_have_landed if it cannot know any more; it never writes twice. Without effect in other tables
+   */
+  6: optional bool repeated
 }
 
 /** One version of an entry. More than one in an answer are siblings: concurrent writes to resolve. */
@@ -205,6 +209,12 @@ struct GetRequest {
   3: optional RequestOptions options
   /** each value in the answer is empty: for who needs only the context. Nodes before API_VERSION 6 send them */
   4: optional bool without_values
+  /**
+   * what is found lives at least so many seconds more: if less is left, its expiry is set to 1.25 times that. It makes no
+   * new version, and a value without an expiry keeps none. VersionValue.expires_us tells what holds now: the old one if too
+   * few replicas took the new one, or at a node before API_VERSION 7. Needs the rights to read and to write
+   */
+  5: optional i64 touch_s
 }
 struct GetResponse {
   1: i32 status
@@ -221,6 +231,11 @@ struct GetResponse {
    * it is sent again. Absent: no, or a node before API_VERSION 6
    */
   5: optional bool latest_wins
+  /**
+   * a serial table: this is the latest value, and a write with this context is made only if nothing has changed since.
+   * VersionValue.written_us rises with every change of the key there, whatever the clocks show: it is a fencing token
+   */
+  6: optional bool serial
 }
 
 struct PutRequest {
@@ -355,11 +370,17 @@ struct ScanRequest {
   2: optional binary page
   /** entries wanted; 0: the node's default */
   3: i32 limit = 0
-  /** only keys that begin with it (a filter: the order is that of the tokens unless the partitioner is ordered) */
+  /**
+   * only keys that begin with it. If it names a group (it has the table's separator, and does not begin with it), or the
+   * partitioner is ordered, only those keys are read, in the order of their bytes. Else it filters the whole table
+   */
   4: optional binary prefix
   5: optional bool reverse
   6: optional bool keys_only
   7: optional RequestOptions options
+  /** only keys from this one on, and only keys below that one; also in reverse. Nodes before API_VERSION 7 ignore both */
+  8: optional binary from_key
+  9: optional binary to_key
 }
 struct ScanEntry {
   1: binary key
@@ -387,13 +408,40 @@ struct PutIfRequest {
   6: optional RequestOptions options
   /** as in PutRequest */
   7: optional i64 expires_us
+  /** refused with ERROR_UNSUPPORTED unless the table is serial. Nodes before API_VERSION 7 ignore it, and have no such table */
+  8: optional bool only_serial
 }
 struct PutIfResponse {
   1: i32 status
-  /** false: nothing was written; context is then that of what is there. Not linearizable: two may both be stored, as siblings. */
+  /**
+   * false: nothing was written; context is then that of what is there. In a serial table one of two that expect the same is
+   * stored. In others both may be, as siblings
+   */
   2: bool stored
   3: binary context
   4: Achieved achieved
+  /** in a serial table, if stored: VersionValue.written_us of what was written, its fencing token */
+  5: optional i64 written_us
+}
+
+/**
+ * What became of a write to a serial table whose answer was lost. If it was not made, it never will be. Fails with
+ * may_have_landed once the key has forgotten requests of that age.
+ */
+struct SettleRequest {
+  1: string table
+  2: binary key
+  /** RequestOptions.request_id of the write */
+  3: binary request_id
+  4: optional RequestOptions options
+}
+struct SettleResponse {
+  1: i32 status
+  2: bool stored
+  /** if stored: as in PutIfResponse, of that write; the key may have changed since */
+  3: binary context
+  4: Achieved achieved
+  5: optional i64 written_us
 }
 
 /**
@@ -424,6 +472,17 @@ struct RingClaim {
   /** index into members */
   2: i32 owner
 }
+/** A table whose keys are not placed or served as usual. */
+struct RingTable {
+  1: string name
+  /**
+   * one byte: the token of a key is that of what stands before the first such byte. A key without it, or one that begins
+   * with it, has its own token
+   */
+  2: optional binary group_by
+  /** the first owner that is up orders all requests for a key: ask that one */
+  3: optional bool serial
+}
 struct RingResponse {
   1: i32 status
   2: i64 epoch
@@ -433,6 +492,8 @@ struct RingResponse {
   5: list<RingClaim> claims
   /** stands for the members' addresses: another number when one of them moves, which leaves the epoch as it is */
   6: i64 addresses
+  /** grouped and serial tables; a new table is a new epoch. Nodes before API_VERSION 7 have none */
+  7: optional list<RingTable> tables
 }
 
 service Ashlar {
@@ -446,4 +507,5 @@ service Ashlar {
   ScanResponse scan(1: ScanRequest request) throws (1: StoreError failure)
   PutIfResponse put_if(1: PutIfRequest request) throws (1: StoreError failure)
   RingResponse ring(1: RingRequest request) throws (1: StoreError failure)
+  SettleResponse settle(1: SettleRequest request) throws (1: StoreError failure)
 }
