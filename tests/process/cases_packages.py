@@ -14,6 +14,7 @@ import machine
 import roots
 from client import *  # noqa: F403
 from harness import ROOT, Workspace, clean_environment, manual_section, wait_until
+from offer import Offer
 from patient_client import Client
 from roots import PACKAGES, RELEASED, Root, debs, field, needed, run
 from traffic import ALL, Traffic, missing
@@ -36,6 +37,20 @@ class Packages(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
+
+    def offer(self):
+        """The packages on a web server, signed with a new key."""
+        keyring = clean_environment(GNUPGHOME=self.workspace.file("gnupg"))
+        os.mkdir(keyring["GNUPGHOME"], 0o700)
+        self.addCleanup(run, "gpgconf", "--kill", "all", env=keyring)
+        run(os.path.join(ROOT, "tools", "package"), "--repository", self.workspace.file("web/ashlar"), env=keyring)
+        return Offer(self, self.workspace.file("web"))
+
+    def serves(self, root):
+        root.start()
+        root.run("ashlar", "put", "greeting", "good morning")
+        self.assertEqual(root.run("ashlar", "get", "greeting"), "good morning")
+        self.assertEqual(root.stop(), 0)
 
 
 class Installed(Packages):
@@ -204,6 +219,17 @@ class Tool(unittest.TestCase):
 
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
+class Offered(Packages):
+    def test_apt_installs_them_from_a_web_server_by_the_lines_of_the_manual(self):
+        root = Root(self.workspace, over="curl")
+        os.remove(root.file("/etc/apt/sources.list"))  # no mirror can be reached
+        root.write("/etc/apt/apt.conf.d/no-terminal", 'Dpkg::Use-Pty "false";\n')
+        said = root.run("bash", "-ec", self.offer().lines("apt install"))
+        self.assertNotRegex(said, "(?m)^[WE]: ")
+        self.serves(root)
+
+
+@unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Author(Packages):
     def test_the_template_becomes_a_package_that_loads(self):
         """With nothing but ashlar-dev and the tools it recommends."""
@@ -321,13 +347,21 @@ class Rpm(Packages):
             self.rpm(root, "--install", packages[2])
         self.rpm(root, "--install", *packages)
         self.assertEqual(self.rpm(root, "--verify", "ashlar", "ashlar-server"), "")
-        root.start()
-        root.run("ashlar", "put", "greeting", "good morning")
-        self.assertEqual(root.run("ashlar", "get", "greeting"), "good morning")
-        self.assertEqual(root.stop(), 0)
+        self.serves(root)
         self.rpm(root, "--erase", "ashlar-server")
         self.assertFalse(os.path.exists(root.file("/usr/sbin/ashlard")))
         self.assertTrue(os.path.exists(root.file("/var/lib/ashlar/ledger")))
+
+    def test_dnf_installs_them_from_a_web_server_by_the_lines_of_the_manual(self):
+        root = Root(self.workspace)
+        self.register(root)
+        os.makedirs(root.file("/etc/yum.repos.d"))
+        *written, install = self.offer().lines("dnf install").splitlines()
+        root.run("bash", "-ec", "\n".join(written))
+        # The root has no dnf of its own.
+        run(*install.split(), "--installroot", root.path, "--releasever", "1", "--setopt", "reposdir=" + root.file("/etc/yum.repos.d"))
+        self.assertIn("Key ID", self.rpm(root, "--query", "--info", "ashlar-libs"), "what the others need has come with them, signed")
+        self.serves(root)
 
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")

@@ -1,27 +1,18 @@
 """The folder that tools/package --repository makes, as the manual puts it on a server and on clients: apt and dnf install from it."""
 
-import functools
-import http.server
 import os
-import re
 import shutil
 import subprocess
-import threading
 import unittest
 from unittest import mock
 
 import roots
-from harness import ROOT, Workspace, clean_environment, manual_section
+from harness import ROOT, Workspace, clean_environment
+from offer import Offer
 from roots import Root, run
 
 CONTROL = "Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: me <me@example.org>\nDescription: a store\n"
 SPEC = "Name: %s\nVersion: %s\nRelease: 1\nSummary: a store\nLicense: MIT\nBuildArch: noarch\n%%description\na store\n%%files\n"
-ADDRESS = "https://packages.example.com"
-
-
-class Quiet(http.server.SimpleHTTPRequestHandler):
-    def log_message(self, *_):
-        """Not among the lines of the tests."""
 
 
 @unittest.skipIf(os.geteuid() != 0, "roots of their own need root")
@@ -52,13 +43,7 @@ class Repository(unittest.TestCase):
             os.makedirs(self.root.file(place), exist_ok=True)
             run("mount", "-t", "tmpfs", "tmpfs", self.root.file(place), "-o", "mode=755")
         self.root.run("sh", "-ec", "cd /var/lib/dpkg; mkdir updates info triggers; touch status; rm -f /etc/apt/sources.list")
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Quiet, directory=self.workspace.file("web")))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        self.address = "http://127.0.0.1:%d" % server.server_port
-        section = manual_section("install", "Offer the packages to many machines")
-        self.blocks = [re.sub("^ {7}", "", block, flags=re.M) for block in re.findall(r"(?:^ {7}.*\n)+", section, re.M)]
+        self.offer = Offer(self, self.workspace.file("web"))
 
     def environment(self):
         return clean_environment(GNUPGHOME=self.keyring)
@@ -80,12 +65,10 @@ class Repository(unittest.TestCase):
                               capture_output=True, env=self.environment())
 
     def follow(self, word):
-        """The lines of the manual for clients that have this program."""
-        block, = [one for one in self.blocks if word in one]
-        return self.root.run("bash", "-ec", block.replace("sudo ", "").replace(ADDRESS, self.address).replace(" install ", " install -y "))
+        return self.root.run("bash", "-ec", self.offer.lines(word))
 
     def test_apt_and_dnf_install_and_upgrade_by_the_lines_of_the_manual(self):
-        self.assertTrue(any("tools/package --repository " in one for one in self.blocks))
+        self.assertTrue(any("tools/package --repository " in one for one in self.offer.blocks))
         self.pack("1.2")
         first = self.publish()
         self.assertEqual((first.returncode, first.stderr), (0, ""))

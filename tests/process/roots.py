@@ -126,6 +126,7 @@ def main():
     make_base(debs(PACKAGES, "ashlar", "ashlar-server"))
     make_layer("released", *needed(debs(RELEASED)))
     make_layer("systemd", "systemd", "dbus", *needed(debs(RELEASED)))
+    make_layer("curl", "curl")
     make_layer("author", "build-essential", "meson", "debhelper", *needed(debs(PACKAGES, "ashlar-dev")))
 
 

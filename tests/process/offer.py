@@ -1,0 +1,33 @@
+"""A folder of packages on a web server, and the lines by which the manual has clients install from it."""
+
+import functools
+import http.server
+import re
+import threading
+
+from harness import manual_section
+
+ADDRESS = "https://packages.example.com"
+
+
+class Quiet(http.server.SimpleHTTPRequestHandler):
+    def log_message(self, *_):
+        """Not among the lines of the tests."""
+
+
+class Offer:
+    """Shows `folder` until the case ends."""
+
+    def __init__(self, case, folder):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(Quiet, directory=folder))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        case.addCleanup(server.server_close)
+        case.addCleanup(server.shutdown)
+        self.address = "http://127.0.0.1:%d" % server.server_port
+        section = manual_section("install", "Offer the packages to many machines")
+        self.blocks = [re.sub("^ {7}", "", block, flags=re.M) for block in re.findall(r"(?:^ {7}.*\n)+", section, re.M)]
+
+    def lines(self, word):
+        """Those for clients that have this program, as root runs them without being asked."""
+        block, = [one for one in self.blocks if word in one]
+        return block.replace("sudo ", "").replace(ADDRESS, self.address).replace(" install ", " install -y ")
