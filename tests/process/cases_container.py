@@ -1,4 +1,5 @@
-"""The container image, built from the packages: one node of it, and the clusters of compose.yaml and of the manual's StatefulSet.
+"""The container image, built from the packages: one node of it, and the clusters of compose.yaml and of the manual's StatefulSet;
+and the same image by Docker itself, where it is installed.
 
 tools/test runs them with the packages (ASHLAR_PACKAGES), tools/package --test too.
 """
@@ -12,6 +13,7 @@ import unittest
 import yaml
 
 import container
+import docker_engine
 from container import Container
 from harness import ROOT, Cli, Workspace, command_again, manual_section, wait_until
 from network import Network
@@ -173,6 +175,49 @@ class Image(unittest.TestCase):
         user = pod["securityContext"]
         self.cluster([[name, "%s.%s" % (name, described["serviceName"])] for name in names], "%d:%d" % (user["runAsUser"], user["fsGroup"]),
                      {one["name"]: one["value"] for one in made["env"]})
+
+
+class Docker(unittest.TestCase):
+    long = True
+
+    def setUp(self):
+        reason = docker_engine.reason_against() or container.reason_against()
+        if reason:
+            self.skipTest(reason)
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        self.engine = docker_engine.Engine(workspace)
+        if not self.engine.starts():
+            self.skipTest("dockerd does not run here: " + self.engine.log().splitlines()[-1])
+
+    def ok(self, *words):
+        done = command_again(lambda: self.engine.run(*words))
+        self.assertEqual(done.returncode, 0, "%s:\n%s%s" % (" ".join(words), done.stdout, done.stderr))
+        return done.stdout.strip()
+
+    def inspect(self, what):
+        return self.ok("docker", "inspect", "--type", "container", "--format", "{{%s}}" % what, "ashlar")
+
+    def wait_healthy(self):
+        wait_until("its health check or its end", lambda: self.inspect(".State.Health.Status") != "starting" or self.inspect(".State.Running") != "true")
+        self.assertEqual(self.inspect(".State.Health.Status"), "healthy", self.ok("docker", "logs", "ashlar"))
+
+    def test_it_builds_the_image_and_runs_it_by_the_lines_of_the_manual(self):
+        self.ok(os.path.join(ROOT, "packaging", "container", "build"), "--base", "made")
+        run, status = (line.split() for line in re.findall(r"^ +(docker (?:run --detach|exec) .*)", manual_section("install", "Run in containers"), re.M))
+        self.ok(*run)
+        self.wait_healthy()
+        self.assertIn(" n1 ", self.ok(*status))
+        self.ok("docker", "exec", "ashlar", "ashlar", "put", "greeting", "good morning")
+        self.ok("docker", "stop", "ashlar")
+        self.assertEqual(self.inspect(".State.ExitCode"), "0")
+        self.ok("docker", "rm", "ashlar")
+
+        self.ok(*run[:-1], "--read-only", "--memory", "256m", "--health-interval", "1s", run[-1])
+        self.wait_healthy()
+        self.assertEqual(self.ok("docker", "exec", "ashlar", "ashlar", "get", "greeting"), "good morning")
+        self.assertIn("the last stop was clean", self.ok("docker", "logs", "ashlar"))
+        self.assertRegex(self.ok("docker", "exec", "ashlar", "ashlar", "config", "show"), r"memtable_bytes +8 ?MiB ", "it has found Docker's limit")
 
 
 if __name__ == "__main__":
