@@ -74,6 +74,15 @@ void Consensus::propose_replacement(const port::Turn& turn, const std::vector<Pe
     }
     if (turn.now.steady - replacement_.since < parts_.rules.replace_dead_node_after || !proposer_.idle()) return;
     replacement_.since = turn.now.steady;
+    const std::uint8_t needed =
+        std::max(ledger::protocol_of(state().agreed),
+                 state().keeps_request_records ? ledger::protocol_of_request_records : std::uint8_t{0});
+    for (const PeerView& peer : seen)
+        if (peer.entry->node == now->now.node && peer.entry->protocol_max < needed)
+            return parts_.log.write(
+                LogLevel::error, kit::text(peer.entry->name,
+                                           " is back with an empty disk, but runs an older version, which "
+                                           "could not read the data of this cluster: upgrade it, and it is taken in"));
     parts_.log.write(LogLevel::warn,
                      kit::text(parts_.cluster_view.name(now->now.node), " is back with an empty disk; it replaces ",
                                kit::hex16(now->was.value), ", which is down"));
