@@ -318,6 +318,9 @@ conflict_resolver:
   # Keeps the version with the latest timestamp; other concurrent writes are lost.
   last_write_wins: {}
 
+  # Of concurrent writes one is stored, and the others are told; needs a majority of the owners.
+  serial: {}
+
   # Keeps concurrent writes as siblings by a vector clock per version, pruned past a threshold.
   vector_clock:
     # Maximum number of [node, counter] pairs in a vector clock. Dropping older ones can bring replaced or

@@ -60,7 +60,7 @@ private:
     static constexpr kit::Rights limited = 0x80;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
     /// By port::Call. put_if tells what is stored.
-    static constexpr kit::Rights needs[] = {reads, writes, writes, reads, reads, writes, reads, reads | writes};
+    static constexpr kit::Rights needs[] = {reads, writes, writes, reads, reads, writes, reads, reads | writes, writes};
 
     Result<void> check_certificate(const Now& now, const port::User& user);
     void work_out(const port::User& user);

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "balance/plan_figures.h"
+#include "kit/serial_entry.h"
 #include "tables/catalogue.h"
 
 namespace ashlar::balance {
@@ -16,15 +17,17 @@ bool is_in(const std::vector<NodeId>& nodes, NodeId node) {
 
 /// Parts of a million.
 std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
-                         const std::vector<NodeId>& without) {
+                         const std::vector<NodeId>& without, AtStake what) {
     std::uint64_t lost = 0;
     for (std::size_t at = 0; at < placement.ring().claims.size(); ++at) {
         const TokenRange tokens = placement.ring().range_of(at);
-        // Of a partition that changes owners, both have all.
-        const Walk& walk = placement.writers(tokens.first);
+        // Of a partition that changes owners, both have all. The last write is certain only at those that are read.
+        const Walk& walk = what == AtStake::keys ? placement.writers(tokens.first) : placement.walk(tokens.first);
         const auto owners = std::span(walk.nodes).first(walk.owners);
+        const auto gone =
+            static_cast<std::size_t>(std::ranges::count_if(owners, [&](NodeId node) { return is_in(without, node); }));
         if (std::ranges::any_of(owners, [&](NodeId node) { return is_in(dead, node); }) &&
-            std::ranges::all_of(owners, [&](NodeId node) { return is_in(without, node); }))
+            (what == AtStake::keys ? gone == owners.size() : gone * 2 > owners.size()))
             lost += spread.of(tokens);
     }
     return lost == 0 ? 0 : std::max(ppm_of(lost), 1u);
@@ -34,7 +37,7 @@ std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, c
 
 std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replicators& replicators,
                                 const DataSpread& spread, const std::vector<NodeId>& dead,
-                                const std::vector<NodeId>& incomplete) {
+                                const std::vector<NodeId>& incomplete, AtStake what) {
     std::vector<LostKeys> out;
     if (dead.empty()) return out;
     std::vector<NodeId> without = dead;
@@ -45,9 +48,10 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
     // Tables with the same replication share their placement.
     std::map<const ring::Placement*, std::uint32_t> shares;
     for (const port::Table& table : state.tables) {
+        if (what == AtStake::last_writes && table.resolver != kit::serial_name) continue;
         ring::Placement& placement = *catalogue.find(table.id)->placement;
         const auto [known, is_new] = shares.try_emplace(&placement, 0);
-        if (is_new) known->second = lost_share(placement, spread, dead, without);
+        if (is_new) known->second = lost_share(placement, spread, dead, without, what);
         if (known->second != 0) out.push_back(LostKeys{table.name, known->second});
     }
     return out;

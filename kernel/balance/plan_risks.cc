@@ -109,6 +109,15 @@ Result<void> check_disks(const port::RingReport& report) {
     return {};
 }
 
+std::string shares_text(const std::vector<LostKeys>& lost) {
+    std::string keys;
+    for (const LostKeys& one : lost) {
+        const std::uint32_t tenths = std::max((one.ppm + 500) / 1000, 1u);
+        keys += kit::text(keys.empty() ? "" : ", ", tenths / 10, ".", tenths % 10, " % of table '", one.table, "'");
+    }
+    return keys;
+}
+
 }  // namespace
 
 Result<void> check_risks(const port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
@@ -128,14 +137,18 @@ Result<void> check_risks(const port::RingReport& report, const PlacedTables& now
 Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& dead,
                         const std::vector<std::string>& allowed) {
     if (lost.empty() || std::ranges::count(allowed, "data-loss") != 0) return {};
-    std::string keys;
-    for (const LostKeys& one : lost) {
-        const std::uint32_t tenths = std::max((one.ppm + 500) / 1000, 1u);
-        keys += kit::text(keys.empty() ? "" : ", ", tenths / 10, ".", tenths % 10, " % of table '", one.table, "'");
-    }
-    return risk(kit::text("the keys that only ", dead, " had would be lost: ", keys,
+    return risk(kit::text("the keys that only ", dead, " had would be lost: ", shares_text(lost),
                           ". Start what can still be started with its data directory, or restore a backup afterwards"),
                 "data-loss");
+}
+
+Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::string& dead,
+                               const std::vector<std::string>& allowed) {
+    if (lost.empty() || std::ranges::count(allowed, "lost-writes") != 0) return {};
+    return risk(kit::text("without ", dead, " a majority of the owners is gone for ", shares_text(lost),
+                          ". The last writes of these keys may be lost, so that two clients have both won. Start what "
+                          "can still be started with its data directory"),
+                "lost-writes");
 }
 
 }  // namespace ashlar::balance

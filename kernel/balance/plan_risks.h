@@ -19,5 +19,8 @@ Result<void> check_risks(const port::RingReport& report, const PlacedTables& now
 /// The same for "data-loss": `dead`, as people call them, have the only copies of these keys.
 Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& dead,
                         const std::vector<std::string>& allowed);
+/// And for "lost-writes": they are a majority of the owners of these keys of serial tables.
+Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::string& dead,
+                               const std::vector<std::string>& allowed);
 
 }  // namespace ashlar::balance

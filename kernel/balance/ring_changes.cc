@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t plans_remembered = 32;
 /// What one node takes in a second while clients are served; only for the estimate of the time.
-constexpr std::uint64_t bytes_a_second = 30'000'000;
+constexpr std::uint64_t planned_bytes_a_second = 30'000'000;
 
 /// Of nodes that do not exist: it shows what they would change, and cannot be begun.
 bool is_imagined(const port::RingRequest& asked) {
@@ -183,7 +183,7 @@ void RingChanges::estimate_bytes(port::RingReport& report, const CopyBytes& copi
         node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
     }
     report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
-    report.seconds = most / bytes_a_second + 10;
+    report.seconds = most / planned_bytes_a_second + 10;
 }
 
 Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
@@ -197,8 +197,12 @@ Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
     for (const NodeId node : edit.dead)
         if (parts_.members.state(node) != PeerState::down)
             return fail(Code::conflict, names_.name_of(node) + " is up again: run `ashlar cluster plan` without it");
-    return check_loss(lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete), names_.list_of(edit.dead),
-                      allow);
+    const auto lost = [&](AtStake what) {
+        return lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete, what);
+    };
+    const std::string dead = names_.list_of(edit.dead);
+    if (auto kept = check_loss(lost(AtStake::keys), dead, allow); !kept) return kept;
+    return check_last_writes(lost(AtStake::last_writes), dead, allow);
 }
 
 /// What cannot be undone.

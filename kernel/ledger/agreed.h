@@ -51,7 +51,11 @@ struct Agreed {
     Epoch placed;
     /// The last changes of operators, oldest first. Kept while the state has a setting that needs its format.
     std::vector<NotedChange> history;
+    // Both are 0 unless a table is serial.
+    Epoch owned_since;       ///< from this epoch on its keys have had the owners that they have now
+    WallTime purged_before;  ///< its tombstones may be purged up to then, and all that is written is later
     Epoch epoch() const { return ring.epoch; }
+    bool has_serial_table() const;
     /// The number of the ring for requests and clients: a grant is no new ring.
     Epoch ring_epoch() const { return placed.value != 0 ? placed : epoch(); }
     /// In the wanted ring, or in a former one that partitions still live by; nullptr: no member.

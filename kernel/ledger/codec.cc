@@ -14,6 +14,7 @@ namespace ashlar::ledger {
 namespace {
 
 constexpr std::uint64_t magic = 0x3152474452485341;  // "ASHRDGR1", little-endian
+constexpr std::uint32_t format_with_rounds = 800;
 /// Has the fields of format 300, and says by its number that entries may have request records.
 constexpr std::uint32_t format_with_records = 700;
 constexpr std::uint32_t format = 300;
@@ -59,6 +60,7 @@ bool has_lives(const State& state) {
 }
 
 std::uint32_t format_of(const State& state) {
+    if (state.round_lease != 0) return format_with_rounds;
     if (state.keeps_request_records) return format_with_records;
     const bool has_protocols = std::ranges::any_of(state.addresses, [](const Address& at) { return at.protocol != 0; });
     if (has_protocols || !state.table_gaps.empty()) return format;
@@ -113,6 +115,9 @@ Bytes encode_body(const State& state) {
         put_ranges(out, gap.tokens);
     }
     for (const Address& address : state.addresses) out.u8(address.protocol);
+    if (format_of(state) < format_with_rounds) return body;
+    out.u8(state.keeps_request_records ? 1 : 0);
+    out.varint(state.round_lease);
     return body;
 }
 
@@ -177,7 +182,7 @@ Result<State> decode(View bytes) {
     if (header.bad() || found_magic != magic) {
         return fail(Code::corrupt, kit::text("the ledger (", bytes.size(), " bytes) is corrupt: bad magic number"));
     }
-    if (found_format > format_with_records) return kit::newer_format("the ledger", found_format, format_with_records);
+    if (found_format > format_with_rounds) return kit::newer_format("the ledger", found_format, format_with_rounds);
     if (found_format < oldest_format) {
         return fail(Code::corrupt, kit::text("the ledger is corrupt: there is no format ", found_format));
     }
@@ -228,6 +233,10 @@ Result<State> decode(View bytes) {
         for (Address& address : state.addresses) address.protocol = in.u8();
     }
     state.keeps_request_records = found_format == format_with_records;
+    if (found_format >= format_with_rounds) {
+        state.keeps_request_records = in.u8() == 1;
+        state.round_lease = in.varint();
+    }
     if (!in.done()) return fail(Code::corrupt, "the ledger has a valid checksum, but malformed contents");
     state.agreed = std::move(*agreed);
     return state;

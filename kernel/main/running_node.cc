@@ -241,6 +241,7 @@ Result<void> RunningNode::make_node() {
     engine_ = parts.engine;
     parts.engine_disk = directory_.engine.get();
     parts.ledger = &ledger_;
+    parts.engine_is_persistent = keeps == node::EngineKeeps::all;
     parts.trees = keeps == node::EngineKeeps::all ? &trees_ : nullptr;
     parts.log = &log_;
     parts.meter = &meter_;

@@ -36,16 +36,29 @@ Node::Components::Components(Parts given)
       stamps(parts.limits.clock_skew, *parts.log),
       entries(catalogue, stamps),
       past_actors(changes, members, parts.limits),
+      life(parts.random->next()),
+      silent_nodes(members),
+      promises(changes, catalogue, missing, parts.limits, *parts.meter,
+               [this](const port::Turn& turn, auto edit, auto then) {
+                   consensus.propose(turn, readable(std::move(edit)), Instant{}, std::move(then));
+               }),
+      serial_owner(serial_parts()),
+      serial_leader(serial_parts(), *parts.meter, life,
+                    [this](const port::Turn& turn, const wire::SerialResponse& response) {
+                        coordinator.hear(turn, catalogue.self(), response);
+                    }),
       coordinator(request::AdmissionContext{*parts.partitioner, parts.limits, catalogue, dots, health, stamps, fence,
                                             replica_requests, past_actors, guard},
-                  engine, works, commits, dots, changes, members, hints, *parts.meter, parts.random->next()),
+                  engine, works, commits, dots, changes, members, hints, serial_leader, silent_nodes, *parts.meter,
+                  life),
       replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
                      *parts.meter),
       key_explain(catalogue, *parts.partitioner, engine, works, members, health),
       consensus(consensus_parts()),
       rights_survey(changes, guard, members, consensus),
       setting_changes(guard, rights_survey, propose()),
-      table_changes(catalogue, changes, engine, commits, *parts.log, table_defaults(), setting_changes,
+      table_changes(catalogue, changes, engine, commits, *parts.log, table_defaults(), parts.engine_is_persistent,
+                    setting_changes,
                     [this](ledger::Agreed& state, TableId table, const Replication& replication) {
                         return ring_changes.move_replicas(state, table, replication);
                     }),
@@ -77,6 +90,10 @@ Node::Components::Components(Parts given)
         members.use({parts.default_resolver});
     else
         members.use(resolvers_of(changes.state().agreed.tables));
+}
+
+request::SerialParts Node::Components::serial_parts() {
+    return {catalogue, fence, promises, silent_nodes, engine, works, commits, hints, members, health, parts.limits};
 }
 
 kit::TableSettings Node::Components::table_defaults() const {
@@ -111,9 +128,9 @@ consensus::Edit Node::Components::readable(consensus::Edit edit) {
     return [this, edit = std::move(edit)](ledger::Agreed& state) -> Result<void> {
         const ledger::Agreed before = state;
         if (auto edited = edit(state); !edited) return edited;
-        if (auto served = check_resolvers(before, state, members); !served) return served;
         if (auto read = check_reads_records(changes.state(), state, members); !read) return read;
-        return check_readable(before, state, members, changes.state().addresses);
+        if (auto read = check_readable(before, state, members, changes.state().addresses); !read) return read;
+        return check_resolvers(before, state, members);
     };
 }
 

@@ -48,6 +48,7 @@ struct Parts {
     StorageEngine* engine = nullptr;
     Disk* engine_disk = nullptr;  ///< for the checkpoints that backups read; nullptr: there are none
     std::string engine_name;
+    bool engine_is_persistent = true;
     std::string default_resolver;
     ledger::Ledger* ledger = nullptr;   ///< already opened
     repair::TreeFile* trees = nullptr;  ///< already taken; nullptr: hash trees are not saved

@@ -44,9 +44,11 @@ void EngineMaintenance::purge_tombstones(const port::Turn& turn) {
         const auto before = forget_before(*catalogue_.ring(), catalogue_.self(), resolver->capabilities, turn.now.wall,
                                           limits_.tombstone_grace);
         if (!before) continue;
+        if (engine_.may_hold(table.id)) catalogue_.want_purge(table.id, *before);
         Retirement retirement;
         retirement.table = table.id;
-        retirement.forget_before = *before;
+        retirement.forget_before = catalogue_.purge_limit(table.id, *before);
+        if (retirement.forget_before.us == 0) continue;
         if (auto retired = engine_.retire(retirement); !retired)
             log_.write(LogLevel::warn, "tombstones cannot be purged yet: " + retired.error().detail);
     }

@@ -19,7 +19,7 @@ namespace ashlar::repair {
 class EngineMaintenance {
 public:
     EngineMaintenance(StorageEngine& engine, port::Works& works, const port::Limits& limits, Log& log,
-                      const tables::Catalogue& catalogue)
+                      tables::Catalogue& catalogue)
         : engine_(engine), works_(works), limits_(limits), log_(log), catalogue_(catalogue) {}
 
     /// Starts what is due. Call at the end of a turn, and when woken.
@@ -41,7 +41,7 @@ private:
     port::Works& works_;
     const port::Limits& limits_;
     Log& log_;
-    const tables::Catalogue& catalogue_;
+    tables::Catalogue& catalogue_;
     Instant ask_at_{0};   ///< no new request before
     Instant wake_at_{0};  ///< next request, even if nothing else happens
     Instant purge_at_{0};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/serial_entry.h"
 #include "kit/text.h"
 
 namespace ashlar::ring {
@@ -21,6 +22,9 @@ Result<void> check_table(const port::Table& table) {
     if (table.replication.per_datacentre.empty() && table.replication.replicas == 0) {
         return fail(Code::invalid_request, "a table needs at least 1 replica");
     }
+    if (table.resolver == kit::serial_name && (table.read.level != Level::quorum || table.write.level != Level::quorum))
+        return fail(Code::invalid_request,
+                    "every request to a serial table needs a majority of all owners: its levels can only be quorum");
     if (table.read.level == Level::any) {
         return fail(Code::invalid_request,
                     "level any is for writes: reads of the table need another default, such as one or quorum");

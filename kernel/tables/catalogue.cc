@@ -22,6 +22,7 @@ std::vector<Replication> replications_of(const port::Table& table, const port::R
 }  // namespace
 
 void Catalogue::replace(const ledger::Agreed& agreed) {
+    serial_ = SerialState{agreed.has_serial_table(), agreed.epoch(), agreed.owned_since, agreed.purged_before};
     if (agreed.placed.value != 0 && ring_ != nullptr && ring_->epoch == agreed.placed) {
         // The same tables with other settings: requests under way keep their places.
         std::ranges::copy(agreed.tables, tables_.begin());
@@ -119,6 +120,16 @@ bool Catalogue::answers_for(const ServedTable& table, const TokenRange& tokens) 
 std::vector<NodeId> Catalogue::owners(TableId table, Token token) {
     ServedTable* served = find(table);
     return served == nullptr ? std::vector<NodeId>{} : served->placement->holders(token);
+}
+
+WallTime Catalogue::purge_limit(TableId table, WallTime proven) const {
+    const auto at = by_id_.find(table);
+    const bool is_serial = at != by_id_.end() && served_[at->second].resolver.is_serial;
+    return is_serial ? std::min(proven, serial_.purged_before) : proven;
+}
+
+void Catalogue::want_purge(TableId table, WallTime proven) {
+    if (purge_limit(table, proven) < proven) wanted_purge_ = std::max(wanted_purge_, proven);
 }
 
 OwnedTokens Catalogue::owned() {

@@ -27,6 +27,7 @@ struct LoadedResolver {
     std::shared_ptr<const DeduplicatingResolver> resolver;
     std::uint64_t capabilities = 0;
     std::uint32_t tag = 0;
+    bool is_serial = false;  ///< a leader makes its entries (request/serial)
     bool stamps_decide() const { return (capabilities & merges_blind_writes) != 0; }
     bool has_operations() const { return (capabilities & applies_operations) != 0; }
 };
@@ -38,6 +39,14 @@ struct ServedTable {
     // Shared by all tables with the same replication.
     std::shared_ptr<ring::Placement> placement;
     std::shared_ptr<ReplicaOrders> orders;
+};
+
+/// What serial tables need of the agreed state (ledger/agreed.h).
+struct SerialState {
+    bool any = false;
+    Epoch term;  ///< every epoch begins a new one
+    Epoch owned_since;
+    WallTime purged_before{0};
 };
 
 class Catalogue {
@@ -84,6 +93,13 @@ public:
     }
     /// The epoch that a request for these tokens must agree on (Topology::term).
     Epoch term(const TokenRange& tokens) const { return topology_->term(tokens); }
+    const SerialState& serial() const { return serial_; }
+    /// How far tombstones of the table may be purged, if no more than `proven` is permitted. Those of a serial table go
+    /// only as far as the members have agreed.
+    WallTime purge_limit(TableId table, WallTime proven) const;
+    /// Tombstones wait that could go up to then: for a serial table this node will propose that.
+    void want_purge(TableId table, WallTime proven);
+    WallTime wanted_purge() const { return wanted_purge_; }
     OwnedTokens owned();
     /// What only this node owns of these tokens, as words for the operator; empty: all that `engine` holds there has
     /// another owner.
@@ -121,6 +137,8 @@ private:
     std::map<TableId, std::size_t> by_id_;
     const MissingRanges* missing_;
     bool stands_aside_ = false;
+    SerialState serial_;
+    WallTime wanted_purge_{0};
     ring::PartitionLoads loads_;
 };
 

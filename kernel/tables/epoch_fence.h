@@ -36,6 +36,10 @@ public:
                                const TokenRange& tokens) const;
     /// The same for a request about many partitions and tables: both nodes must be at the same epoch.
     Result<void> admit_epoch(const port::Turn& turn, NodeId from, Epoch asked) const;
+    /// The same for serial tables, where an epoch that changes only settings counts too.
+    Result<void> admit_serial_term(const port::Turn& turn, NodeId from, Epoch asked) const {
+        return compare(turn, from, asked, catalogue_.serial().term);
+    }
     /// Whether a replica refused because one of the two nodes is at another epoch.
     static bool held(const wire::Fault& fault) { return fault.code == static_cast<std::uint8_t>(Code::conflict); }
 

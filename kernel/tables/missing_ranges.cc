@@ -41,6 +41,7 @@ bool MissingRanges::complete(TableId table, const TokenRange& tokens) const {
 void MissingRanges::forget(const port::Turn& turn, const base::TokenRanges& tokens, ledger::Changes::Then then,
                            std::uint32_t used_up) {
     ++opening_;
+    ++losses_;
     changes_.ask(
         turn, [tokens, used_up](ledger::State& state) { return ledger::forget_held(state, tokens, used_up); },
         [this, tokens, then = std::move(then)](const port::Turn& later, const Result<void>& outcome) {
@@ -74,7 +75,7 @@ bool MissingRanges::marked_since(std::uint32_t known, const TokenRange& tokens) 
 }
 
 void MissingRanges::filled(const port::Turn& turn, const Filled& filled, std::uint32_t known) {
-    if (opening_ != 0 || !any()) return;
+    if (opening_ != 0 || is_held_ || !any()) return;
     base::TokenRanges all;
     for (const auto& [table, ranges] : filled) {
         base::TokenRanges& missing = missing_in(table);

@@ -42,6 +42,11 @@ public:
     /// How often ranges were marked, as far as that is durable.
     std::uint32_t times_marked() const { return changes_.state().times_marked; }
 
+    /// How often forget() was called since the start.
+    std::uint64_t losses() const { return losses_; }
+    /// While held, no comparison fills a range.
+    void hold(bool is_held) { is_held_ = is_held; }
+
     /// What a comparison has brought of some tables.
     using Filled = std::vector<std::pair<TableId, base::TokenRanges>>;
     /// `times_marked`: when this node began the comparison.
@@ -75,6 +80,8 @@ private:
     ledger::Changes& changes_;
     OwnedTokens owned_;
     bool knows_owned_ = false;
+    bool is_held_ = false;
+    std::uint64_t losses_ = 0;
     std::map<TableId, base::TokenRanges> missing_;  ///< now; a table that is not here: as marked
     mutable std::uint32_t missing_milli_ = 0;
     mutable bool is_counted_ = false;  ///< missing_milli_ is up to date

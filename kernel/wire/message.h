@@ -13,24 +13,11 @@
 #include "ashlar/result.h"
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
+#include "wire/ref.h"
 #include "wire/roster_entry.h"
+#include "wire/serial_messages.h"
 
 namespace ashlar::wire {
-
-/// Names a question; means something to the asker only.
-struct Ref {
-    std::uint64_t value = 0;
-    auto operator<=>(const Ref&) const = default;
-};
-
-/// Why an ask was not done. Default: it was done.
-struct Fault {
-    std::uint8_t code = 0;  ///< 0: none; else a Code
-    View detail;
-    bool none() const { return code == 0; }
-    Error error() const { return fail(static_cast<Code>(code), std::string(detail)); }
-    static Fault of(const Error& error) { return Fault{static_cast<std::uint8_t>(error.code), error.detail}; }
-};
 
 /// The first message on a link, in both directions: what frames do not say. Nothing else is read before it.
 struct Greeting {
@@ -465,7 +452,8 @@ using Message =
                  Accept, Accepted, StateRequest, PushState, PushHint, HintAck, ExplainRequest, ExplainResponse,
                  RelayRequest, HashRequest, HashResponse, FetchRequest, FetchResponse, PushEntries, EntriesAck,
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
-                 GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse>;
+                 GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
+                 SerialRead, SerialWrite, SerialVote>;
 
 /// Whose words a frame carries.
 struct Sender {

@@ -14,8 +14,8 @@ namespace ashlar::host {
 namespace {
 
 /// In the order of port::Call.
-constexpr std::array<View, RequestMetrics::calls> call_names{"get",       "put",       "remove", "exists",
-                                                             "multi_get", "multi_put", "scan",   "put_if"};
+constexpr std::array<View, RequestMetrics::calls> call_names{"get",       "put",  "remove", "exists", "multi_get",
+                                                             "multi_put", "scan", "put_if", "settle"};
 /// In the order of RequestResult.
 constexpr std::array<View, RequestMetrics::results> result_names{
     "ok",       "invalid_request", "unavailable", "timed_out",   "overloaded", "not_authorized", "no_space",

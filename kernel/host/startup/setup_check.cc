@@ -147,6 +147,10 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
     }
     judge.need(is_loaded, "conflict_resolver.load",
                kit::text("does not name '", resolver.text("use"), "', the value of conflict_resolver.use"));
+    const auto engine = setup.registry.find(PluginKind::storage_engine, config.section("storage_engine").text("use"));
+    judge.need(resolver.text("use") != "serial" || !engine || ((*engine)->capabilities & persistent) != 0,
+               "conflict_resolver.use",
+               "is serial, which needs a storage engine that keeps what is synced, such as lsm");
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);
 }
 

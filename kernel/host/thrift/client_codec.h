@@ -27,6 +27,7 @@ enum class ClientMethod : std::uint8_t {
     multi_put,
     scan,
     put_if,
+    settle,
     ring
 };
 

@@ -70,6 +70,7 @@ void fill(const port::Reply& reply, thrift::GetResponse& out) {
     out.context = reply.item.context;
     out.achieved = achieved_of(reply.item.achieved);
     if (reply.latest_wins) out.__set_latest_wins(true);
+    if (reply.is_serial) out.__set_serial(true);
 }
 void fill(const port::Reply& reply, thrift::PutResponse& out) {
     out.context = reply.item.context;
@@ -86,10 +87,13 @@ void fill(const port::Reply& reply, thrift::ExistsResponse& out) {
     out.siblings = static_cast<std::int32_t>(reply.item.values.size());
     out.achieved = achieved_of(reply.item.achieved);
 }
-void fill(const port::Reply& reply, thrift::PutIfResponse& out) {
+template <class Response>
+requires std::same_as<Response, thrift::PutIfResponse> || std::same_as<Response, thrift::SettleResponse>
+void fill(const port::Reply& reply, Response& out) {
     out.stored = reply.stored;
     out.context = reply.item.context;
     out.achieved = achieved_of(reply.item.achieved);
+    if (reply.written.us != 0) out.__set_written_us(reply.written.us);
 }
 void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {
     out.items.resize(reply.items.size());
@@ -146,6 +150,8 @@ void encode_reply(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
             return encode<thrift::Ashlar_scan_result>(to, reply, out);
         case port::Call::put_if:
             return encode<thrift::Ashlar_put_if_result>(to, reply, out);
+        case port::Call::settle:
+            return encode<thrift::Ashlar_settle_result>(to, reply, out);
     }
 }
 

@@ -6,7 +6,7 @@ namespace ashlar::host {
 namespace {
 
 constexpr View client_names[] = {"",          "hello",     "get",  "put",    "remove", "exists",
-                                 "multi_get", "multi_put", "scan", "put_if", "ring"};
+                                 "multi_get", "multi_put", "scan", "put_if", "settle", "ring"};
 
 void take_options(const thrift::RequestOptions& given, RequestOptions& options) {
     if (given.__isset.consistency) {
@@ -18,6 +18,7 @@ void take_options(const thrift::RequestOptions& given, RequestOptions& options) 
     if (given.__isset.timeout_ms) options.timeout_ms = given.timeout_ms;
     if (given.__isset.sync) options.sync = given.sync;
     if (given.__isset.request_id) options.request_id = given.request_id;
+    options.repeated = given.__isset.repeated && given.repeated;
 }
 
 /// The fields that put and the items of multi_put have in common.
@@ -59,8 +60,16 @@ void fill(const thrift::PutIfRequest& from, ParsedRequest& out) {
     out.node_request.item.lacks_value = !from.__isset.value;
     out.node_request.item.context = from.expected;
     out.node_request.item.has_context = true;
+    out.node_request.only_serial = from.__isset.only_serial && from.only_serial;
     if (from.__isset.ttl_s) out.options.ttl_s = from.ttl_s;
     if (from.__isset.expires_us) out.node_request.item.expires = WallTime{from.expires_us};
+}
+
+void fill(const thrift::SettleRequest& from, ParsedRequest& out) {
+    out.node_request.item.key = from.key;
+    out.node_request.only_serial = true;
+    out.options.request_id = from.request_id;
+    out.options.repeated = true;
 }
 
 void fill(const thrift::MultiGetRequest& from, ParsedRequest& out) {
@@ -141,6 +150,8 @@ ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, 
             return parse<thrift::Ashlar_scan_args>(Call::scan, format, payload, out);
         case ClientMethod::put_if:
             return parse<thrift::Ashlar_put_if_args>(Call::put_if, format, payload, out);
+        case ClientMethod::settle:
+            return parse<thrift::Ashlar_settle_args>(Call::settle, format, payload, out);
         case ClientMethod::unknown:
         case ClientMethod::hello:
         case ClientMethod::ring:

@@ -36,6 +36,8 @@ void read_options(HotReader& in, RequestOptions& options) {
             options.sync = in.i32();
         else if (f.is(4, string))
             options.request_id = in.bytes();
+        else if (f.is(6, boolean))
+            options.repeated = in.boolean();
         else
             in.skip(f.type, 3);
     }
@@ -143,6 +145,7 @@ void write_answer(HotWriter& out, const port::Reply& reply) {
             out.bytes_field(3, reply.item.context);
             write_achieved(out, 4, reply.item.achieved);
             if (reply.latest_wins) out.boolean_field(5, true);
+            if (reply.is_serial) out.boolean_field(6, true);
             break;
         case port::Call::exists:
             out.boolean_field(2, reply.found);

@@ -42,6 +42,7 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     std::int32_t sync = options.sync.value_or(0);
     if (sync < 0 || sync > 3) return bad("options.sync", sync, "SYNC_* constants go from 0 to 3");
     node_request.sync = static_cast<Sync>(sync);
+    node_request.repeated = options.repeated;
     if (options.request_id) {
         if (options.request_id->size() != node_request.request.bytes.size())
             return bad("size of options.request_id", static_cast<std::int64_t>(options.request_id->size()),

@@ -19,6 +19,7 @@ struct RequestOptions {
     std::optional<std::int32_t> timeout_ms;
     std::optional<std::int32_t> sync;
     std::optional<View> request_id;
+    bool repeated = false;
     std::optional<std::int64_t> ttl_s;
     bool strict = false;  ///< the earlier name of the next one, which could only say yes
     std::optional<bool> owners_only;

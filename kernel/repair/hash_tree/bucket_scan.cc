@@ -2,17 +2,27 @@
 
 #include <algorithm>
 
-#include "kit/entry.h"
+#include "kit/serial_entry.h"
 
 namespace ashlar::repair {
 
 namespace {
 
 /// What one settled entry adds.
-Content content_of(View key, View settled) {
+Content content_of(View key, View settled, WallTime now) {
     Content content;
     content.sum = hash_of(key, settled);
     content.keys = 1;
+    // Such a value keeps its bytes when it expires, and waits for its purge as a tombstone does.
+    if (const auto serial = kit::tag_of(settled) == kit::serial_head.tag ? kit::open_serial(settled) : std::nullopt) {
+        if (serial->is_over(now)) {
+            content.forgotten = serial->last_time();
+            content.tombstones = 1;
+        } else if (serial->expires.us != 0) {
+            content.expires = serial->expires;
+        }
+        return content;
+    }
     WallTime newest{0};  // of its tombstones: the entry is purged as a whole, once the last of them may be
     bool values = false;
     kit::EntryWalk walk(kit::without_records(settled));
@@ -59,7 +69,7 @@ Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const
             continue;
         }
         if (opens) out.tokens.push_back(TokenContent{at.token, {}});
-        out.tokens.back().content += content_of(at.key, *settled);
+        out.tokens.back().content += content_of(at.key, *settled, keep.now);
     }
 }
 

@@ -51,7 +51,7 @@ AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
       requests_(parts.members, first_ref),
       tools_{parts.forest,    parts.sums,  parts.engine,  parts.joiner,  parts.works,  parts.members,
              parts.catalogue, parts.fence, parts.entries, parts.commits, parts.missed, requests_},
-      permits_(parts.engine, parts.log, parts.limits.tombstone_grace),
+      permits_(parts.engine, parts.catalogue, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
       counters_{parts.meter.metric("ashlar_repair_rounds_total", "Comparisons of a partition between its owners."),
                 parts.meter.metric("ashlar_repair_rounds_failed_total", "Comparisons that were not completed."),

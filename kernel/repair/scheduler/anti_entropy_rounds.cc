@@ -153,6 +153,7 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     for (const auto& [piece, clock] : outcome.proven)
         proofs.prove(piece, WallTime{clock.us - limits_.tombstone_grace.us}, turn.now.steady);
     const WallTime permit = proofs.permit(tokens, turn.now.steady);
+    if (age.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
     if (permit.us > 0) permits_.adopt(turn, table, tokens, permit);
     end.age = turn.now.steady - running.began;
     end.forget_before = permits_.known(table, tokens);

@@ -11,12 +11,14 @@
 #include "ashlar/storage_engine.h"
 #include "kit/text.h"
 #include "port/turn.h"
+#include "tables/catalogue.h"
 
 namespace ashlar::repair {
 
 class PurgePermits {
 public:
-    PurgePermits(StorageEngine& engine, Log& log, Duration grace) : engine_(engine), log_(log), grace_(grace) {}
+    PurgePermits(StorageEngine& engine, const tables::Catalogue& catalogue, Log& log, Duration grace)
+        : engine_(engine), catalogue_(catalogue), log_(log), grace_(grace) {}
 
     /// The permit that covers all these tokens; 0: none is known.
     WallTime known(TableId table, const TokenRange& tokens) const {
@@ -27,7 +29,7 @@ public:
         return whole ? at->second.before : WallTime{0};
     }
     void adopt(const port::Turn& turn, TableId table, const TokenRange& tokens, WallTime before) {
-        before = std::min(before, WallTime{turn.now.wall.us - grace_.us});
+        before = catalogue_.purge_limit(table, std::min(before, WallTime{turn.now.wall.us - grace_.us}));
         if (before <= known(table, tokens)) return;
         Retirement retirement;
         retirement.table = table;
@@ -47,6 +49,7 @@ private:
         WallTime before{0};
     };
     StorageEngine& engine_;
+    const tables::Catalogue& catalogue_;
     Log& log_;
     Duration grace_;
     std::map<std::pair<TableId, Token>, Permit> permits_;  ///< by table and first token

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "request/coordinator/quorum.h"
+#include "request/serial/votes.h"
 
 namespace ashlar::request {
 namespace {
@@ -66,6 +67,23 @@ private:
     Quorum quorum_;
 };
 
+/// Whether every key of a serial table can be read and written: stand-ins do not count there.
+bool has_majorities(ring::Placement& placement, const tables::Health& health, bool moves) {
+    SerialVotes votes;
+    for (Token token = 0;;) {
+        votes.begin(placement, token);
+        for (SerialVotes::Voter& voter : votes.voters) {
+            voter.state = SerialVotes::Voter::State::yes;
+            voter.counts = health.state(voter.node) != PeerState::down && health.takes_writes(voter.node) &&
+                           (moves || health.is_whole(voter.node));
+        }
+        if (!votes.is_won(SerialVotes::Of::both_sides)) return false;
+        const TokenRange& run = placement.run(token);
+        if (run.last == ~Token{0} || run.last < token) return true;
+        token = run.last + 1;
+    }
+}
+
 }  // namespace
 
 RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& health) {
@@ -82,8 +100,10 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
     };
     for (const port::Table& table : catalogue.tables()) {
         ring::Placement& placement = *catalogue.find(table.id)->placement;
-        if (!look(placement, table.read).first || !look(placement, table.write).second)
-            out.tables.push_back(table.name);
+        const bool is_served = catalogue.find(table.id)->resolver.is_serial
+                                   ? has_majorities(placement, health, moves)
+                                   : look(placement, table.read).first && look(placement, table.write).second;
+        if (!is_served) out.tables.push_back(table.name);
     }
     for (Level level : {Level::one, Level::quorum, Level::all}) {
         bool read = true;

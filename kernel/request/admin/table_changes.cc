@@ -1,7 +1,9 @@
 #include "request/admin/table_changes.h"
 
 #include <algorithm>
+#include <set>
 
+#include "kit/serial_entry.h"
 #include "kit/setting_text.h"
 #include "ring/table_rules.h"
 
@@ -23,6 +25,9 @@ Result<void> add_table(ledger::Agreed& state, port::Table& table) {
                     kit::text("there are ", state.tables.size(), " tables, the limit is ", ring::tables_max));
     }
     table.id = TableId{++state.last_table};
+    // Already here, so that members who could not read that are named.
+    if (table.resolver == kit::serial_name && !state.has_serial_table())
+        state.owned_since = Epoch{state.epoch().value + 1};
     state.tables.insert(at, table);
     return {};
 }
@@ -45,6 +50,28 @@ void fill_unsaid(kit::TableSettings& table, const kit::TableSettings& model) {
     if (table.write.level == Level::table_default) table.write = model.write;
 }
 
+/// Where one failure takes the majority of a serial table's owners, and so stops it.
+void note_what_stops(const port::Table& table, const Ring& ring, std::vector<std::string>& notes) {
+    std::set<View> datacentres;
+    std::size_t owners = 0;
+    for (const auto& [datacentre, replicas] : table.replication.per_datacentre) {
+        if (replicas != 0) datacentres.insert(datacentre);
+        owners += replicas;
+    }
+    if (table.replication.per_datacentre.empty()) {
+        for (const Member& member : ring.members) datacentres.insert(member.datacentre);
+        owners = std::min<std::size_t>(table.replication.replicas, ring.members.size());
+    }
+    if (datacentres.size() == 2)
+        notes.push_back(kit::text("'", table.name,
+                                  "' needs a majority of all owners, which are in two data centres: the failure of "
+                                  "one can stop it. Use three, or one (--replicas ",
+                                  *datacentres.begin(), "=3)"));
+    else if (owners == 2)
+        notes.push_back(kit::text(
+            "'", table.name, "' needs both owners of a key, so it stops while either is away: three can spare one"));
+}
+
 }  // namespace
 
 Result<port::Table> TableChanges::complete(const port::Table& asked) const {
@@ -52,6 +79,15 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
     if (table.engine.empty()) table.engine = defaults_.engine;
+    if (table.resolver == kit::serial_name) {
+        for (Consistency* level : {&table.read, &table.write})
+            if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
+        if (!engine_is_persistent_)
+            return fail(Code::invalid_request,
+                        kit::text("a serial table needs a storage engine that keeps what is synced, such as lsm; this "
+                                  "node runs ",
+                                  defaults_.engine));
+    }
     fill_unsaid(table, model != nullptr ? *model->table : defaults_);
     std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
     if (auto good = ring::check_table(table); !good) return good.error();
@@ -102,6 +138,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
             state.settings.readers.empty() && state.settings.writers.empty())
             known.notes.push_back(kit::text("nobody may use '", table->name, "' yet: ashlar table grant ", table->name,
                                             " USER read,write"));
+        if (table->resolver == kit::serial_name) note_what_stops(*table, *catalogue_.ring(), known.notes);
         later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
     };
     if (kit::newest_setting(kit::table_settings, *table) > kit::last_with_fields)

@@ -22,14 +22,15 @@ public:
     using MoveReplicas = std::function<Result<void>(ledger::Agreed&, TableId, const Replication&)>;
     /// `defaults`: of a cluster without a table called default.
     TableChanges(tables::Catalogue& catalogue, ledger::Changes& changes, StorageEngine& engine,
-                 tables::GroupCommit& syncs, Log& log, kit::TableSettings defaults, SettingChanges& settings,
-                 MoveReplicas move_replicas)
+                 tables::GroupCommit& syncs, Log& log, kit::TableSettings defaults, bool engine_is_persistent,
+                 SettingChanges& settings, MoveReplicas move_replicas)
         : catalogue_(catalogue),
           changes_(changes),
           engine_(engine),
           syncs_(syncs),
           log_(log),
           defaults_(std::move(defaults)),
+          engine_is_persistent_(engine_is_persistent),
           settings_(settings),
           move_replicas_(std::move(move_replicas)) {}
 
@@ -53,6 +54,7 @@ private:
     tables::GroupCommit& syncs_;
     Log& log_;
     kit::TableSettings defaults_;
+    bool engine_is_persistent_;
     SettingChanges& settings_;
     MoveReplicas move_replicas_;
 };

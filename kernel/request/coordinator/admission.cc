@@ -3,6 +3,7 @@
 #include "ashlar/plugin.h"
 #include "kit/context.h"
 #include "kit/text.h"
+#include "request/serial/serial_router.h"
 
 namespace ashlar::request {
 namespace {
@@ -22,7 +23,8 @@ Result<void> admit_expiry(WallTime expires, WallTime now) {
 /// A value that is stored again is not younger than now, up to the difference that clocks may have.
 Result<void> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
                            WallTime now) {
-    const bool fits = written.us > 0 && (!table.resolver.stamps_decide() || gate.stamps.admit(written, now));
+    const bool has_order = table.resolver.stamps_decide() || table.resolver.is_serial;
+    const bool fits = written.us > 0 && (!has_order || gate.stamps.admit(written, now));
     if (fits) return {};
     return fail(Code::invalid_request, kit::text("written_us is ", written.us,
                                                  ", in microseconds since 1970; it must be a time in the past: "
@@ -98,6 +100,8 @@ Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const p
         return fail(Code::not_found, kit::text("there is no table '", request.table.substr(0, 64),
                                                "'; `ashlar table create` makes one"));
     }
+    if (table->resolver.is_serial || request.only_serial)
+        if (auto fits = admit_serial(*table, request); !fits) return fits.error();
     if (request.consistency.level == Level::any && !writes(call_of_item(request.call))) {
         return fail(Code::invalid_request,
                     "level any is for writes only: a read can use one, two, three, quorum, all, a local level, "
@@ -166,6 +170,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     op.began = turn.now.steady;
     op.deadline = request.deadline;
     op.request = request.request;
+    op.serial.is = table.resolver.is_serial;
     op.overwrite = item.overwrite;
     op.without_values = item.without_values;
     op.strict = request.strict.value_or(table.table->owners_only);
@@ -206,7 +211,8 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         }
         auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
         if (!given) return given.error();
-        auto doubted = doubts_counters(gate, given->causal);
+        op.serial.repeated = request.repeated;
+        auto doubted = doubts_counters(gate, op.serial.is ? View() : given->causal);
         if (!doubted) return doubted.error();
         op.doubted = *doubted;
         op.seen.assign(given->causal);

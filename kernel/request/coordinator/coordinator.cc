@@ -15,7 +15,8 @@ constexpr Duration early_most = seconds(1);
 
 Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works,
                          tables::GroupCommit& syncs, DotCounters& dots, const ledger::Changes& changes,
-                         member::Members& members, tables::HintStore& hints, Meter& meter, std::uint64_t life)
+                         member::Members& members, tables::HintStore& hints, SerialLeader& leader, SilentNodes& silent,
+                         Meter& meter, std::uint64_t life)
     : context_(context),
       engine_(engine),
       dots_(dots),
@@ -35,6 +36,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       writes_(context_, ops_, replica_, syncs, hints, recent_, meter),
       scans_(context_, engine, works, ops_, *this),
       forwarder_(context_, members, ops_, *this, meter, life),
+      serial_(context_, ops_, *this, leader, silent, life),
       replies_(context_, ops_, writes_, forwarder_, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
@@ -126,6 +128,7 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
         return early_.push_back(id);
     }
     if (op.call == port::Call::scan) return scans_.advance_page(turn, id);
+    if (op.serial.is) return serial_.route(turn, id);
     if (forwarder_.forward(turn, id) || ops_.wait_for_key(id)) return;
     if (op.doubted && !op.forwarding.only_finishes) return ask_reads(turn, id);
     if (op.request.given() && !op.drawn && op.writes() && known_retry(turn, id)) return;
@@ -181,7 +184,9 @@ bool Coordinator::has_writes() {
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         const Operation* op = ops_.find(ops_.tenant(index));
         // Those that wait for their turn are passed on if this node does not own the key any more.
-        if (op != nullptr && op->writes() && op->stage != Stage::forwarded && op->stage != Stage::queued) return true;
+        if (op != nullptr && op->writes() && !op->serial.is && op->stage != Stage::forwarded &&
+            op->stage != Stage::queued)
+            return true;
     }
     return false;
 }

@@ -10,7 +10,7 @@
 //   replica_responses.cc  responses, slow replicas, end
 //
 // Its parts never end a request: quorum_read.h and quorum_write.h ask the replicas, replies.h tells the client.
-// scan_coordinator.h has scans, forwarder.h writes passed on between nodes.
+// scan_coordinator.h has scans, forwarder.h writes passed on between nodes, ../serial the keys of serial tables.
 //
 // Paper: DeCandia et al., Dynamo, SOSP 2007, 4.5 and 5. Loop only.
 #pragma once
@@ -27,6 +27,7 @@
 #include "request/coordinator/replies.h"
 #include "request/coordinator/scan_coordinator.h"
 #include "request/replica/local_replica.h"
+#include "request/serial/serial_router.h"
 #include "request/versions/recent_requests.h"
 #include "request/versions/record_keeping.h"
 #include "tables/hint_store.h"
@@ -37,7 +38,7 @@ class Coordinator final : private LocalReplica::Listener, private RequestLifecyc
 public:
     Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, tables::GroupCommit& syncs,
                 DotCounters& dots, const ledger::Changes& changes, member::Members& members, tables::HintStore& hints,
-                Meter& meter, std::uint64_t life);
+                SerialLeader& leader, SilentNodes& silent, Meter& meter, std::uint64_t life);
 
     /// Before anything else.
     void begin(const port::Turn& turn);
@@ -55,6 +56,7 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& m) { forwarder_.hear(turn, from, m); }
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardStart& m) { forwarder_.hear(turn, from, m); }
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& m) { forwarder_.hear(turn, from, m); }
+    void hear(const port::Turn& turn, NodeId from, const wire::SerialResponse& m) { serial_.hear(turn, from, m); }
     /// A newer ring is served from now on. What was asked of replicas whose partition has other owners now, or moves
     /// on, is asked anew at once: an answer counts only under the term that it was asked in, this node's own included.
     void ring_changed(const port::Turn& turn);
@@ -161,6 +163,7 @@ private:
     QuorumWrite writes_;
     ScanCoordinator scans_;
     Forwarder forwarder_;
+    SerialRouter serial_;
     Replies replies_;
     std::deque<base::SlotId> answered_first_;  ///< answered writes that wait for their last replicas, oldest first
     ManySiblings crowded_;

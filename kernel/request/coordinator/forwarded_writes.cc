@@ -97,6 +97,7 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
         context_.fence.admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});
     if (!admitted) return admitted.error().code == Code::not_found ? table_dropped() : admitted.error();
     tables::ServedTable* const table = *admitted;
+    if (table->resolver.is_serial) return fail(Code::invalid_request, "only the leader writes a key of a serial table");
     if (!single_key(ask.call) || ask.key.key.empty())
         return fail(Code::invalid_request, "not a request for a single key");
     auto doubted = doubts_counters(context_, ask.seen);

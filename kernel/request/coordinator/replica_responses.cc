@@ -45,6 +45,8 @@ void Coordinator::lost(const port::Turn& turn, NodeId peer) {
             scans_.lost(turn, id, peer, error);
         } else if (op->stage == Stage::forwarded) {
             forwarder_.lost(turn, id, peer);
+        } else if (op->stage == Stage::with_leader) {
+            serial_.lost(turn, id);
         }
     }
 }
@@ -135,7 +137,7 @@ void Coordinator::ask_anew(const port::Turn& turn, base::SlotId id) {
         return ask_writes(turn, id, entry);
     }
     if (op.stage == Stage::reading_segment) return scans_.read_segment(turn, id);
-    if (op.stage == Stage::forwarded) return proceed(turn, id);
+    if (op.stage == Stage::forwarded || op.stage == Stage::with_leader) return proceed(turn, id);
     if (op.stage == Stage::reading && !op.reading.done) ask_reads(turn, id);
 }
 

@@ -27,6 +27,8 @@ Error too_late(const Operation& op) {
     std::string why = "while the request waited on this node";
     if (op.stage == Stage::forwarded)
         why = "before the coordinator of the write had answered";
+    else if (op.stage == Stage::with_leader)
+        why = "before the leader of the key had a majority of its owners";
     else if (const auto lack = op.quorum.lack())
         why = kit::text("when ", lack->did, " of ", lack->must, " needed replicas", lack->place(), " had answered");
     return fail(Code::timed_out, "the deadline passed " + why);

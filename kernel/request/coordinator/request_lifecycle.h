@@ -1,4 +1,4 @@
-// How scans and forwarding hand a request back to the coordinator, which answers the client.
+// How scans, forwarding and serial tables hand a request back to the coordinator, which answers the client.
 #pragma once
 
 #include "port/request.h"

@@ -20,6 +20,7 @@
 #include "plain_host.h"
 #include "port/turn.h"
 #include "scripted_engine.h"
+#include "serial.h"
 #include "test_parts.h"
 
 namespace ashlar::test {
@@ -68,7 +69,7 @@ struct Answer {
 struct Casting {
     NodeId self;
     ledger::Agreed agreed;
-    std::string resolver = "dotted_version_vector";  ///< or last_write_wins, crdt
+    std::string resolver = "dotted_version_vector";  ///< or last_write_wins, crdt, serial
     std::string name = {};  ///< empty: named after its id. Before there is a ring, the node is in dc1, rack1
     bool by_claims = false;
     std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks

@@ -110,6 +110,13 @@ std::vector<Message> one_of_each() {
         HintsResponse{Ref{13}, true},
         RightsRequest{Ref{14}, Epoch{2}, true},
         RightsResponse{Ref{14}, Epoch{2}, true, "n1", "0A", "authority", {{"web", TableId{3}, 1, 4, seconds(5), "::1"}}, {"web"}},
+        SerialRequest{Ref{15}, Epoch{2}, SerialRequest::Kind::put, EntryKey{4, TableId{3}, "key"}, "value",
+                      SerialRequest::Expects::version, 5, WallTime{6}, RequestId{{7}}, true, true, seconds(8), WallTime{9},
+                      WallTime{10}, seconds(11)},
+        SerialResponse{Ref{15}, SerialResponse::Outcome::working, Fault{2, "why"}, true, true, "value", 5, WallTime{6}, WallTime{7}, 2, 1, 3},
+        SerialRead{Ref{16}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, SerialRead::Wants::synced_entry, 5, seconds(6)},
+        SerialWrite{Ref{17}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, "entry"},
+        SerialVote{Ref{17}, Fault{2, "why"}, 3, true, "entry", true, true},
     };
 }
 

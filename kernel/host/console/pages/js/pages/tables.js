@@ -23,6 +23,7 @@ const rules = {
   dotted_version_vector: 'keeps siblings',
   vector_clock: 'keeps siblings',
   last_write_wins: 'the last write wins',
+  serial: 'one is stored, and the others are told',
   crdt: 'values merge',
 };
 

@@ -1,0 +1,209 @@
+#include "request/serial/key_changes.h"
+
+#include <algorithm>
+
+#include "kit/hash.h"
+
+namespace ashlar::request {
+namespace {
+
+/// Further from the clock, the first bytes of an id are no time: libraries before API version 7 draw all sixteen.
+constexpr Duration id_time_span = seconds(86'400);
+/// The record of a repeat keeps out first tries up to its time, so that may not be far ahead.
+constexpr Duration repeat_ahead_most = seconds(60);
+
+std::uint64_t serial_writer(const RequestId& id) {
+    return kit::hash64(View(reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size())) | 1;
+}
+
+std::uint32_t serial_fingerprint(const wire::SerialRequest& asked) {
+    if (asked.kind == wire::SerialRequest::Kind::settle) return 0;
+    return asked.kind == wire::SerialRequest::Kind::remove ? 2u
+                                                           : static_cast<std::uint32_t>(kit::hash64(asked.value)) | 1;
+}
+
+wire::SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
+    wire::SerialResponse out;
+    out.outcome = wire::SerialResponse::Outcome::failed;
+    out.fault = wire::Fault{static_cast<std::uint8_t>(code), detail};
+    out.may_have_landed = may_have_landed;
+    return out;
+}
+
+}  // namespace
+
+KeyChanges::KeyChanges(const kit::SerialEntry& latest, WallTime now, WallTime purged_before, Bytes& scratch)
+    : entry_(latest), now_(std::max(now, purged_before)), purged_before_(purged_before), records_(scratch) {
+    expire();
+}
+
+/// A write ends the value, so that it does not come back under a leader with a slower clock.
+void KeyChanges::expire() {
+    if (!entry_.has_value || !entry_.is_over(now_)) return;
+    entry_.has_value = false;
+    changed_ = true;
+}
+
+wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
+    using Kind = wire::SerialRequest::Kind;
+    using Outcome = wire::SerialResponse::Outcome;
+    using Noted = kit::SerialRecord::Outcome;
+    if (asked.kind == Kind::get) return shown(Outcome::done, !asked.without_value);
+    if (const auto record = record_of(asked.request)) return as_recorded(asked, *record);
+    if (auto refusal = check_age(asked)) return *refusal;
+    if (asked.kind == Kind::settle || !holds(asked)) {
+        if (asked.repeated) note(asked, Noted::refused);
+        return shown(Outcome::refused, false);
+    }
+    const bool had_value = entry_.has_value;
+    if (asked.kind == Kind::remove && !had_value) {
+        if (asked.repeated) note(asked, Noted::made);
+        return {};
+    }
+    write(asked);
+    note(asked, had_value ? Noted::replaced : Noted::made);
+    wire::SerialResponse out = shown(Outcome::done, false);
+    out.found = had_value;
+    out.may_have_landed = true;
+    expire();
+    return out;
+}
+
+wire::SerialResponse KeyChanges::shown(wire::SerialResponse::Outcome outcome, bool with_value) const {
+    wire::SerialResponse out;
+    out.outcome = outcome;
+    out.found = entry_.has_value;
+    if (!entry_.has_value) return out;
+    if (with_value) out.value = entry_.value;
+    out.writer = entry_.writer;
+    out.time = entry_.time;
+    out.expires = entry_.expires;
+    return out;
+}
+
+std::optional<kit::SerialRecord> KeyChanges::record_of(const RequestId& id) const {
+    for (std::size_t i = 0; i < entry_.record_count(); ++i)
+        if (std::memcmp(entry_.records.data() + i * kit::SerialRecord::bytes, id.bytes.data(), id.bytes.size()) == 0)
+            return kit::serial_record(entry_.records, i);
+    return {};
+}
+
+wire::SerialResponse KeyChanges::as_recorded(const wire::SerialRequest& asked, const kit::SerialRecord& record) const {
+    const std::uint32_t fingerprint = serial_fingerprint(asked);
+    if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != record.fingerprint)
+        return serial_failure(Code::invalid_request,
+                              "the request_id was used for another write of this key: use a new one for each write",
+                              false);
+    if (record.outcome == kit::SerialRecord::Outcome::refused)
+        return shown(wire::SerialResponse::Outcome::refused, false);
+    wire::SerialResponse out;
+    out.found = record.outcome == kit::SerialRecord::Outcome::replaced;
+    out.writer = serial_writer(record.id);
+    out.time = record.time;
+    out.may_have_landed = true;
+    return out;
+}
+
+bool KeyChanges::is_timed(const RequestId& id) const {
+    const std::int64_t apart = kit::time_of(id).us - now_.us;
+    return -id_time_span.us <= apart && apart <= id_time_span.us;
+}
+
+/// A request without a record may be one whose record is gone. For a repeat that is any record. A first try need only
+/// fear that of its own repeat, which is rare: so clients that queue for a busy key are not refused.
+std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequest& asked) const {
+    const WallTime made = kit::time_of(asked.request);
+    if (!asked.repeated) {
+        const WallTime limit = std::max(entry_.forgotten_repeat, purged_before_);
+        if (limit < made || made.us <= limit.us - id_time_span.us) return {};
+        return serial_failure(Code::invalid_request,
+                              "the time in the request_id is older than what the key remembers, and nothing was "
+                              "written: look at the client's clock, and send the write with a new id",
+                              false);
+    }
+    if (!is_timed(asked.request) || made > now_ + repeat_ahead_most)
+        return serial_failure(Code::invalid_request,
+                              "the key has no record of this request_id, whose first six bytes are not the time by "
+                              "the leader's clock: read the key to know what became of the write",
+                              true);
+    if (made > std::max(entry_.forgotten, purged_before_)) return {};
+    return serial_failure(Code::invalid_request,
+                          "the key has forgotten requests as old as this one: read it to know what became of the write",
+                          true);
+}
+
+bool KeyChanges::holds(const wire::SerialRequest& asked) const {
+    switch (asked.expects) {
+        case wire::SerialRequest::Expects::anything:
+            return true;
+        case wire::SerialRequest::Expects::nothing:
+            return !entry_.has_value;
+        case wire::SerialRequest::Expects::version:
+            return entry_.has_value && entry_.writer == asked.writer && entry_.time == asked.time;
+        case wire::SerialRequest::Expects::gap:
+            return !entry_.has_value && entry_.time < asked.written;
+    }
+    return false;
+}
+
+WallTime KeyChanges::next_time() const {
+    return WallTime{std::max({entry_.time.us + 1, purged_before_.us + 1, now_.us, std::int64_t{2}})};
+}
+
+void KeyChanges::write(const wire::SerialRequest& asked) {
+    entry_.time = std::max(next_time(), asked.written);
+    entry_.writer = serial_writer(asked.request);
+    entry_.has_value = asked.kind == wire::SerialRequest::Kind::put;
+    entry_.value = asked.value;
+    entry_.expires = asked.expires.us != 0 || asked.ttl.us == 0 ? asked.expires : now_ + asked.ttl;
+}
+
+void KeyChanges::note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome) {
+    if (!std::exchange(owns_records_, true)) records_.assign(entry_.records);
+    const bool stores = asked.kind == wire::SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
+    kit::append_serial_record(records_, {asked.request, stores ? entry_.time : WallTime{0}, serial_fingerprint(asked),
+                                         outcome, asked.repeated, is_timed(asked.request)});
+    entry_.records = records_;
+    changed_ = true;
+}
+
+/// The oldest go first. Of young ones those of repeats go last, since to forget one keeps out first tries.
+void KeyChanges::forget_records() {
+    if (!owns_records_) return;
+    const WallTime old{now_.us - young.us};
+    std::size_t at = 0;
+    while (entry_.record_count() > records_least) {
+        const bool are_too_many = entry_.record_count() > records_max;
+        const bool must = are_too_many && at == entry_.record_count();
+        if (must) at = 0;
+        if (at == entry_.record_count()) return;
+        const kit::SerialRecord record = kit::serial_record(records_, at);
+        // An id without a time is as old as its write; a remove does not say when that was.
+        const bool is_old = record.timed ? kit::time_of(record.id) < old : record.time < old;
+        if (!is_old && !are_too_many) return;
+        if (!is_old && record.repeated && !must) {
+            ++at;
+            continue;
+        }
+        const WallTime made = record.timed ? kit::time_of(record.id) : WallTime{0};
+        entry_.forgotten = std::max(entry_.forgotten, made);
+        if (record.repeated) entry_.forgotten_repeat = std::max(entry_.forgotten_repeat, made);
+        records_.erase(at * kit::SerialRecord::bytes, kit::SerialRecord::bytes);
+        entry_.records = records_;
+    }
+}
+
+Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
+    forget_records();
+    entry_.ballot = ballot;
+    ++entry_.step;
+    // A tombstone is always later than the purges that its term knows. So one that may be purged is of an earlier term,
+    // of which no write is taken any more.
+    if (!entry_.has_value) {
+        entry_.time = next_time();
+        entry_.writer = std::max<std::uint64_t>(entry_.writer, 1);
+    }
+    return kit::write_serial(entry_);
+}
+
+}  // namespace ashlar::request

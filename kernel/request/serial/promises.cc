@@ -1,0 +1,118 @@
+#include "request/serial/promises.h"
+
+#include <algorithm>
+
+namespace ashlar::request {
+namespace {
+
+/// Rounds rise by one with each change of a leader, so the ledger is hardly written but after a start.
+constexpr std::uint64_t round_lease_block = 1 << 20;
+constexpr Duration propose_pause = seconds(1);
+
+}  // namespace
+
+SerialPromises::SerialPromises(ledger::Changes& changes, tables::Catalogue& catalogue, tables::MissingRanges& missing,
+                               const port::Limits& limits, Meter& meter, Propose propose)
+    : changes_(changes),
+      catalogue_(catalogue),
+      missing_(missing),
+      limits_(limits),
+      propose_(std::move(propose)),
+      takeovers_(meter.metric("ashlar_serial_takeovers_total",
+                              "Partitions of serial tables that this node began to lead in the place of another.")),
+      forgotten_round_(changes.state().round_lease),
+      may_have_lost_(missing.any()) {}
+
+SerialPromises::Promised& SerialPromises::of(TableId table, Token token) {
+    if (std::exchange(term_, catalogue_.serial().term) != catalogue_.serial().term) promised_.clear();
+    return promised_[std::uint64_t{table.value} << 32 | catalogue_.ring()->partition_of(token)];
+}
+
+std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn& turn, TableId table, Token token,
+                                                               const kit::SerialBallot& ballot) {
+    if (ballot.term != catalogue_.serial().term) return Refusal{fail(Code::conflict, "a new epoch has begun")};
+    if (has_lost())
+        return Refusal{fail(Code::unavailable, "an owner has lost data, and waits for the members to agree on that")};
+    Promised& promised = of(table, token);
+    if (ballot == promised.ballot) return {};
+    if (ballot < promised.ballot || ballot.round <= forgotten_round_)
+        return Refusal{fail(Code::conflict, "another node leads the partition, or an owner was restarted"),
+                       std::max(promised.ballot.round, forgotten_round_)};
+    if (auto refusal = lease(turn, ballot.round)) return refusal;
+    const bool leads = ballot.node == catalogue_.self();
+    if (leads && promised.ballot.round != 0 && promised.ballot.node != ballot.node) takeovers_.add();
+    promised = Promised{ballot, leads};
+    return {};
+}
+
+/// Renews it when half is used.
+std::optional<SerialPromises::Refusal> SerialPromises::lease(const port::Turn& turn, std::uint64_t round) {
+    if (round >= static_cast<std::uint64_t>(kit::SerialEntry::number_max) / 2)
+        return Refusal{fail(Code::corrupt, "a ballot has a round that no node can have reached")};
+    const std::uint64_t leased = changes_.state().round_lease;
+    if (round + round_lease_block / 2 > leased && !std::exchange(is_leasing_, true))
+        changes_.ask(
+            turn,
+            [round](ledger::State& state) -> Result<void> {
+                state.round_lease = std::max(state.round_lease, round + round_lease_block);
+                return {};
+            },
+            [this](const port::Turn&, const Result<void>& outcome) {
+                is_leasing_ = false;
+                lease_failure_ = outcome ? std::nullopt : std::optional(outcome.error());
+            });
+    if (round <= leased) return {};
+    return Refusal{lease_failure_.value_or(fail(Code::conflict, "an owner is storing its promise"))};
+}
+
+kit::SerialBallot SerialPromises::ballot_to_lead(TableId table, Token token) {
+    const Promised& promised = of(table, token);
+    if (promised.leads) return promised.ballot;
+    return {term_, std::max({promised.ballot.round, forgotten_round_, round_seen_}) + 1, catalogue_.self()};
+}
+
+void SerialPromises::stop_leading(TableId table, Token token, const kit::SerialBallot& ballot,
+                                  std::uint64_t round_seen) {
+    if (round_seen < static_cast<std::uint64_t>(kit::SerialEntry::number_max) / 4)
+        round_seen_ = std::max(round_seen_, round_seen);
+    if (Promised& promised = of(table, token); promised.ballot == ballot) promised.leads = false;
+}
+
+/// Each purge is an epoch, after which all keys are read anew: at most one in a grace period.
+bool SerialPromises::wants_purge() const {
+    return catalogue_.wanted_purge() > catalogue_.serial().purged_before + limits_.tombstone_grace;
+}
+
+void SerialPromises::pump(const port::Turn& turn) {
+    // The mark of the missing data is what reminds a later start.
+    missing_.hold(catalogue_.serial().any && has_lost());
+    // Without such a table nothing was promised. The node is in the present epoch, since it was compared in it.
+    if (!catalogue_.serial().any && !missing_.any()) {
+        may_have_lost_ = false;
+        losses_seen_ = missing_.losses();
+    }
+    if (!wants_epoch() || is_proposing_ || turn.now.steady < propose_at_) return;
+    const auto make_up = [this, losses = missing_.losses()] {
+        may_have_lost_ = false;
+        losses_seen_ = losses;
+    };
+    propose_at_ = turn.now.steady + propose_pause;
+    // Nothing is read from a node without a vote, and before anything is, another epoch begins.
+    if (!std::ranges::binary_search(changes_.state().agreed.voters(), catalogue_.self())) return make_up();
+    is_proposing_ = true;
+    const WallTime purge = wants_purge() ? catalogue_.wanted_purge() : WallTime{0};
+    propose_(
+        turn,
+        [purge, must = has_lost(), grace = limits_.tombstone_grace](ledger::Agreed& state) -> Result<void> {
+            if (!must && purge <= state.purged_before + grace) return fail(Code::conflict, "another node was faster");
+            state.purged_before = std::max(state.purged_before, purge);
+            return {};
+        },
+        [this, make_up](const port::Turn& later, const Result<void>& outcome) {
+            is_proposing_ = false;
+            propose_at_ = later.now.steady + propose_pause;
+            if (outcome) make_up();
+        });
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,197 @@
+// SerialLeader: the requests that wait for each key, time, and answers.
+#include "request/serial/serial_leader.h"
+
+#include <algorithm>
+
+#include "kit/text.h"
+
+namespace ashlar::request {
+namespace {
+
+/// Often enough that the node which passed a request on does not find this one silent.
+constexpr Duration working_every{SilentNodes::after.us / 2};
+/// A step that takes longer may never end, as when the others are cut off: another owner should try.
+constexpr Duration working_most = seconds(1);
+/// The longest deadline that is taken from another node.
+constexpr Duration serial_left_most = seconds(3600);
+
+/// What a broken node could send to make times overflow.
+bool has_sound_times(const wire::SerialRequest& request) {
+    constexpr std::int64_t most = kit::SerialEntry::number_max / 4;
+    return request.ttl.us < most && request.expires.us >= 0 && request.expires.us < most && request.written.us < most;
+}
+
+}  // namespace
+
+SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t life, AnswerHere answer_here)
+    : parts_(parts),
+      answer_here_(std::move(answer_here)),
+      replica_(parts.engine, parts.works, parts.syncs, parts.hints, *this),
+      waiting_shown_(meter.metric("ashlar_serial_waiting", "Requests for keys of serial tables that this node leads.")),
+      rewrites_(meter.metric("ashlar_serial_rewrites_total",
+                             "Entries of serial tables that were stored again only so that they could be shown.")),
+      steps_(static_cast<std::uint32_t>(life)) {}
+
+void SerialLeader::Round::clear() {
+    constexpr std::size_t bytes_kept = 4096, requests_kept = 16;
+    if (latest.capacity() > bytes_kept) Bytes().swap(latest);
+    for (std::vector<Asked>* list : {&waiting, &served})
+        if (list->capacity() > requests_kept) std::vector<Asked>().swap(*list);
+}
+
+Result<void> SerialLeader::admit(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) const {
+    if (closed_) return fail(Code::closed, "the leader of the key is stopping");
+    if (auto table = parts_.admit(turn, from, request.term, request.key.table); !table) return table.error();
+    if (!has_sound_times(request)) return fail(Code::invalid_request, "a node has passed on times that cannot be");
+    if (waiting_ >= parts_.limits.requests_in_flight)
+        return fail(Code::overloaded, kit::text(waiting_, " requests wait at the leader (limits.requests_in_flight)"));
+    return {};
+}
+
+SerialLeader::Round& SerialLeader::round_of(const EntryKey& key) {
+    if (const auto at = by_key_.find({key.table, key.key}); at != by_key_.end()) return *rounds_.find(at->second);
+    const base::SlotId id = rounds_.take();
+    Round& round = *rounds_.find(id);
+    round.id = id;
+    round.table = key.table;
+    round.token = key.token;
+    round.key.assign(key.key);
+    by_key_.emplace(std::pair{key.table, View(round.key)}, id);
+    return round;
+}
+
+void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) {
+    if (auto admitted = admit(turn, from, request); !admitted) {
+        const Code code = admitted.error().code;
+        const Outcome outcome = code == Code::conflict ? Outcome::again
+                                : code == Code::closed ? Outcome::elsewhere
+                                                       : Outcome::failed;
+        return turn_down(turn, from, request.ref, outcome, admitted.error(), false);
+    }
+    Round& round = round_of(request.key);
+    if (round.waiting.size() >= waiting_for_key_max)
+        return turn_down(turn, from, request.ref, Outcome::failed,
+                         fail(Code::overloaded, kit::text(round.waiting.size(), " requests wait for this key")), false);
+    const Instant until = turn.now.steady + std::min(request.left, serial_left_most);
+    round.waiting.push_back(Asked{request, Bytes(request.value), from, until, {}});
+    waiting_shown_.set(static_cast<std::int64_t>(++waiting_));
+    if (round.served.empty()) next_round(turn, round);
+}
+
+void SerialLeader::next_round(const port::Turn& turn, Round& round) {
+    waiting_ -= round.served.size();
+    round.served.clear();
+    // The node that the client asked has told it of the time-out.
+    waiting_ -= std::erase_if(round.waiting, [&turn](const Asked& asked) { return asked.until <= turn.now.steady; });
+    waiting_shown_.set(static_cast<std::int64_t>(waiting_));
+    if (round.waiting.empty()) {
+        looks_.clear(round.id.index);
+        by_key_.erase({round.table, round.key});
+        return rounds_.give_back(round.id);
+    }
+    round.served.swap(round.waiting);
+    round.until = std::ranges::max_element(round.served, {}, &Asked::until)->until;
+    begin_round(turn, round);
+}
+
+SerialLeader::Round* SerialLeader::find(base::SlotId name) {
+    Round* round = rounds_.find(rounds_.tenant(name.index));
+    return round != nullptr && round->number == name.generation ? round : nullptr;
+}
+
+void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
+    round.step = step;
+    round.number = ++steps_;
+    round.step_began = turn.now.steady;
+    round.trouble = {};
+    round.votes.next_step();
+    const Duration first =
+        step == Step::confirming ? std::min(parts_.limits.speculative_read_after, working_every) : working_every;
+    // Steps that follow each other quickly must not put off the word to those that wait.
+    if (step == Step::confirming || step == Step::looking_up)
+        looks_.set(round.id.index, std::min(turn.now.steady + first, round.until));
+}
+
+void SerialLeader::pump(const port::Turn& turn) {
+    while (const auto index = looks_.take_due(turn.now.steady)) look_at(turn, *rounds_.find(rounds_.tenant(*index)));
+}
+
+void SerialLeader::look_at(const port::Turn& turn, Round& round) {
+    const Instant now = turn.now.steady;
+    if (round.until <= now) return give_up(turn, round, fail(Code::timed_out, "no majority of the owners answered"));
+    looks_.set(round.id.index, std::min(now + working_every, round.until));
+    if (now < round.step_began + working_most) {
+        wire::SerialResponse word;
+        word.outcome = Outcome::working;
+        for (const std::vector<Asked>* list : {&round.served, &round.waiting}) {
+            for (const Asked& asked : *list) {
+                word.ref = asked.request.ref;
+                if (asked.from != parts_.catalogue.self()) (void)parts_.send(turn, asked.from, word);
+            }
+        }
+    }
+    if (round.step == Step::looking_up) return;
+    if (round.step_began + SilentNodes::after <= now)
+        for (const Voter& voter : round.votes.voters)
+            if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
+                parts_.silent.note(voter.node, now);
+    if (round.step == Step::confirming) ask_for_promises(turn, round, true);
+    count_votes(turn, round);
+}
+
+void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
+    if (parts_.catalogue.serial().any) parts_.silent.note(peer, turn.now.steady);
+    // Rounds that begin meanwhile have asked over the next connection.
+    std::vector<base::SlotId> names;
+    for (const auto& [key, id] : by_key_) names.push_back(name_of(*rounds_.find(id)));
+    for (const base::SlotId name : names) {
+        Round* round = find(name);
+        Voter* voter = round == nullptr ? nullptr : round->votes.find(peer);
+        if (voter == nullptr || voter->state != Voter::State::asked) continue;
+        note_failure(*round, *voter, fail(Code::unavailable, "the connection to an owner of the key was lost"));
+        count_votes(turn, *round);
+    }
+}
+
+void SerialLeader::respond(const port::Turn& turn, NodeId to, const wire::SerialResponse& response) {
+    if (to == parts_.catalogue.self()) return answer_here_(turn, response);
+    (void)parts_.send(turn, to, response);  // if it is lost, the other node finds this one silent
+}
+
+void SerialLeader::turn_down(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
+                             bool may_have_landed) {
+    wire::SerialResponse response;
+    response.ref = ref;
+    response.outcome = outcome;
+    response.fault = wire::Fault::of(error);
+    response.may_have_landed = may_have_landed;
+    respond(turn, to, response);
+}
+
+void SerialLeader::answer(const port::Turn& turn, Round& round) {
+    const std::uint32_t answered = round.votes.count(Voter::State::yes);
+    const auto replicas = static_cast<std::uint32_t>(std::ranges::count(round.votes.voters, true, &Voter::is_read));
+    for (Asked& asked : round.served) {
+        asked.answer.ref = asked.request.ref;
+        asked.answer.answered = answered;
+        const bool is_write = asked.request.kind != wire::SerialRequest::Kind::get;
+        asked.answer.synced = is_write && round.step == Step::writing ? answered : 0;
+        asked.answer.replicas = replicas;
+        respond(turn, asked.from, asked.answer);
+    }
+    next_round(turn, round);
+}
+
+void SerialLeader::give_up(const port::Turn& turn, Round& round, const Error& error) {
+    const bool has_written = round.step == Step::writing;
+    // This node's entry has its ballot now, which would say that it is stored.
+    if (has_written) parts_.promises.stop_leading(round.table, round.token, round.ballot);
+    const Outcome outcome = error.code == Code::conflict    ? Outcome::again
+                            : error.code == Code::not_found ? Outcome::failed
+                                                            : Outcome::elsewhere;
+    for (const Asked& asked : round.served)
+        turn_down(turn, asked.from, asked.request.ref, outcome, error, has_written && asked.answer.may_have_landed);
+    next_round(turn, round);
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,97 @@
+#include "request/serial/serial_owner.h"
+
+#include "kit/hash.h"
+#include "kit/text.h"
+
+namespace ashlar::request {
+
+void SerialOwner::refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& error, std::uint64_t promised) {
+    wire::SerialVote vote;
+    vote.ref = ref;
+    vote.fault = wire::Fault::of(error);
+    vote.promised = promised;
+    (void)parts_.send(turn, to, vote);
+}
+
+tables::ServedTable* SerialOwner::admit(const port::Turn& turn, wire::Ref ref, const kit::SerialBallot& ballot,
+                                        const EntryKey& key) {
+    parts_.silent.answered(ballot.node);
+    auto table = parts_.admit(turn, ballot.node, ballot.term, key.table);
+    if (closed_) table = fail(Code::closed, "an owner of the key is stopping");
+    if (asked_.used() >= parts_.limits.requests_in_flight)
+        table = fail(Code::overloaded,
+                     kit::text(asked_.used(), " requests of leaders are in flight (limits.requests_in_flight)"));
+    if (table && !tables::is_owner((*table)->placement->writers(key.token), parts_.catalogue.self()))
+        table = fail(Code::invalid_request, "a node was asked about a key that it does not own");
+    if (!table) {
+        refuse(turn, ballot.node, ref, table.error());
+        return nullptr;
+    }
+    const auto refusal = parts_.promises.promise(turn, key.table, key.token, ballot);
+    if (refusal) refuse(turn, ballot.node, ref, refusal->error, refusal->promised);
+    return refusal ? nullptr : *table;
+}
+
+base::SlotId SerialOwner::remember(NodeId from, wire::Ref ref) {
+    const base::SlotId id = asked_.take();
+    Asked& asked = *asked_.find(id);
+    asked.from = from;
+    asked.vote.ref = ref;
+    return id;
+}
+
+void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialRead& read) {
+    const tables::ServedTable* table = admit(turn, read.ref, {read.term, read.round, from}, read.key);
+    if (table == nullptr) return;
+    if (read.wants == wire::SerialRead::Wants::promise) {
+        wire::SerialVote vote;
+        vote.ref = read.ref;
+        return (void)parts_.send(turn, from, vote);
+    }
+    parts_.catalogue.loads().read(read.key);
+    const base::SlotId id = remember(from, read.ref);
+    asked_.find(id)->wants_sync = read.wants == wire::SerialRead::Wants::synced_entry;
+    asked_.find(id)->digest = read.digest;
+    const bool complete = parts_.catalogue.answers_for(*table, TokenRange{read.key.token, read.key.token});
+    if (auto answer = replica_.read(turn, LocalRead{id, read.key, true, complete, turn.now.steady + read.left}))
+        read_done(turn, id, *answer);
+}
+
+void SerialOwner::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) {
+    if (!answer.ok) return write_done(turn, name, LocalWriteResult{false, answer.error, false});
+    Asked& asked = *asked_.find(name);
+    asked.vote.complete = answer.complete;
+    asked.vote.same = asked.digest == (answer.entry.empty() ? 0 : kit::hash64(answer.entry));
+    if (!asked.vote.same) asked.entry.assign(answer.entry);
+    // What differs is written again anyway.
+    const bool waits = asked.wants_sync && asked.vote.same && !answer.entry.empty();
+    const Sequence applied = parts_.engine.applied();
+    if (!waits) return write_done(turn, name, LocalWriteResult{true, {}, applied <= parts_.syncs.synced()});
+    if (auto synced = replica_.confirm(turn, name, applied, Sync::always)) write_done(turn, name, *synced);
+}
+
+void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWrite& write) {
+    const kit::SerialBallot ballot{write.term, write.round, from};
+    const auto entry = kit::open_serial(write.entry);
+    if (!entry || entry->ballot != ballot)
+        return refuse(turn, from, write.ref, fail(Code::corrupt, "a leader has sent no entry of its ballot"));
+    if (admit(turn, write.ref, ballot, write.key) == nullptr) return;
+    parts_.catalogue.loads().write(write.key, write.entry.size());
+    const base::SlotId id = remember(from, write.ref);
+    if (auto answer = replica_.write(turn, LocalWrite{id, write.key, write.entry, Sync::always, {}}))
+        write_done(turn, id, *answer);
+}
+
+/// Responds, to a read too, and frees the slot.
+void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
+    Asked& asked = *asked_.find(name);
+    asked.vote.entry = asked.entry;
+    asked.vote.synced = answer.synced;
+    if (answer.ok)
+        (void)parts_.send(turn, asked.from, asked.vote);
+    else
+        refuse(turn, asked.from, asked.vote.ref, answer.error);
+    asked_.give_back(name);
+}
+
+}  // namespace ashlar::request

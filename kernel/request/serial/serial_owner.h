@@ -1,0 +1,47 @@
+// This node as an owner of a serial table's keys: it answers their leader, under the highest ballot that it knows.
+//
+// Anti-entropy brings entries too, without a ballot. Nobody counts such a copy as a vote. Loop only.
+#pragma once
+
+#include "request/replica/local_replica.h"
+#include "request/serial/serial_parts.h"
+
+namespace ashlar::request {
+
+class SerialOwner final : private LocalReplica::Listener {
+public:
+    explicit SerialOwner(const SerialParts& parts)
+        : parts_(parts), replica_(parts.engine, parts.works, parts.syncs, parts.hints, *this) {}
+
+    void hear(const port::Turn& turn, NodeId from, const wire::SerialRead& read);
+    void hear(const port::Turn& turn, NodeId from, const wire::SerialWrite& write);
+    std::size_t waiting() const { return asked_.used(); }
+    /// From now on all are refused.
+    void close() { closed_ = true; }
+
+private:
+    /// A request that waits for a worker thread or a sync.
+    struct Asked {
+        NodeId from;
+        wire::SerialVote vote;
+        bool wants_sync = false;
+        std::uint64_t digest = 0;
+        Bytes entry;
+        void clear() { *this = Asked{}; }
+    };
+
+    /// nullptr: it was refused.
+    tables::ServedTable* admit(const port::Turn& turn, wire::Ref ref, const kit::SerialBallot& ballot,
+                               const EntryKey& key);
+    void refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& error, std::uint64_t promised = 0);
+    base::SlotId remember(NodeId from, wire::Ref ref);
+    void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
+    void write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) override;
+
+    SerialParts parts_;
+    LocalReplica replica_;
+    base::Slab<Asked> asked_;
+    bool closed_ = false;
+};
+
+}  // namespace ashlar::request

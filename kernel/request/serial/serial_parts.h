@@ -1,0 +1,41 @@
+// What the leader and the owner of a serial table's keys both work with.
+#pragma once
+
+#include "member/members.h"
+#include "port/works.h"
+#include "request/serial/promises.h"
+#include "request/serial/silent_nodes.h"
+#include "tables/epoch_fence.h"
+#include "tables/group_commit.h"
+#include "tables/hint_store.h"
+#include "tables/replica_selection.h"
+
+namespace ashlar::request {
+
+struct SerialParts {
+    tables::Catalogue& catalogue;
+    const tables::EpochFence& fence;
+    SerialPromises& promises;
+    SilentNodes& silent;
+    StorageEngine& engine;
+    port::Works& works;
+    tables::GroupCommit& syncs;
+    tables::HintStore& hints;
+    member::Members& members;
+    const tables::Health& health;
+    const port::Limits& limits;
+
+    /// False: the node cannot be reached, or the link to it is full.
+    bool send(const port::Turn& turn, NodeId to, const wire::Message& message) const {
+        return turn.effects.send(members.peer(to, port::Channel::link), port::Channel::link, message);
+    }
+    /// The table that another node's message is about, if both nodes are in one term.
+    Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch term, TableId id) const {
+        if (auto same = fence.admit_serial_term(turn, from, term); !same) return same.error();
+        tables::ServedTable* table = catalogue.find(id);
+        if (table != nullptr && table->resolver.is_serial) return table;
+        return fail(Code::not_found, "there is no such serial table in this epoch");
+    }
+};
+
+}  // namespace ashlar::request

@@ -1,0 +1,253 @@
+// SerialLeader: the steps of one round.
+#include <algorithm>
+
+#include "kit/hash.h"
+#include "kit/text.h"
+#include "request/serial/key_changes.h"
+#include "request/serial/serial_leader.h"
+
+namespace ashlar::request {
+namespace {
+
+constexpr std::size_t found_stored_max = 65'536;
+
+std::uint64_t serial_digest(View entry) {
+    return entry.empty() ? 0 : kit::hash64(entry);
+}
+
+/// Nothing: the bytes are no entry. No bytes stand for a key that holds nothing.
+std::optional<kit::SerialEntry> open_or_none(View entry) {
+    return entry.empty() ? kit::SerialEntry{} : kit::open_serial(entry);
+}
+
+Error no_serial_entry() {
+    return fail(Code::corrupt, "an owner holds bytes under the key that are no entry of a serial table");
+}
+
+}  // namespace
+
+std::uint64_t SerialLeader::mark_of(const Round& round) {
+    std::uint64_t seed = round.own_digest;
+    for (const std::uint64_t part : {round.ballot.term.value, round.ballot.round, std::uint64_t{round.table.value}})
+        seed = kit::hash64(View(reinterpret_cast<const char*>(&part), sizeof part), seed);
+    return kit::hash64(round.key, seed) | 1;
+}
+
+void SerialLeader::begin_round(const port::Turn& turn, Round& round) {
+    round.votes.voters.clear();
+    begin_step(turn, round, Step::looking_up);
+    const tables::ServedTable* table = parts_.catalogue.find(round.table);
+    if (table == nullptr) return give_up(turn, round, fail(Code::not_found, "the table was dropped meanwhile"));
+    if (!parts_.catalogue.is_read_here(*table, round.token))
+        return give_up(turn, round, fail(Code::conflict, "the key has other owners now"));
+    round.ballot = parts_.promises.ballot_to_lead(round.table, round.token);
+    if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))
+        return give_up(turn, round, refusal->error);
+    round.owned_since = parts_.catalogue.serial().owned_since;
+    round.purged_before = parts_.catalogue.serial().purged_before;
+    round.votes.begin(*table->placement, round.token);
+    parts_.catalogue.loads().read(round.entry_key());
+    const bool complete = parts_.catalogue.answers_for(*table, TokenRange{round.token, round.token});
+    if (auto held = replica_.read(turn, LocalRead{name_of(round), round.entry_key(), true, complete, round.until}))
+        read_done(turn, name_of(round), *held);
+}
+
+void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) {
+    Round* round = find(name);
+    if (round == nullptr) return;
+    if (!answer.ok) return give_up(turn, *round, answer.error);
+    round->latest.assign(answer.entry);
+    const auto own = open_or_none(round->latest);
+    if (!own) return give_up(turn, *round, no_serial_entry());
+    if (own->ballot == round->ballot) return decide(turn, *round, true);
+    round->own_digest = serial_digest(round->latest);
+    const std::uint64_t mark = mark_of(*round);
+    if (!found_stored_.empty() && found_stored_[(mark >> 1) % found_stored_max] == mark)
+        return decide(turn, *round, true);
+    read_owners(turn, *round, answer.complete);
+}
+
+wire::SerialRead SerialLeader::read_of(const port::Turn& turn, const Round& round,
+                                       wire::SerialRead::Wants wants) const {
+    return {ref_of(round), round.ballot.term, round.ballot.round,           round.entry_key(),
+            wants,         round.own_digest,  round.until - turn.now.steady};
+}
+
+void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const wire::Message& message) {
+    if (!parts_.catalogue.may_own(voter.node) || parts_.health.state(voter.node) == PeerState::down)
+        voter.state = Voter::State::no;
+    else if (parts_.send(turn, voter.node, message))
+        voter.state = Voter::State::asked;
+    else
+        note_failure(round, voter, fail(Code::unavailable, "an owner of the key cannot be reached"));
+}
+
+/// A conflict passes by itself, so it is what counts if any owner has named one.
+void SerialLeader::note_failure(Round& round, Voter& voter, const Error& error) {
+    voter.state = Voter::State::no;
+    if (round.trouble.detail.empty() || round.trouble.code != Code::conflict) round.trouble = error;
+}
+
+void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_complete) {
+    begin_step(turn, round, Step::reading);
+    // To be shown as it is, an entry must be on all disks. A write does not wait for that.
+    const bool only_reads = std::ranges::all_of(
+        round.served, [](const Asked& asked) { return asked.request.kind == wire::SerialRequest::Kind::get; });
+    const bool wants_sync = only_reads && !round.latest.empty();
+    const wire::Message read =
+        read_of(turn, round, wants_sync ? wire::SerialRead::Wants::synced_entry : wire::SerialRead::Wants::entry);
+    const Sequence applied = parts_.engine.applied();
+    for (Voter& voter : round.votes.voters) {
+        if (voter.node != parts_.catalogue.self()) {
+            ask(turn, round, voter, read);
+            continue;
+        }
+        voter.counts = is_complete;
+        voter.digest = round.own_digest;
+        voter.synced = applied <= parts_.syncs.synced();
+        const bool waits = wants_sync && !replica_.confirm(turn, name_of(round), applied, Sync::always);
+        voter.state = waits ? Voter::State::asked : Voter::State::yes;
+    }
+    count_votes(turn, round);
+}
+
+void SerialLeader::confirm(const port::Turn& turn, Round& round) {
+    begin_step(turn, round, Step::confirming);
+    // It has promised since these requests came.
+    round.votes.find(parts_.catalogue.self())->state = Voter::State::yes;
+    count_votes(turn, round);
+}
+
+/// No more than a majority needs, the near and healthy ones first, unless one is slow.
+void SerialLeader::ask_for_promises(const port::Turn& turn, Round& round, bool all) {
+    const wire::Message read = read_of(turn, round, wire::SerialRead::Wants::promise);
+    for (int demands = 2; demands >= 0; --demands) {
+        for (Voter& voter : round.votes.voters) {
+            if (!all && round.votes.is_in_reach(SerialVotes::Of::readers)) return;
+            if (!voter.is_read || voter.state != Voter::State::unasked) continue;
+            if (demands > 0 &&
+                (parts_.health.state(voter.node) != PeerState::alive || parts_.silent.is(voter.node, turn.now.steady)))
+                continue;
+            if (demands > 1 && !parts_.health.near(voter.node, parts_.catalogue.self())) continue;
+            ask(turn, round, voter, read);
+        }
+    }
+}
+
+void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialVote& vote) {
+    parts_.silent.answered(from);
+    Round* round = find({static_cast<std::uint32_t>(vote.ref.value), static_cast<std::uint32_t>(vote.ref.value >> 32)});
+    Voter* voter = round == nullptr ? nullptr : round->votes.find(from);
+    if (voter == nullptr || voter->state != Voter::State::asked) return;
+    // The round may still be won with the others. The next one has a higher ballot.
+    if (vote.promised != 0) parts_.promises.stop_leading(round->table, round->token, round->ballot, vote.promised);
+    if (!vote.fault.none())
+        note_failure(*round, *voter, vote.fault.error());
+    else if (round->step == Step::reading)
+        take_held(*round, *voter, vote);
+    else
+        voter->state = Voter::State::yes;
+    count_votes(turn, *round);
+}
+
+void SerialLeader::take_held(Round& round, Voter& voter, const wire::SerialVote& vote) {
+    if (!vote.same) {
+        const auto held = open_or_none(vote.entry);
+        if (!held) return note_failure(round, voter, no_serial_entry());
+        if (kit::is_earlier(*open_or_none(round.latest), *held)) round.latest.assign(vote.entry);
+    }
+    voter.state = Voter::State::yes;
+    voter.counts = vote.complete;
+    voter.synced = vote.synced;
+    voter.digest = vote.same ? round.own_digest : serial_digest(vote.entry);
+}
+
+void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
+    Round* round = find(name);
+    if (round == nullptr) return;
+    Voter& own = *round->votes.find(parts_.catalogue.self());
+    own.state = Voter::State::yes;
+    own.synced = answer.synced;
+    if (!answer.ok) note_failure(*round, own, answer.error);
+    count_votes(turn, *round);
+}
+
+void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
+    if (round.votes.is_won(round.majority()))
+        return round.step == Step::reading ? conclude_read(turn, round) : answer(turn, round);
+    if (round.step == Step::confirming) ask_for_promises(turn, round, false);
+    if (round.votes.is_in_reach(round.majority())) return;
+    const auto lack =
+        std::ranges::count_if(round.votes.voters, [](const Voter& voter) { return voter.is_read && !voter.counts; });
+    Error error = round.trouble.detail.empty() ? fail(Code::unavailable, "") : round.trouble;
+    if (error.code == Code::unavailable || error.code == Code::closed)
+        error =
+            fail(Code::unavailable, kit::text("a serial table needs a majority of the key's owners: of ",
+                                              round.votes.voters.size(), ", ", round.votes.count(Voter::State::no),
+                                              " cannot answer", lack != 0 ? kit::text(" and ", lack, " lack data") : "",
+                                              error.detail.empty() ? "" : " (" + error.detail + ")"));
+    give_up(turn, round, error);
+}
+
+/// What a majority holds may be there as copies, while another owner holds what a later leader has made, and the next
+/// leader could find only that. So an entry is shown as it is only if all owners hold it, and nobody who was an owner
+/// since can bring a later one. That the key holds nothing needs no proof: a write that turns up has not been shown.
+void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
+    // Also for a write: an owner that went on from an older copy of its disk may not know what it lacks.
+    const bool waits = std::ranges::any_of(round.votes.voters, [&](const Voter& voter) {
+        return voter.state == Voter::State::asked && turn.now.steady < round.step_began + SilentNodes::after &&
+               !parts_.silent.is(voter.node, turn.now.steady);
+    });
+    if (waits) return;
+    const kit::SerialBallot made = open_or_none(round.latest)->ballot;
+    if (made > round.ballot) {
+        parts_.promises.stop_leading(round.table, round.token, round.ballot, made.round);
+        return give_up(turn, round, fail(Code::conflict, "another node has led the partition meanwhile"));
+    }
+    const bool is_stored =
+        round.latest.empty() || (made.term >= round.owned_since && round.votes.all_hold(round.own_digest));
+    if (is_stored) {
+        found_stored_.resize(found_stored_max);
+        const std::uint64_t mark = mark_of(round);
+        found_stored_[(mark >> 1) % found_stored_max] = mark;
+    }
+    decide(turn, round, is_stored);
+}
+
+void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) {
+    KeyChanges changes(*open_or_none(round.latest), turn.now.wall, round.purged_before, records_);
+    for (Asked& asked : round.served) {
+        asked.request.value = asked.value;
+        asked.answer = changes.apply(asked.request);
+    }
+    if (!changes.changed() && is_stored)
+        return round.step == Step::reading ? answer(turn, round) : confirm(turn, round);
+    if (!changes.changed()) rewrites_.add();
+    write(turn, round, changes.finish(round.ballot));
+}
+
+/// Here first: the next round builds on this node's entry, and a refill of another owner finds it.
+void SerialLeader::write(const port::Turn& turn, Round& round, const Bytes& entry) {
+    if (closed_) return give_up(turn, round, fail(Code::closed, "the leader of the key is stopping"));
+    if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))
+        return give_up(turn, round, refusal->error);
+    const Step before = round.step;
+    begin_step(turn, round, Step::writing);
+    const auto own = replica_.write(turn, LocalWrite{name_of(round), round.entry_key(), entry, Sync::always, {}});
+    if (own && !own->ok) {
+        round.step = before;  // nothing was written
+        return give_up(turn, round, own->error);
+    }
+    parts_.catalogue.loads().write(round.entry_key(), entry.size());
+    const wire::Message message =
+        wire::SerialWrite{ref_of(round), round.ballot.term, round.ballot.round, round.entry_key(), entry};
+    for (Voter& voter : round.votes.voters) {
+        if (voter.node != parts_.catalogue.self())
+            ask(turn, round, voter, message);
+        else
+            voter.state = own ? Voter::State::yes : Voter::State::asked;
+    }
+    count_votes(turn, round);
+}
+
+}  // namespace ashlar::request

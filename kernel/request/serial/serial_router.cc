@@ -1,0 +1,217 @@
+#include "request/serial/serial_router.h"
+
+#include <algorithm>
+
+#include "kit/text.h"
+#include "request/coordinator/request_errors.h"
+
+namespace ashlar::request {
+namespace {
+
+/// Pauses after a conflict are drawn, up to twice as long each time: when all owners try at once, nobody is served.
+constexpr Duration conflict_pause_least = milliseconds(4);
+constexpr Duration conflict_pause_most = milliseconds(128);
+
+wire::SerialRequest::Kind serial_kind(port::Call call) {
+    using Kind = wire::SerialRequest::Kind;
+    if (call == port::Call::settle) return Kind::settle;
+    if (call == port::Call::remove) return Kind::remove;
+    return writes(call) ? Kind::put : Kind::get;
+}
+
+/// As the entry names its version, so that a scan gives the same.
+void write_causal(const wire::SerialResponse& response, Bytes& out) {
+    out.clear();
+    if (response.time.us == 0) return;
+    kit::Writer writer(out);
+    writer.varint(1);
+    writer.u64(response.writer);
+    for (const unsigned number : {0u, 0u, 0u, 1u}) writer.varint(number);  // incarnation, slice, base; one dot
+    writer.varint(static_cast<std::uint64_t>(response.time.us));
+}
+
+}  // namespace
+
+Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request) {
+    const std::string& name = table.table->name;
+    if (!table.resolver.is_serial)
+        return fail(Code::unsupported,
+                    kit::text("table '", name, "' (resolver ", table.table->resolver,
+                              ") lets two clients both win, and does not know what became of a write: `ashlar table "
+                              "create NAME --resolver serial` makes one that does"));
+    if (request.call == port::Call::scan) return {};
+    if (request.consistency.level != Level::table_default && request.consistency.level != Level::quorum)
+        return fail(Code::invalid_request, kit::text("table '", name,
+                                                     "' is serial: every request needs a majority of all owners. Leave "
+                                                     "the level out, or say quorum"));
+    if (request.sync != Sync::table_default && request.sync != Sync::always)
+        return fail(Code::invalid_request,
+                    kit::text("table '", name, "' is serial: every write is synced. Leave sync out, or say always"));
+    if ((request.call == port::Call::settle || request.repeated) && !request.request.given())
+        return fail(Code::invalid_request, "a write that is repeated or settled needs its request_id, of 16 bytes");
+    return {};
+}
+
+std::uint64_t SerialRouter::draw() {
+    ++draws_;
+    return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), life_);
+}
+
+/// Of those that were not asked since the last pause: the first that can store, else one that may still show.
+NodeId SerialRouter::choose(const port::Turn& turn, const Operation& op, const tables::ServedTable& table) const {
+    const Walk& walk = table.placement->walk(op.token);
+    NodeId second;
+    for (std::uint32_t i = 0; i < walk.owners; ++i) {
+        const NodeId node = walk.nodes[i];
+        if (context_.health.state(node) == PeerState::down || !context_.catalogue.may_own(node) ||
+            std::ranges::any_of(op.asks, [node](const ReplicaRequest& ask) { return ask.target.node == node; }))
+            continue;
+        if (context_.health.takes_writes(node) && !silent_.is(node, turn.now.steady)) return node;
+        if (second.value == 0) second = node;
+    }
+    return second;
+}
+
+Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, const Operation& op) const {
+    using Expects = wire::SerialRequest::Expects;
+    wire::SerialRequest out;
+    out.ref = ops_.ref_of(op.id);
+    out.term = context_.catalogue.serial().term;
+    out.kind = serial_kind(op.call);
+    out.key = EntryKey{op.token, op.table, op.key};
+    out.without_value = op.without_values || op.call == port::Call::exists;
+    out.left = op.deadline - turn.now.steady;
+    if (!op.writes()) return out;
+    out.value = op.value;
+    out.request = op.request;
+    out.repeated = op.serial.repeated;
+    out.ttl = op.ttl;
+    out.expires = op.expires;
+    out.written = op.written_at;
+    if (saw_nothing(op.seen)) {
+        if (op.written_at.us != 0 && !op.overwrite) out.expects = Expects::gap;
+        if (op.has_context || op.call == port::Call::put_if) out.expects = Expects::nothing;
+        return out;
+    }
+    kit::Reader in(op.seen);
+    kit::ContextCursor seen(in);
+    if (!seen.next() || seen.base() != 0 || seen.dots() != 1)
+        return fail(Code::invalid_request,
+                    "the context names no one version; send one that a read returned, unchanged");
+    out.expects = Expects::version;
+    out.writer = seen.actor().node.value;
+    out.time.us = static_cast<std::int64_t>(seen.dot());
+    return out;
+}
+
+void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
+    Operation& op = *ops_.find(id);
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
+    op.stage = Stage::with_leader;
+    if (op.writes() && !op.request.given()) {
+        const std::uint64_t parts[] = {static_cast<std::uint64_t>(turn.now.wall.us / 1000) << 16 | draw() >> 48,
+                                       draw()};
+        for (std::size_t i = 0; i < op.request.bytes.size(); ++i)
+            op.request.bytes[i] = static_cast<std::uint8_t>(parts[i / 8] >> (56 - i % 8 * 8));
+    }
+    if (op.awaits_replicas()) {
+        op.asks.back().state = ReplicaRequest::State::no;
+        silent_.note(op.asks.back().target.node, turn.now.steady);
+        op.serial.repeated = op.writes();
+        op.trouble = fail(Code::timed_out, "the leader of the key does not answer");
+    }
+    for (;;) {
+        op.writing.applied = op.serial.repeated;
+        const auto request = request_of(turn, op);
+        if (!request) return lifecycle_.refuse(turn, id, request.error());
+        const NodeId leader = choose(turn, op, *table);
+        if (leader.value == 0 && !op.asks.empty() && op.trouble.code == Code::timed_out) return pause(turn, op);
+        if (leader.value == 0)
+            return lifecycle_.refuse(
+                turn, id,
+                op.trouble.detail.empty() ? fail(Code::unavailable, "no owner of the key is up") : op.trouble);
+        op.asks.push_back(ReplicaRequest{tables::Target{leader, {}}, turn.now.steady});
+        op.writing.applied = op.writes();
+        if (leader == context_.catalogue.self()) return leader_.hear(turn, leader, *request);
+        if (ops_.send(turn, leader, *request)) break;
+        op.asks.back().state = ReplicaRequest::State::no;
+        op.trouble = not_asked();
+    }
+    op.epoch_wait.until = turn.now.steady + SilentNodes::after;
+}
+
+/// Afterwards it begins with the first owner again.
+void SerialRouter::pause(const port::Turn& turn, Operation& op) {
+    op.asks.clear();
+    op.trouble = {};
+    Duration& most = op.epoch_wait.pause;
+    most = std::clamp(most + most, conflict_pause_least, conflict_pause_most);
+    op.epoch_wait.until =
+        turn.now.steady + Duration{1 + static_cast<std::int64_t>(draw() % static_cast<std::uint64_t>(most.us))};
+}
+
+void SerialRouter::lost(const port::Turn& turn, base::SlotId id) {
+    Operation& op = *ops_.find(id);
+    op.asks.back().state = ReplicaRequest::State::no;
+    op.serial.repeated = op.writes();
+    op.trouble = fail(Code::unavailable, "the connection to the leader of the key was lost");
+    op.epoch_wait.until = turn.now.steady;
+    ops_.park(id);
+}
+
+void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialResponse& response) {
+    using Outcome = wire::SerialResponse::Outcome;
+    const base::SlotId id = ops_.id_of(response.ref);
+    Operation* op = ops_.find(id);
+    if (op == nullptr || op->stage != Stage::with_leader || op->awaited(from) == nullptr) return;
+    if (response.outcome == Outcome::working) {
+        op->epoch_wait.until = turn.now.steady + SilentNodes::after;
+        return ops_.park(id);
+    }
+    op->asks.back().state = ReplicaRequest::State::no;
+    if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, id, response);
+    op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
+    op->writing.applied = op->serial.repeated;
+    op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader gave no reason") : response.fault.error();
+    if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, Error(op->trouble));
+    // Never from here: this node's own leader may be in the middle of a round.
+    if (response.outcome == Outcome::again)
+        pause(turn, *op);
+    else
+        op->epoch_wait.until = turn.now.steady;
+    ops_.park(id);
+}
+
+void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::SerialResponse& response) {
+    Operation& op = *ops_.find(id);
+    op.quorum.report(port::Achieved{response.answered, response.answered, response.synced, 0, response.replicas / 2 + 1,
+                                    response.replicas, context_.catalogue.ring()->epoch, false});
+    const bool is_done = response.outcome == wire::SerialResponse::Outcome::done;
+    // A value that is stored again leaves what is there, as in every table.
+    const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context;
+    if (!is_done && !fills_gap && (op.call == port::Call::put || op.call == port::Call::remove)) {
+        op.writing.applied = false;
+        return lifecycle_.refuse(
+            turn, id,
+            fail(Code::conflict, op.has_context ? "the key has changed since the read of this context, and "
+                                                  "nothing was written: read it again"
+                                                : "the write was settled as not made: send a new one"));
+    }
+    write_causal(response, causal_);
+    wrap_context(ContextOf{op.table, kit::serial_head.tag, op.key}, Given{causal_}, context_bytes_);
+    const port::ReplyVersion version{
+        response.value, response.time, response.expires,
+        Dot{Actor{NodeId{response.writer}, 0, 0}, static_cast<std::uint64_t>(response.time.us)}};
+    port::Reply reply;
+    reply.is_serial = true;
+    reply.found = response.found;
+    reply.stored = is_done && op.writes();
+    // To settle needs only the right to write, so it says nothing of what others wrote.
+    if (reply.stored || op.call != port::Call::settle) reply.item.context = context_bytes_;
+    if (reply.stored) reply.written = response.time;
+    if (!op.writes() && response.found) reply.item.values = std::span(&version, 1);
+    lifecycle_.deliver(turn, id, reply);
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,68 @@
+// The fields of the messages of serial tables, as message_fields.h describes the others. Private to codec.cc.
+#pragma once
+
+#include "wire/message_fields.h"
+
+namespace ashlar::wire {
+
+template <class Io, class M>
+void fields(Io& io, M& m, const SerialRequest*) {
+    io.number(m.ref.value);
+    io.number(m.term.value);
+    io.choice(m.kind, SerialRequest::Kind::settle);
+    key_fields(io, m.key);
+    io.bytes(m.value);
+    io.choice(m.expects, SerialRequest::Expects::gap);
+    io.word(m.writer);
+    io.moment(m.time);
+    for (auto& byte : m.request.bytes) io.u8(byte);
+    io.flag(m.repeated);
+    io.flag(m.without_value);
+    io.span(m.ttl);
+    io.moment(m.expires);
+    io.moment(m.written);
+    io.span(m.left);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const SerialResponse*) {
+    io.number(m.ref.value);
+    io.choice(m.outcome, SerialResponse::Outcome::working);
+    fault_fields(io, m.fault);
+    io.flag(m.may_have_landed);
+    io.flag(m.found);
+    io.bytes(m.value);
+    io.word(m.writer);
+    io.moment(m.time);
+    io.moment(m.expires);
+    for (auto* count : {&m.answered, &m.synced, &m.replicas}) io.u32(*count);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const SerialRead*) {
+    io.number(m.ref.value);
+    io.number(m.term.value);
+    io.number(m.round);
+    key_fields(io, m.key);
+    io.choice(m.wants, SerialRead::Wants::synced_entry);
+    io.word(m.digest);
+    io.span(m.left);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const SerialWrite*) {
+    io.number(m.ref.value);
+    io.number(m.term.value);
+    io.number(m.round);
+    key_fields(io, m.key);
+    io.bytes(m.entry);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const SerialVote*) {
+    io.number(m.ref.value);
+    fault_fields(io, m.fault);
+    io.number(m.promised);
+    io.flag(m.same);
+    io.bytes(m.entry);
+    io.flag(m.complete);
+    io.flag(m.synced);
+}
+
+}  // namespace ashlar::wire

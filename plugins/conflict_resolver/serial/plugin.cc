@@ -1,0 +1,23 @@
+// The descriptor of conflict_resolver/serial.
+#include "ashlar/plugin.h"
+
+#include <array>
+#include <memory>
+
+#include "serial.h"
+
+namespace {
+
+constexpr std::array<ashlar::SettingSpec, 0> settings{};
+
+ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, const ashlar::Settings&) {
+    return std::unique_ptr<ashlar::ConflictResolver>(new ashlar::serial::Serial);
+}
+
+}  // namespace
+
+// Not cluster_affecting: nodes of 0.6.0 accept only nodes that name the same such plugins as they do. No table has this
+// resolver until all members have it.
+ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "serial", "1.0.0",
+              "Of concurrent writes one is stored, and the others are told; needs a majority of the owners.",
+              ashlar::deterministic, settings, make)

@@ -1,0 +1,51 @@
+#include "serial.h"
+
+#include "kit/resolve.h"
+#include "kit/serial_entry.h"
+
+namespace ashlar::serial {
+namespace {
+
+Error refuse(View entry) {
+    return kit::refuse_head(kit::EntryWalk(entry).head(), kit::serial_head, kit::serial_name);
+}
+
+}  // namespace
+
+Result<Bytes> Serial::update(View held, const Change& change) const noexcept {
+    kit::SerialEntry below_all;
+    below_all.time = WallTime{2};
+    below_all.writer = 1;
+    if (held.empty() && change.remove) return kit::write_serial(below_all);
+    return fail(Code::unsupported,
+                "keys of a serial table are written by their leader, and this node does not know that: upgrade it");
+}
+
+Result<Bytes> Serial::join(View a, View b) const noexcept {
+    const auto left = kit::open_serial(a);
+    if (!left) return refuse(a);
+    const auto right = kit::open_serial(b);
+    if (!right) return refuse(b);
+    if (kit::is_earlier(*left, *right)) return Bytes(b);
+    if (kit::is_earlier(*right, *left)) return Bytes(a);
+    // One leader makes one entry in a step. With bytes of a broken peer the outcome is at least the same everywhere.
+    return Bytes(std::max(a, b));
+}
+
+Result<void> Serial::read(View entry, WallTime now, Reading& reading) const noexcept {
+    return kit::read_versions(entry, kit::serial_head, kit::serial_name, now, reading);
+}
+
+Result<Bytes> Serial::settle(View entry, const Keep& keep) const noexcept {
+    const auto opened = kit::open_serial(entry);
+    if (!opened) return refuse(entry);
+    const bool goes = opened->is_over(keep.forget_before) && opened->last_time() < keep.forget_before;
+    return goes ? Bytes() : Bytes(entry);
+}
+
+Result<void> Serial::check(View entry) const noexcept {
+    if (!kit::open_serial(entry)) return refuse(entry);
+    return {};
+}
+
+}  // namespace ashlar::serial
