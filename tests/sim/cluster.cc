@@ -41,6 +41,9 @@ Cluster::Cluster(const Plan& plan)
                                         [this](const std::string& what) { complain(what); }, &storm_, false, 0});
     for (std::uint32_t i = 0; i < swarm_.clients; ++i)
         clients_.push_back(std::make_unique<Client>(*town_, random_.next()));
+    if (plan_.serial)
+        serial_ = std::make_unique<SerialClients>(*town_, random_.next(),
+                                                  [this](std::size_t place) { crash_after_answer(place); });
     trace_.note(agenda_.now(), verdict_.swarm);
 }
 
@@ -52,7 +55,7 @@ void Cluster::draw() {
     draw_more(storm_, swarm_, more_, plan_.recipe.partitioner);
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
-    if (plan_.rights) storm_.older = 0;  // beside one of them nobody is granted anything
+    if (plan_.rights || plan_.serial) storm_.older = 0;  // beside one of them nobody is granted anything, and no table is serial
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
     if (!plan_.scales && std::ranges::count(plan_.without, "haste") == 0)
         draw_haste(storm_, swarm_, SeededRandom(plan_.seed ^ 0x6861737465));
@@ -64,6 +67,7 @@ void Cluster::draw() {
     operator_ = SeededRandom(plan_.seed ^ 0x72696e67);
     if (plan_.scales) draw_scaling();
     if (plan_.days == 0) draw_crowd(SeededRandom(plan_.seed ^ 0x7465616d));
+    if (plan_.serial) draw_serial(SeededRandom(plan_.seed ^ 0x7365617473));
     if (!random_.one_in(2)) swarm_.table_change_every = Duration{0};
     for (const std::string& kind : plan_.without) {
         if (!switch_off(kind, swarm_, storm_)) complain("there is no kind of fault '" + kind + "'");
@@ -73,6 +77,7 @@ void Cluster::draw() {
         Duration& grace = swarm_.limits.tombstone_grace;
         grace = grace + storm_.pause_most + storm_.slow_most + storm_.down_most + seconds(10);
         swarm_.limits.convergence_target = seconds(static_cast<std::int64_t>(30 + plan_.seed % 60));
+        if (serial_faults_.purges_soon) swarm_.limits.convergence_target = seconds(10);
     }
     crowd_.resize(storm_.tables);
     verdict_.swarm = kit::text(storm_.describe(), "; ", storm_.tables, " more tables; ", swarm_.describe());
@@ -190,6 +195,7 @@ Verdict Cluster::run() {
         schedule(milliseconds(40), &Cluster::use_rights);
     }
     make_crowd();
+    if (serial_) make_serial_table();
     if (storm_.alters) schedule(Duration{storm_.ring_change_every.us / 2}, &Cluster::alter);
     if (storm_.death_within.us != 0)
         agenda_.in(
@@ -201,8 +207,8 @@ Verdict Cluster::run() {
     if (!wrong()) heal();
     verdict_.trace_hash = trace_.hash();
     verdict_.orders = town_->acted;
-    verdict_.acked = model_->acked();
-    verdict_.checks = model_->checks();
+    verdict_.acked = serial_ ? serial_->acked() : model_->acked();
+    verdict_.checks = serial_ ? serial_->keys() : model_->checks();
     verdict_.frames = network_->carried();
     verdict_.lasted = agenda_.now() - Instant{0};
     return verdict_;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client.h"
+#include "serial_clients.h"
 #include "users.h"
 #include "verdict.h"
 
@@ -96,6 +97,13 @@ private:
     // cluster_rights.cc
     void change_rights();
     void use_rights();
+
+    // cluster_serial.cc
+    void draw_serial(SeededRandom random);
+    void make_serial_table();
+    void duel();
+    void crash_after_answer(std::size_t place);
+    void judge_serial();
 
     // cluster_crowd.cc
     void draw_crowd(SeededRandom random);
@@ -193,6 +201,13 @@ private:
     std::vector<std::unique_ptr<Post>> posts_;
     std::unique_ptr<Town> town_;
     std::vector<std::unique_ptr<Client>> clients_;
+    std::unique_ptr<SerialClients> serial_;
+    struct {
+        std::uint32_t replicas = 3;
+        Duration duel_every{0};
+        std::uint64_t crash_after = 0;  ///< one in so many answers; 0: none
+        bool purges_soon = false;
+    } serial_faults_;
     std::map<Epoch, Agreed> agreed_;  ///< as first seen
     std::map<TableId, std::string> table_names_;  ///< each has had one only
     std::string rival_;               ///< a table of the other operator

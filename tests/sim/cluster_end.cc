@@ -63,6 +63,7 @@ void Cluster::heal() {
     start_all();
     quiet_since_ = agenda_.now();
     if (wrong() || !settle()) return;
+    if (serial_) return judge_serial();
     model_->converged();
     compare_tables();
     compare_unread();

@@ -62,7 +62,7 @@ node::Identity Machine::identity() const {
     identity.rack = seat_.rack;
     identity.engine = recipe_.engine;
     identity.default_resolver = recipe_.resolver;
-    identity.resolvers = {recipe_.resolver};
+    identity.resolvers = {recipe_.resolver, "serial"};
     identity.replication = seat_.replication;
     identity.datacentre = seat_.datacentre;
     identity.expect = seat_.expect;

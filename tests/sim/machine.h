@@ -55,6 +55,7 @@ struct OwnedOrder {
     Consistency consistency;
     bool strict = false;
     RequestId request;
+    bool repeated = false;
     Duration timeout = seconds(5);
     Bytes page;
     bool has_page = false;
@@ -84,6 +85,7 @@ struct OwnedAnswer {
     std::vector<One> items;
     bool found = false;
     bool stored = false;
+    WallTime written{0};  ///< of what was stored, or of the first value that is shown
     Bytes page;
     bool has_page = false;
     port::Failure failure;
@@ -249,6 +251,11 @@ private:
     void bend(port::AdminRequest& order);
     void bend(port::Request& order);
     void forget_protocols();
+    // machine_serial.cc: planted bugs of serial tables
+    Bytes stored_under(const EntryKey& key) const;
+    bool pretends_vote(const port::Peer& to, const wire::Message& message);
+    bool bend_serial(NodeId from, wire::Message& message);
+    void forget_promises();
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);
@@ -332,6 +339,11 @@ private:
     std::map<std::string, port::User> connections_;        ///< of this life, by user
     std::set<std::pair<std::string, port::Call>> let_in_;  ///< and what the planted bugs remember
     kit::TableSettings dropped_;
+    struct SerialReading {
+        Bytes own;
+        bool is_shared = false;
+    };
+    std::map<std::uint64_t, SerialReading> serial_reads_;  ///< by ref
 
     // While it is up; the later die before the earlier.
     std::unique_ptr<SubDisk> ledger_disk_, engine_disk_;
@@ -341,7 +353,7 @@ private:
     std::map<std::string, std::unique_ptr<BentReplicator>> placing_;
     std::unique_ptr<BentPartitioner> dealing_;
     Made<FailureDetector> detector_;
-    Made<ConflictResolver> resolver_;
+    Made<ConflictResolver> resolver_, serial_;
     std::unique_ptr<BentResolver> making_;
     std::unique_ptr<Joiner> joiner_;
     std::unique_ptr<Joiner> summing_;

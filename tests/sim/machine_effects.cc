@@ -64,6 +64,8 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered) {
     order.consistency = owned.consistency;
     order.strict = owned.strict;
     if (recipe_.sabotage != Sabotage::forget_requests) order.request = owned.request;
+    order.repeated = owned.repeated && (recipe_.sabotage != Sabotage::forget_refusal || owned.call == port::Call::settle);
+    if (recipe_.sabotage == Sabotage::forget_ids && owned.repeated) order.request.bytes.back() ^= 1;
     order.deadline = steady() + owned.timeout;
     order.page = owned.page;
     order.has_page = owned.has_page;
@@ -121,6 +123,7 @@ void Machine::reply(port::Ticket ticket, const port::Reply& reply) {
     for (const port::ReplyItem& item : reply.items) out.items.push_back(own(item));
     out.found = reply.found;
     out.stored = reply.stored;
+    out.written = reply.item.values.empty() ? reply.written : reply.item.values.front().wall;
     out.page = Bytes(reply.page);
     out.has_page = reply.has_page;
     answer(ticket, std::move(out));

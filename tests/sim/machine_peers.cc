@@ -24,6 +24,11 @@ View detail_of(const wire::Message& message) {
     if (const auto* written = std::get_if<wire::WriteResponse>(&message)) return written->fault.detail;
     if (const auto* read = std::get_if<wire::ReadResponse>(&message)) return read->fault.detail;
     if (const auto* order = std::get_if<wire::ForwardResponse>(&message)) return order->fault.detail;
+    if (const auto* ask = std::get_if<wire::SerialRequest>(&message)) return ask->key.key;
+    if (const auto* ask = std::get_if<wire::SerialRead>(&message)) return ask->key.key;
+    if (const auto* ask = std::get_if<wire::SerialWrite>(&message)) return ask->key.key;
+    if (const auto* vote = std::get_if<wire::SerialVote>(&message)) return vote->fault.detail;
+    if (const auto* told = std::get_if<wire::SerialResponse>(&message)) return told->fault.detail;
     return {};
 }
 
@@ -107,7 +112,7 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
         forget_early(to, message);
         return true;
     }
-    if (pretends_stored(to, message)) return true;
+    if (pretends_stored(to, message) || pretends_vote(to, message)) return true;
     if (!seat_.network->has_room(place_, address)) return false;
     const std::uint8_t spoken = seat_.network->common_protocol(place_, address);
     if (spoken < to.protocol) reports_.complain("a node was told what it cannot read");
@@ -157,6 +162,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
             order && recipe_.sabotage == Sabotage::make_twice)
             order->again = false;
         bend(message);
+        if (bend_serial(reader->sender().node, message)) continue;
         step(port::Heard{reader->sender(), channel, &message});
     }
     if (reader->bad()) reports_.complain("a frame whose checksum holds was not understood");

@@ -19,6 +19,7 @@ extern const ashlar::Descriptor ashlar_plugin_conflict_resolver_crdt;
 extern const ashlar::Descriptor ashlar_plugin_conflict_resolver_dotted_version_vector;
 extern const ashlar::Descriptor ashlar_plugin_conflict_resolver_vector_clock;
 extern const ashlar::Descriptor ashlar_plugin_conflict_resolver_last_write_wins;
+extern const ashlar::Descriptor ashlar_plugin_conflict_resolver_serial;
 extern const ashlar::Descriptor ashlar_plugin_storage_engine_lsm;
 extern const ashlar::Descriptor ashlar_plugin_storage_engine_memory;
 }
@@ -39,6 +40,7 @@ const Descriptor* const rack[] = {
     &ashlar_plugin_conflict_resolver_dotted_version_vector,
     &ashlar_plugin_conflict_resolver_vector_clock,
     &ashlar_plugin_conflict_resolver_last_write_wins,
+    &ashlar_plugin_conflict_resolver_serial,
     &ashlar_plugin_storage_engine_memory,
     &ashlar_plugin_storage_engine_lsm,
 };

@@ -49,6 +49,20 @@ enum class Sabotage : std::uint8_t {
     forget_request_records,   ///< entries do not remember who wrote what they replaced, so a late duplicate comes back
     keep_old_rights,          ///< a connection that was let in once is not judged again
     inherit_rights,           ///< a new table has the grants of the dropped one of its name
+    // Of serial tables.
+    forget_promises = 50,  ///< a promise is given before anything of it is on the disk
+    show_unsynced,         ///< a read shows what the owners have not synced yet
+    read_without_promise,  ///< an owner says what it holds, and goes on taking lower ballots
+    answer_alone,          ///< a leader answers reads without asking whether it still leads
+    read_nothing_first,    ///< a new leader takes its own entry for the latest
+    show_minority,         ///< what the leader alone holds is shown as it is
+    show_majority,         ///< what a majority holds is shown as it is
+    write_one_side,        ///< while owners change, a write needs only the former ones
+    show_one_side,         ///< while owners change, a value is shown that the next ones lack
+    count_gap,             ///< an owner that lacks data counts for reads
+    forget_ids,            ///< a repeat is not known by its id
+    forget_refusal,        ///< a repeat is refused without a record
+    skip_expiry,           ///< each leader judges by its clock whether a value has expired, and writes nothing
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "ashlar/storage_engine.h"
-#include "kit/entry.h"
+#include "kit/serial_entry.h"
 #include "swarm.h"
 #include "tables/hint_record.h"
 
@@ -24,6 +24,7 @@ public:
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
         if (sabotage_ == Sabotage::drop_tombstones && only_tombstones(batch.front().entry)) return applied_;
+        if (sabotage_ == Sabotage::skip_expiry && only_expires(batch.front())) return applied_;
         if (sabotage_ == Sabotage::forget_tombstones_early)
             for (const Write& write : batch)
                 if (write.key.token != tables::hint_token) tables_.insert(write.key.table);
@@ -90,6 +91,12 @@ private:
         if (tables_.empty() || (forgot_at_ <= now && now < forgot_at_ + seconds(2))) return;
         forgot_at_ = now;
         for (TableId table : tables_) (void)engine_.retire(Retirement{TokenRange{1, ~Token{0}}, table, false, now});
+    }
+    /// Whether the entry of a serial table ends the value that is held, and does nothing else.
+    bool only_expires(const Write& write) {
+        const auto found = engine_.snapshot()->get(write.key);
+        const auto made = kit::open_serial(write.entry), held = kit::open_serial(found ? found->entry() : View());
+        return made && held && !made->has_value && held->expires.us != 0 && made->records == held->records;
     }
     static bool only_tombstones(View entry) {
         kit::StoredVersion version;

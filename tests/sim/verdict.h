@@ -19,6 +19,7 @@ struct Plan {
     std::uint32_t nodes = 0;            ///< of a cluster; 0: drawn
     bool scales = false;                ///< its size follows a load
     bool rights = false;                ///< users come, whose rights change
+    bool serial = false;                ///< its clients use a serial table
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`
     std::vector<std::string> without;   ///< kinds of faults that are switched off
     std::string plugin;                 ///< the file of somebody else's plugin; empty: none

@@ -1,0 +1,72 @@
+// Machine: planted bugs of serial tables. Each leaves out one rule of the protocol, by what a leader is told of the
+// owners, or by what an owner keeps.
+#include <algorithm>
+#include <cstdlib>
+
+#include "kit/hash.h"
+#include "kit/serial_entry.h"
+#include "machine.h"
+
+namespace ashlar::sim {
+
+Bytes Machine::stored_under(const EntryKey& key) const {
+    const auto found = engine_->snapshot()->get(key);
+    return found && found->state == Found::State::present ? Bytes(found->entry()) : Bytes();
+}
+
+/// Whether the message is not to be sent: this node is told yes in the other's name.
+bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) {
+    const auto* read = std::get_if<wire::SerialRead>(&message);
+    const auto* write = std::get_if<wire::SerialWrite>(&message);
+    if (read == nullptr && write == nullptr) return false;
+    const bool reads_entry = read != nullptr && read->wants != wire::SerialRead::Wants::promise;
+    const Sabotage bug = recipe_.sabotage;
+    if (reads_entry && (bug == Sabotage::show_minority || bug == Sabotage::show_majority))
+        serial_reads_.try_emplace(read->ref.value, SerialReading{stored_under(read->key)});
+    const bool pretends = (bug == Sabotage::answer_alone && read != nullptr && !reads_entry) ||
+                          (bug == Sabotage::read_nothing_first && reads_entry) ||
+                          (bug == Sabotage::write_one_side && write != nullptr && is_next_owner(to.node, write->key)) ||
+                          (bug == Sabotage::show_one_side && reads_entry && is_next_owner(to.node, read->key));
+    if (!pretends) return false;
+    later(Duration{0}, [this, node = to.node, ref = read != nullptr ? read->ref : write->ref] {
+        wire::Message yes = wire::SerialVote{ref, {}, 0, true, {}, true, true};
+        step(port::Heard{wire::Sender{node, 0}, port::Channel::link, &yes});
+    });
+    return true;
+}
+
+/// Whether the node is not to hear the message.
+bool Machine::bend_serial(NodeId from, wire::Message& message) {
+    const Sabotage bug = recipe_.sabotage;
+    if (auto* read = std::get_if<wire::SerialRead>(&message)) {
+        if (bug == Sabotage::show_unsynced && read->wants == wire::SerialRead::Wants::synced_entry)
+            read->wants = wire::SerialRead::Wants::entry;
+        if (bug != Sabotage::read_without_promise || read->wants == wire::SerialRead::Wants::promise ||
+            read->term != agreed().epoch() || gaps_milli() != 0)
+            return false;
+        const Bytes entry = stored_under(read->key);
+        const bool same = read->digest == (entry.empty() ? 0 : kit::hash64(entry));
+        send(port::Peer{from, {}}, port::Channel::link, wire::SerialVote{read->ref, {}, 0, same, entry, true, false});
+        end_turn_soon();
+        return true;
+    }
+    auto* vote = std::get_if<wire::SerialVote>(&message);
+    if (vote == nullptr || !vote->fault.none()) return false;
+    if (bug == Sabotage::show_unsynced) vote->synced = true;
+    if (bug == Sabotage::count_gap) vote->complete = true;
+    const auto reading = serial_reads_.find(vote->ref.value);
+    if (reading == serial_reads_.end()) return false;
+    reading->second.is_shared = reading->second.is_shared || vote->same;
+    const auto own = kit::open_serial(reading->second.own), theirs = kit::open_serial(vote->entry);
+    const bool is_behind = own && (!theirs || kit::is_earlier(*theirs, *own));
+    if (bug == Sabotage::show_minority ? is_behind : reading->second.is_shared) vote->same = vote->synced = true;
+    return false;
+}
+
+void Machine::forget_promises() {
+    ledger::State state = ledger_->state();
+    state.round_lease = 0;
+    if (!ledger_->store_now(state)) std::abort();
+}
+
+}  // namespace ashlar::sim

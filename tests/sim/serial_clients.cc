@@ -1,0 +1,224 @@
+#include "serial_clients.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+
+#include "kit/text.h"
+
+namespace ashlar::sim {
+namespace {
+
+constexpr std::size_t abandoned_max = 6;
+
+template <class T, std::size_t N>
+T any_of_these(SeededRandom& random, const T (&these)[N]) {
+    return these[random.below(N)];
+}
+
+}  // namespace
+
+SerialClients::SerialClients(Town& town, std::uint64_t seed, std::function<void(std::size_t)> after_answer)
+    : town_(town), random_(seed), after_answer_(std::move(after_answer)), hot_(1 + random_.below(3)), cold_(12) {
+    think_ = milliseconds(any_of_these(random_, {100, 300, 600}));
+    patience_ = milliseconds(any_of_these(random_, {100, 500, 1'500}));
+    gets_ = any_of_these(random_, {20u, 50u, 80u});
+    removes_ = any_of_these(random_, {0u, 20u, 50u});
+    with_ttl_ = any_of_these(random_, {0u, 0u, 30u});
+    held_up_ = any_of_these(random_, {0u, 5u, 20u});
+    abandons_ = any_of_these(random_, {0u, 10u, 60u});
+}
+
+Duration SerialClients::up_to(Duration most) {
+    return Duration{static_cast<std::int64_t>(1 + random_.below(static_cast<std::uint64_t>(most.us)))};
+}
+
+void SerialClients::live() {
+    for (std::size_t client = 0; client < 6; ++client) rest(client % town_.machines.size());
+}
+
+void SerialClients::rest(std::size_t home) {
+    town_.agenda.in(up_to(random_.one_in(3) ? milliseconds(5) : think_), [this, home] { act(home); });
+}
+
+/// A key whose history is full gives way to a new one.
+SerialClients::Key& SerialClients::pick_key() {
+    std::vector<Key*>& among = random_.one_in(4) ? cold_ : hot_;
+    Key*& key = among[random_.below(among.size())];
+    if (key == nullptr || key->calls + 1 == SerialHistory::calls_max || key->abandoned >= abandoned_max) {
+        key = &keys_.emplace_back();
+        key->name = kit::text(std::string(1, static_cast<char>('a' + random_.below(26))), "-seat-", keys_.size());
+    }
+    ++key->calls;
+    return *key;
+}
+
+void SerialClients::act(std::size_t home) {
+    if (town_.closed) return;
+    ++town_.acted;
+    const auto effort = std::make_shared<Effort>();
+    effort->home = home;
+    effort->key = &pick_key();
+    effort->call.begin = town_.agenda.now();
+    effort->order.table = table;
+    effort->order.item.key = effort->key->name;
+    effort->order.timeout = random_.one_in(10) ? up_to(milliseconds(20)) : seconds(2);
+    if (random_.below(100) < gets_) return attempt(effort);
+    draw_write(*effort);
+    writes_.push_back(effort);
+    if (random_.below(100) >= held_up_) return attempt(effort);
+    // Whatever it is answered, the history says what the later tries were.
+    const Duration late = up_to(random_.one_in(2) ? seconds(1) : seconds(40));
+    town_.agenda.in(late, [this, order = effort->order] {
+        town_.machines[random_.below(town_.machines.size())]->send(order, [](const OwnedAnswer&) {});
+    });
+    effort->is_in_doubt = true;
+    try_again(effort);
+}
+
+void SerialClients::draw_write(Effort& effort) {
+    OwnedOrder& order = effort.order;
+    const Key& key = *effort.key;
+    const bool removes = random_.below(100) < removes_;
+    effort.call.writes = true;
+    effort.call.value = removes ? 0 : ++values_;
+    order.call = removes ? port::Call::remove : port::Call::put;
+    if (!removes) order.item.value = kit::text(effort.call.value);
+    if (!removes && random_.below(100) < with_ttl_) {
+        order.item.has_ttl = true;
+        order.item.ttl = up_to(seconds(3));
+        effort.key->history.expires(effort.call.value);
+    }
+    const bool creates = !removes && random_.one_in(4);
+    if (creates || (!key.context.empty() && !random_.one_in(3))) {
+        effort.call.finds = SerialCall::Finds::expected;
+        effort.call.expected = creates ? 0 : key.value;
+        order.item.has_context = true;
+        if (!creates) order.item.context = key.context;
+        if (creates || (!removes && random_.one_in(2))) order.call = port::Call::put_if;
+    }
+    // By the clock of the client's machine.
+    const auto ms = static_cast<std::uint64_t>(town_.machines[effort.home]->wall().us / 1000);
+    for (std::size_t i = 0; i < order.request.bytes.size(); ++i)
+        order.request.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random_.next());
+}
+
+void SerialClients::attempt(const Shared& effort) {
+    OwnedOrder order = effort->order;
+    order.repeated = effort->is_in_doubt;
+    if (effort->settles) {
+        order.call = port::Call::settle;
+        order.item = OwnedItem{order.item.key, {}, {}};
+    }
+    const std::size_t count = town_.machines.size();
+    std::size_t place = effort->tries == 0 && !random_.one_in(5) ? effort->home : random_.below(count);
+    if (town_.behind && random_.one_in(2)) place = *town_.behind;
+    const std::uint32_t number = ++effort->tries;
+    town_.trace.note(town_.agenda.now(), "seats: ", order.item.key, " call ", static_cast<int>(order.call), " value ",
+                     effort->call.value, " expects ", effort->call.expected, " try ", number, " at n", place);
+    town_.machines[place]->send(order, [this, effort, number, place](const OwnedAnswer& answer) {
+        if (effort->is_over || effort->tries != number) return;
+        take(effort, answer);
+        if (answer.kind == OwnedAnswer::Kind::reply) after_answer_(place);
+    });
+    town_.agenda.in(patience_, [this, effort, number] {
+        if (effort->is_over || effort->tries != number) return;
+        effort->is_in_doubt = effort->call.writes;
+        try_again(effort);
+    });
+}
+
+void SerialClients::try_again(const Shared& effort) {
+    if (!effort->is_in_doubt) return end(effort, false);
+    if (effort->tries >= 40 || random_.below(100) < abandons_) {
+        ++effort->key->abandoned;
+        return end(effort, true);
+    }
+    effort->settles = effort->settles || random_.one_in(4);
+    effort->order.timeout = seconds(2);
+    ++effort->tries;  // what comes late of the one before is not looked at
+    town_.agenda.in(up_to(random_.one_in(2) ? milliseconds(10) : milliseconds(400)), [this, effort] {
+        if (!effort->is_over) attempt(effort);
+    });
+}
+
+void SerialClients::take(const Shared& effort, const OwnedAnswer& answer) {
+    const bool failed = answer.kind == OwnedAnswer::Kind::failure;
+    const bool is_conflict = failed && answer.failure.error.code == Code::conflict;
+    if (answer.kind != OwnedAnswer::Kind::reply && !is_conflict) {
+        const bool may_be = answer.kind == OwnedAnswer::Kind::lost || (failed && answer.failure.may_have_landed);
+        effort->is_in_doubt = effort->is_in_doubt || (effort->call.writes && may_be);
+        return try_again(effort);
+    }
+    effort->call.end = town_.agenda.now();
+    if (!effort->call.writes) {
+        if (is_conflict) town_.complain("a read of a serial table fails with a conflict");
+        take_read(*effort->key, effort->call, answer);
+        return end(effort, false);
+    }
+    if (answer.stored) {
+        take_stored(*effort, answer);
+        return end(effort, true);
+    }
+    town_.trace.note(town_.agenda.now(), "seats: ", effort->key->name, " refuses ", effort->call.value);
+    if (effort->settles) return end(effort, false);
+    if (effort->call.finds != SerialCall::Finds::expected) town_.complain("a write without a condition is refused");
+    effort->call.finds = SerialCall::Finds::another;
+    effort->call.writes = false;
+    end(effort, true);
+}
+
+void SerialClients::take_read(Key& key, SerialCall call, const OwnedAnswer& answer) {
+    call.finds = SerialCall::Finds::expected;
+    if (answer.item.values.size() > 1) town_.complain("a key of a serial table has siblings");
+    if (!answer.item.values.empty()) {
+        call.expected = std::strtoull(answer.item.values.front().c_str(), nullptr, 10);
+        if (!key.history.note_token(call.expected, answer.written.us))
+            town_.complain(kit::text("twice: value ", call.expected, " of ", key.name, " has two tokens"));
+    }
+    town_.trace.note(town_.agenda.now(), "seats: ", key.name, " shows ", call.expected);
+    key.value = call.expected;
+    key.context = answer.item.context;
+    key.history.add(call);
+}
+
+void SerialClients::take_stored(Effort& effort, const OwnedAnswer& answer) {
+    ++acked_;
+    Key& key = *effort.key;
+    SerialCall& call = effort.call;
+    town_.trace.note(town_.agenda.now(), "seats: ", key.name, " stores ", call.value, " token ", answer.written.us);
+    if (call.value != 0 && !key.history.note_token(call.value, answer.written.us))
+        town_.complain(kit::text("twice: value ", call.value, " of ", key.name, " has two tokens"));
+    if (call.value == 0 && !effort.settles && call.finds == SerialCall::Finds::anything)
+        call.finds = answer.found ? SerialCall::Finds::another : SerialCall::Finds::expected;
+    key.value = call.value;
+    key.context = answer.item.context;
+}
+
+void SerialClients::end(const Shared& effort, bool counts) {
+    effort->is_over = true;
+    if (counts) effort->key->history.add(effort->call);
+    rest(effort->home);
+}
+
+void SerialClients::judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask) {
+    for (Key& key : keys_) {
+        OwnedOrder order;
+        order.table = table;
+        order.item.key = key.name;
+        SerialCall call{town_.agenda.now()};
+        const OwnedAnswer answer = ask(order);
+        if (answer.kind != OwnedAnswer::Kind::reply)
+            return town_.complain("a serial table is not read after the faults have ended: " +
+                                  answer.failure.error.detail);
+        call.end = town_.agenda.now();
+        take_read(key, call, answer);
+    }
+    for (const Shared& effort : writes_)
+        if (!effort->is_over) end(effort, true);
+    for (Key& key : keys_)
+        if (const std::string fault = key.history.fault(); !fault.empty())
+            return town_.complain(kit::text("no order explains what clients were told of ", key.name, ": ", fault));
+}
+
+}  // namespace ashlar::sim

@@ -1,0 +1,74 @@
+// Clients of a serial table: they read, write and remove a few keys, repeat or settle what has no answer, and keep the
+// history of each key. Some first tries are held up on their way, and arrive long after their request has ended.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+
+#include "client.h"
+#include "serial_history.h"
+
+namespace ashlar::sim {
+
+class SerialClients {
+public:
+    static constexpr const char* table = "seats";
+
+    /// `after_answer` gets the machine that has just answered: the worst moment for a fault.
+    SerialClients(Town& town, std::uint64_t seed, std::function<void(std::size_t)> after_answer);
+    /// The table is there.
+    void live();
+    /// Reads each key a last time, by `ask`, and judges all histories.
+    void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
+    std::uint64_t acked() const { return acked_; }
+    std::uint64_t keys() const { return keys_.size(); }
+
+private:
+    struct Key {
+        std::string name;
+        SerialHistory history;
+        std::size_t calls = 0;
+        std::size_t abandoned = 0;  ///< writes of which nobody knows the outcome: each doubles the search
+        // What some client has seen of it last.
+        std::uint64_t value = 0;
+        Bytes context;
+    };
+    /// One call, through all its tries.
+    struct Effort {
+        std::size_t home = 0;
+        Key* key = nullptr;
+        OwnedOrder order;
+        SerialCall call;
+        std::uint32_t tries = 0;
+        bool is_in_doubt = false;  ///< a try may have been made, or may yet
+        bool settles = false;
+        bool is_over = false;
+    };
+    using Shared = std::shared_ptr<Effort>;
+
+    Key& pick_key();
+    void rest(std::size_t home);
+    void act(std::size_t home);
+    void draw_write(Effort& effort);
+    void attempt(const Shared& effort);
+    void take(const Shared& effort, const OwnedAnswer& answer);
+    void try_again(const Shared& effort);
+    void take_read(Key& key, SerialCall call, const OwnedAnswer& answer);
+    void take_stored(Effort& effort, const OwnedAnswer& answer);
+    void end(const Shared& effort, bool counts);
+    Duration up_to(Duration most);
+
+    Town& town_;
+    SeededRandom random_;
+    std::function<void(std::size_t)> after_answer_;
+    std::deque<Key> keys_;
+    std::vector<Key*> hot_, cold_;
+    std::vector<Shared> writes_;
+    std::uint64_t values_ = 0, acked_ = 0;
+    // Drawn for the seed; of 100.
+    Duration think_, patience_;
+    std::uint64_t gets_, removes_, with_ttl_, held_up_, abandons_;
+};
+
+}  // namespace ashlar::sim
