@@ -2,6 +2,7 @@ package ashlar
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"net"
 	"os"
@@ -18,6 +19,7 @@ const (
 // NewTable says how CreateTable makes a table.
 type NewTable struct {
 	Resolver string // "crdt": values that merge. Else that of the nodes
+	GroupBy  string // "/": what stands before it places a key
 	Replicas int
 	TTL      TTL    // of its values; 0: for ever
 	Admin    string // the nodes' ports for operators: "n1:7312,n2:7312". Else ASHLAR_ADMIN, else port 7312 of the nodes
@@ -98,21 +100,51 @@ func (c *caller) createTable(l *limit, port *node, name string, how NewTable) (b
 		return nil, false, why
 	}
 	defer made.Close()
-	made.out.begin("create_table", made.next())
-	made.out.text(createTableRequestName, name)
-	made.out.i32(createTableRequestReplicas, how.Replicas)
-	if how.Resolver != "" {
-		made.out.text(createTableRequestResolver, how.Resolver)
-	}
-	if how.TTL > 0 {
-		made.out.i64(createTableRequestTtlS, int64(math.Ceil(time.Duration(how.TTL).Seconds())))
-	}
+	timeoutAt := how.write(&made.out, made.next(), name)
 	if left := int(l.left() / time.Millisecond); left > 0 {
-		made.out.i32(createTableRequestTimeoutMs, left)
+		made.out.i32(timeoutAt, left)
 	}
 	made.out.end()
 	bad, err = made.ask(l.ctx, l.end, (*reader).rest)
 	return bad, true, err
+}
+
+// write begins the request, and gives the number of the field for its time. Only set_table knows groups, and only create_table is known
+// to all nodes.
+func (how NewTable) write(w *writer, number int32, name string) int {
+	seconds := int64(math.Ceil(time.Duration(how.TTL).Seconds()))
+	if how.GroupBy == "" {
+		w.begin("create_table", number)
+		w.text(createTableRequestName, name)
+		w.i32(createTableRequestReplicas, how.Replicas)
+		if how.Resolver != "" {
+			w.text(createTableRequestResolver, how.Resolver)
+		}
+		if seconds > 0 {
+			w.i64(createTableRequestTtlS, seconds)
+		}
+		return createTableRequestTimeoutMs
+	}
+	settings := [][2]string{{"group-by", how.GroupBy}}
+	if how.Resolver != "" {
+		settings = append(settings, [2]string{"resolver", how.Resolver})
+	}
+	if how.Replicas != 0 {
+		settings = append(settings, [2]string{"replicas", fmt.Sprint(how.Replicas)})
+	}
+	if seconds > 0 {
+		settings = append(settings, [2]string{"ttl", fmt.Sprint(seconds, "s")})
+	}
+	w.begin("set_table", number)
+	w.text(setTableRequestName, name)
+	w.list(setTableRequestSettings, typeStruct, len(settings))
+	for _, one := range settings {
+		w.text(factName, one[0])
+		w.text(factText, one[1])
+		w.stop()
+	}
+	w.flag(setTableRequestCreate)
+	return setTableRequestTimeoutMs
 }
 
 // isNew tells whether the program has just made the table: a node that does not know it will hear of it soon.

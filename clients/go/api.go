@@ -39,10 +39,14 @@ const (
 	createTableRequestTtlS      = 6
 	createTableRequestTimeoutMs = 9
 
+	factName = 1
+	factText = 2
+
 	getRequestTable         = 1
 	getRequestKey           = 2
 	getRequestOptions       = 3
 	getRequestWithoutValues = 4
+	getRequestTouchS        = 5
 
 	getResponseValues     = 2
 	getResponseContext    = 3
@@ -140,6 +144,10 @@ const (
 	ringResponseMembers     = 4
 	ringResponseClaims      = 5
 	ringResponseAddresses   = 6
+	ringResponseTables      = 7
+
+	ringTableName    = 1
+	ringTableGroupBy = 2
 
 	scanEntryKey     = 1
 	scanEntryValues  = 2
@@ -148,12 +156,20 @@ const (
 	scanRequestPage     = 2
 	scanRequestLimit    = 3
 	scanRequestPrefix   = 4
+	scanRequestReverse  = 5
 	scanRequestKeysOnly = 6
 	scanRequestOptions  = 7
+	scanRequestFromKey  = 8
+	scanRequestToKey    = 9
 
 	scanResponseEntries  = 2
 	scanResponsePage     = 3
 	scanResponseAchieved = 4
+
+	setTableRequestName      = 1
+	setTableRequestSettings  = 2
+	setTableRequestCreate    = 3
+	setTableRequestTimeoutMs = 5
 
 	storeErrorErrorCode     = 1
 	storeErrorDetail        = 2

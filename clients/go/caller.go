@@ -28,8 +28,9 @@ const tableField, keyField = getRequestTable, getRequestKey
 type request struct {
 	call, table string
 	key         string
-	routed      bool // by its key: it is one for one key
-	options     int  // number of the field for RequestOptions
+	routed      bool                       // by its key: it is one for one key
+	group       func(*ring) (string, bool) // by which one without a key is routed
+	options     int                        // number of the field for RequestOptions
 	level       Consistency
 	fields      func(w *writer, h *hello) // those before it, but for table and key
 	after       func(w *writer)           // those behind it
@@ -266,7 +267,7 @@ func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
 		}
 		return false
 	}
-	if place, known := ring.place(q.key); q.routed && known {
+	if place, known := ring.placeOf(q); known {
 		if owner := ring.walk(place, fit); owner != nil {
 			return owner
 		}

@@ -164,3 +164,22 @@ func ExampleMap_Together() {
 	fmt.Println(all.Registers["name"], all.Sets["tags"])
 	// Output: Ann [blue new]
 }
+
+func ExampleTable_Page() {
+	ctx := context.Background()
+	store, _ := ashlar.Open("memory://page")
+	store.CreateTable(ctx, "orders", ashlar.NewTable{GroupBy: "/"})
+	orders := ashlar.Text(store.Table("orders"))
+	orders.PutMany(ctx, map[string]string{"ann/2026-01": "tea", "ann/2026-02": "milk", "ann/2026-03": "eggs"})
+
+	newest := ashlar.Range{Prefix: "ann/", Reverse: true, Limit: 2}
+	first, next, _ := orders.Page(ctx, newest, "")
+	second, _, _ := orders.Page(ctx, newest, next)
+	fmt.Println(first[0].Value, first[1].Value, second[0].Value)
+	fmt.Println(orders.Count(ctx, ashlar.Range{From: "ann/2026-02", To: "ann/2026-07"}))
+	fmt.Println(orders.RemoveAll(ctx, ashlar.Range{Prefix: "ann/"}))
+	// Output:
+	// eggs milk tea
+	// 2 <nil>
+	// 3 <nil>
+}

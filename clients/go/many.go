@@ -73,6 +73,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 	}
 	for pause := firstPause; ; {
 		q := &request{call: call, table: t.name, options: options, level: t.level, write: id != nil, id: id, overwrites: items[0].overwrites}
+		q.group = func(r *ring) (string, bool) { return r.groupOfAll(t.name, items) }
 		q.fields = func(w *writer, h *hello) {
 			if out == nil {
 				out = make([]found, h.fitting(items))
@@ -318,94 +319,3 @@ func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, e
 	}
 	return count, summary(failed, len(wanted))
 }
-
-// Scanner goes through a table: see Scan.
-type Scanner[T any] struct {
-	table  *Table[T]
-	prefix string
-	keys   bool // alone
-	page   []byte
-	ready  []found
-	last   bool
-	entry  *Entry[T]
-	err    error
-}
-
-// Scan gives all entries, or those whose keys begin with the prefix, in no order that means something.
-//
-//	scan := carts.Scan("a")
-//	for scan.Next(ctx) {
-//		fmt.Println(scan.Entry().Key)
-//	}
-//	return scan.Err()
-func (t *Table[T]) Scan(prefix string) *Scanner[T] { return &Scanner[T]{table: t, prefix: prefix} }
-
-// Next goes on to the next entry; false at the end, or after an error. At ErrSiblings the entry is there, and Next goes on behind it.
-func (s *Scanner[T]) Next(ctx context.Context) bool {
-	if s.err != nil && !errors.Is(s.err, ErrSiblings) {
-		return false
-	}
-	s.entry, s.err = nil, nil
-	for len(s.ready) == 0 {
-		if s.last {
-			return false
-		}
-		if s.err = s.fetch(ctx); s.err != nil {
-			return false
-		}
-	}
-	next := s.ready[0]
-	s.ready = s.ready[1:]
-	s.entry, s.err = s.table.entry(string(next.key), next)
-	return s.err == nil
-}
-
-func (s *Scanner[T]) fetch(ctx context.Context) (err error) {
-	defer s.table.caller.begin(&ctx, "Scan", s.table.name).end(&err)
-	l, err := s.table.caller.limit(ctx)
-	if err != nil {
-		return err
-	}
-	out, _, err := s.table.caller.send(l, &request{call: "scan", table: s.table.name, options: scanRequestOptions, level: s.table.level,
-		fields: func(w *writer, _ *hello) {
-			if s.page != nil {
-				w.bytes(scanRequestPage, s.page)
-			}
-			w.i32(scanRequestLimit, 0)
-			if s.prefix != "" {
-				w.text(scanRequestPrefix, s.prefix)
-			}
-			if s.keys {
-				w.flag(scanRequestKeysOnly)
-			}
-		}})
-	if err == nil {
-		s.ready, s.page, s.last = out.items, out.page, out.page == nil
-	}
-	return err
-}
-
-// Entry is the one that Next has found.
-func (s *Scanner[T]) Entry() *Entry[T] { return s.entry }
-
-// Err tells why Next was false; nil: the scan is complete.
-func (s *Scanner[T]) Err() error { return s.err }
-
-// KeyScanner goes through the keys of a table: see Keys.
-type KeyScanner struct{ scan *Scanner[[]byte] }
-
-// Keys is a Scan for the keys alone: their values stay where they are.
-func (t *Table[T]) Keys(prefix string) *KeyScanner {
-	same := func(value []byte) ([]byte, error) { return value, nil }
-	bare := &Table[[]byte]{caller: t.caller, name: t.name, level: t.level, encode: same, decode: same, latest: true}
-	return &KeyScanner{&Scanner[[]byte]{table: bare, prefix: prefix, keys: true}}
-}
-
-// Next goes on to the next key; false at the end, or after an error.
-func (s *KeyScanner) Next(ctx context.Context) bool { return s.scan.Next(ctx) }
-
-// Key is the one that Next has found.
-func (s *KeyScanner) Key() string { return s.scan.entry.Key }
-
-// Err tells why Next was false; nil: these were all.
-func (s *KeyScanner) Err() error { return s.scan.err }

@@ -3,7 +3,6 @@ package ashlar
 import (
 	"bytes"
 	"encoding/binary"
-	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -83,9 +82,10 @@ func (c *memoryCell) found(withoutValues bool) (all []version) {
 }
 
 type memoryTable struct {
-	resolver string
-	ttl      int64
-	cells    map[string]*memoryCell
+	resolver  string
+	separator string
+	ttl       int64
+	cells     map[string]*memoryCell
 }
 
 func (t *memoryTable) cell(key string) *memoryCell {
@@ -93,6 +93,19 @@ func (t *memoryTable) cell(key string) *memoryCell {
 		t.cells[key] = &memoryCell{}
 	}
 	return t.cells[key]
+}
+
+func (t *memoryTable) touch(cell *memoryCell, life int64) error {
+	if t.resolver == crdt {
+		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a table with the resolver " + t.resolver + " takes no touch"}
+	}
+	now := time.Now().UnixMicro()
+	for at, one := range cell.alive() {
+		if one.expires > 0 && one.expires < now+life {
+			cell.versions[at].expires = now + int64(spare*float64(life))
+		}
+	}
+	return nil
 }
 
 // memory is all that the stores of one address share.
@@ -131,8 +144,12 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	if m.tables[name] != nil {
 		return false, nil
 	}
+	separator, err := separatorOf(how.GroupBy)
+	if err != nil {
+		return false, err
+	}
 	life, err := lifeOf(ofTheTable, []TTL{how.TTL})
-	m.tables[name] = &memoryTable{resolver: how.Resolver, ttl: life.seconds, cells: map[string]*memoryCell{}}
+	m.tables[name] = &memoryTable{resolver: how.Resolver, separator: separator, ttl: life.seconds, cells: map[string]*memoryCell{}}
 	return err == nil, err
 }
 
@@ -167,6 +184,8 @@ func (r *reader) fields() map[int]any {
 		switch r.kind {
 		case typeBool:
 			out[id] = r.flag()
+		case typeI32:
+			out[id] = r.i32()
 		case typeI64:
 			out[id] = r.i64()
 		case typeString:
@@ -238,6 +257,9 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 	cell := t.cell(string(key))
 	switch call {
 	case "get":
+		if seconds, is := wanted[getRequestTouchS].(int64); is {
+			err = t.touch(cell, seconds*1e6)
+		}
 		out.versions = cell.found(wanted[getRequestWithoutValues] == true)
 		out.context, out.wins = cell.context(0), t.resolver == latestWins
 	case "put":
@@ -329,17 +351,4 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 	}
 	out.context = cell.context(0)
 	return out, nil
-}
-
-// scan gives all at once, in no order that means something, as on nodes.
-func (t *memoryTable) scan(wanted map[int]any) (out found) {
-	prefix, _ := wanted[scanRequestPrefix].([]byte)
-	for key, cell := range t.cells {
-		if strings.HasPrefix(key, string(prefix)) && len(cell.alive()) > 0 {
-			versions := cell.found(wanted[scanRequestKeysOnly] == true)
-			out.items = append(out.items, found{key: []byte(key), versions: versions, context: cell.context(0)})
-		}
-	}
-	sort.Slice(out.items, func(a, b int) bool { return bytes.Compare(out.items[a].key, out.items[b].key) > 0 })
-	return out
 }

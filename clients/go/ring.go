@@ -15,8 +15,9 @@ type ring struct {
 	datacentre       string // whose nodes are asked first
 	claims           []claim
 	members          []member
-	nodes            []*node // the members, then those that only the program named
-	whole            bool    // all that the node told could be read; else it is to be asked again
+	tables           map[string]ringTable // those that are not as usual
+	nodes            []*node              // the members, then those that only the program named
+	whole            bool                 // all that the node told could be read; else it is to be asked again
 }
 
 // has tells whether the node is a member.
@@ -111,8 +112,13 @@ type member struct {
 	node                    *node
 }
 
+type ringTable struct {
+	separator string // of its groups; empty: it has none
+}
+
 // ring reads a RingResponse.
 func (r *reader) ring() (out ring) {
+	out.tables = map[string]ringTable{}
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
 		case ringResponseEpoch:
@@ -125,11 +131,30 @@ func (r *reader) ring() (out ring) {
 			r.structs(func() { out.claims = append(out.claims, r.claim()) })
 		case ringResponseAddresses:
 			out.addresses = r.i64()
+		case ringResponseTables:
+			r.structs(func() {
+				name, table := r.table()
+				out.tables[name] = table
+			})
 		default:
 			r.skip()
 		}
 	}
 	return out
+}
+
+func (r *reader) table() (name string, t ringTable) {
+	for id := r.field(); id != 0; id = r.field() {
+		switch id {
+		case ringTableName:
+			name = r.text()
+		case ringTableGroupBy:
+			t.separator = r.text()
+		default:
+			r.skip()
+		}
+	}
+	return name, t
 }
 
 func (r *reader) member() (m member) {
@@ -167,6 +192,39 @@ func (r *reader) claim() (c claim) {
 		c.owner = -1
 	}
 	return c
+}
+
+// groupOf gives what places a key. True: that places all keys which begin so, too.
+func (r *ring) groupOf(table, key string) (string, bool) {
+	if at := strings.Index(key, r.tables[table].separator); at > 0 {
+		return key[:at], true
+	}
+	return key, false
+}
+
+// groupOfAll gives what places all the items, if they are of one group.
+func (r *ring) groupOfAll(table string, items []item) (string, bool) {
+	first, _ := r.groupOf(table, items[0].key)
+	for _, one := range items {
+		if group, _ := r.groupOf(table, one.key); group != first {
+			return "", false
+		}
+	}
+	return first, r.tables[table].separator != ""
+}
+
+// placeOf gives the claim that holds the keys of a request, unless any node serves it.
+func (r *ring) placeOf(q *request) (int, bool) {
+	if q.routed {
+		group, _ := r.groupOf(q.table, q.key)
+		return r.place(group)
+	}
+	if q.group != nil {
+		if group, is := q.group(r); is {
+			return r.place(group)
+		}
+	}
+	return 0, false
 }
 
 // place gives the claim that holds the key, unless any node serves it.

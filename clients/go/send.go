@@ -161,7 +161,7 @@ func (s *sending) hopeless(bad *setback) string {
 		return "the node refused"
 	}
 	if s.isBound() {
-		if _, known := s.ring.Load().place(s.q.key); !known {
+		if _, known := s.ring.Load().placeOf(s.q); !known {
 			return "no node is sure to know the change again"
 		}
 	}

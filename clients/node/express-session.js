@@ -4,15 +4,14 @@
 // ended leaves a mark, which counts more than whatever a request writes that has begun before it: it never comes back.
 
 const { AshlarError } = require('./lib/errors.js')
+const { SPARE } = require('./lib/expiry.js')
 const { connect } = require('./lib/store.js')
 
 /** @typedef {[number, any] | [number]} Told when the key was written, in microseconds, and its value; none: it was removed */
 /** @typedef {{ life: number, ended?: true, keys?: { [name: string]: Told } }} Kept its time to live in milliseconds, and the session */
-/** @typedef {{ parts: Map<string, string>, until: number }} Loaded what a request has seen, as JSON, and when that ends */
+/** @typedef {{ parts: Map<string, string>, until: number, life: number }} Loaded what a request has seen, as JSON, when that ends, and the life it was given */
 
 const DAY_MS = 86_400_000
-/** A request that changes nothing writes only once less than the session's own time is left. */
-const SPARE = 1.25
 /** For a write that is under way while the session ends. */
 const MARGIN_MS = 120_000
 /** A call ends long before: nobody writes then what he read before a key was removed. */
@@ -63,9 +62,9 @@ function sessionStore(session, options = {}) {
   /** @param {any} data */
   const lifeOf = data => Math.max(data?.cookie?.originalMaxAge ?? ttlMs, 1000)
 
-  /** @param {string} id */
-  async function read(id) {
-    const entry = await table.get(id)
+  /** @param {string} id @param {number} [touchMs] */
+  async function read(id, touchMs) {
+    const entry = await table.get(id, { touchMs })
     if (entry.siblings.length > 1 && entry.value.ended) {
       // The mark lives as long as what was written beside it. If this fails, the next one who reads it does it.
       await table.save(entry).catch(unlessOurs)
@@ -85,7 +84,7 @@ function sessionStore(session, options = {}) {
     if (!value?.keys) return null
     const data = Object.fromEntries(Object.entries(value.keys).filter(([, told]) => told.length > 1).map(([key, told]) => [key, told[1]]))
     if (data.cookie?.originalMaxAge) data.cookie.expires = expires?.toISOString() // requests since then have moved it
-    loaded.set(data, { parts: partsOf(data), until: expires?.getTime() ?? Infinity })
+    loaded.set(data, { parts: partsOf(data), until: expires?.getTime() ?? Infinity, life: value.life })
     return data
   }
 
@@ -94,7 +93,7 @@ function sessionStore(session, options = {}) {
     const was = loaded.get(data)
     const now = partsOf(data)
     const life = lifeOf(data)
-    if (was && same(now, was.parts) && was.until - Date.now() >= life) return
+    if (was && same(now, was.parts) && (was.until - Date.now() >= life || was.life === life)) return touch(id, data)
     const entry = await read(id)
     const there = entry.value
     if (was ? !there?.keys : there?.ended) return // somebody has logged out meanwhile
@@ -108,7 +107,7 @@ function sessionStore(session, options = {}) {
     for (const [key, value] of now) if (was?.parts.get(key) !== value) keys.set(key, [stamp, JSON.parse(value)])
     if (data.cookie) keys.set('cookie', [stamp, data.cookie])
     await write(id, entry, { life, keys: Object.fromEntries(keys) })
-    loaded.set(data, { parts: now, until: Date.now() + life * SPARE })
+    loaded.set(data, { parts: now, until: Date.now() + life * SPARE, life })
   }
 
   /** @param {string} id @param {any} entry @param {Kept} value */
@@ -122,7 +121,9 @@ function sessionStore(session, options = {}) {
   /** @param {string} id @param {any} data */
   async function touch(id, data) {
     const life = lifeOf(data)
-    if ((loaded.get(data)?.until ?? 0) - Date.now() >= life) return
+    const was = loaded.get(data)
+    if ((was?.until ?? 0) - Date.now() >= life) return
+    if (was && was.life >= life) return void await read(id, life) // a longer one must stand in the record: a mark goes by that
     const entry = await read(id)
     if (entry.value?.keys && (entry.expires?.getTime() ?? Infinity) - Date.now() < life) await write(id, entry, { ...entry.value, life })
   }

@@ -30,6 +30,31 @@ export interface WriteOptions extends CallOptions {
   ttl?: number | undefined
 }
 
+export interface GetOptions extends CallOptions {
+  /** Milliseconds that what is found shall live at least, from now on; in whole seconds. */
+  touchMs?: number | undefined
+}
+
+/** Which keys: those that begin with `prefix`, from `from` on and below `to`. The timeout is for each page that a node sends. */
+export interface RangeOptions extends CallOptions {
+  prefix?: Key | undefined
+  from?: Key | undefined
+  to?: Key | undefined
+}
+
+/** The keys of one group come in the order of their bytes. */
+export interface ListOptions extends RangeOptions {
+  reverse?: boolean | undefined
+  /** So many entries at most. */
+  limit?: number | undefined
+}
+
+export interface Page<T> {
+  entries: StoreEntry<T>[]
+  /** For the `after` of the page behind this one, fit for a URL. Undefined: there is none. */
+  next: string | undefined
+}
+
 /** What was read under a key. It remembers which value that was, so that `save` replaces exactly that one. */
 export interface Entry<T> {
   /** As text; `keyBytes` has keys that are none. */
@@ -84,12 +109,18 @@ export interface Table<T, In = T> {
 
 /** A table with all its calls. */
 export interface StoreTable<T, In = T> extends Table<T, In> {
-  get(key: Key, options?: CallOptions): Promise<StoreEntry<T>>
+  get(key: Key, options?: GetOptions): Promise<StoreEntry<T>>
   update(key: Key, change: (value: T | undefined) => In | Promise<In>, options?: WriteOptions): Promise<StoreEntry<T>>
   getMany(keys: Iterable<Key>, options?: CallOptions): Promise<StoreEntry<T>[]>
-  scan(options?: CallOptions & { prefix?: Key | undefined }): AsyncGenerator<StoreEntry<T>, void, undefined>
+  scan(options?: ListOptions): AsyncGenerator<StoreEntry<T>, void, undefined>
   /** The keys alone: their values stay where they are. */
-  keys(options?: CallOptions & { prefix?: Key | undefined }): AsyncGenerator<string, void, undefined>
+  keys(options?: ListOptions): AsyncGenerator<string, void, undefined>
+  /** `limit` entries as `scan` finds them, fewer only at the end. `after`: the `next` of the page before, of the same list. */
+  page(options: ListOptions & { limit: number, after?: string | undefined }): Promise<Page<T>>
+  /** How many keys `scan` would find. It reads them all, without their values. */
+  count(options?: RangeOptions): Promise<number>
+  /** Removes what `scan` finds, and gives how many keys. What others write meanwhile stays. The timeout is for each key. */
+  removeAll(options: RangeOptions): Promise<number>
   /** Removes what is there, and gives under how many keys something was. The timeout is for each key. */
   removeMany(keys: Iterable<Key>, options?: CallOptions): Promise<number>
 }
@@ -195,6 +226,8 @@ export interface Store {
 export interface NewTableOptions {
   /** `'crdt'`: values that merge. Default: that of the nodes. */
   resolver?: string | undefined
+  /** `'/'`: what stands before it places a key. */
+  groupBy?: string | undefined
   replicas?: number | undefined
   /** Milliseconds that its values live, in whole seconds. */
   ttlMs?: number | undefined

@@ -35,7 +35,7 @@ def parse(text: str) -> tuple[dict[str, dict[int, Field]], dict[str, tuple[str, 
 
 STRUCTS, CALLS, CONSTANTS = parse(FILE.read_text())
 _structs, _calls, _ = parse(ADMIN.read_text().replace("ashlar.", ""))
-STRUCTS, CALLS = {**_structs, **STRUCTS}, {**CALLS, "create_table": _calls["create_table"]}
+STRUCTS, CALLS = {**_structs, **STRUCTS}, {**CALLS, **{name: _calls[name] for name in ("create_table", "set_table")}}
 
 
 def write(kind: str, value: Any) -> bytes:

@@ -39,7 +39,9 @@ UNUSED = {
     "PutItem.overwrite": "as in PutRequest",
     "PutItem.written_us": "as in PutRequest",
     "PutItem.expires_us": "put_many has one time to live for all",
-    "ScanRequest.reverse": "nobody has asked for it",
+    "RequestOptions.repeated": "for serial tables",
+    "PutIfRequest.only_serial": "as above",
+    **{"SettleRequest." + name: "as above" for name in ("table", "key", "request_id", "options")},
     "ExistsRequest.table": "get says whether there is a value",
     "ExistsRequest.key": "as above",
     "ExistsRequest.options": "as above",
@@ -84,6 +86,9 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
      t.MultiPutRequest("t", [t.PutItem(b"cup", b"tea", CONTEXT, ttl_s=60)], options(True)), None),
     ({"do": "scan", "prefix": "cu"}, "scan", t.ScanRequest("t", limit=0, prefix=b"cu", options=options()), [["cup", "tea"]]),
     ({"do": "keys", "prefix": "cu"}, "scan", t.ScanRequest("t", limit=0, prefix=b"cu", keys_only=True, options=options()), ["cup"]),
+    ({"do": "scan", "prefix": "cu", "from_key": "cub", "to_key": "cut", "reverse": True, "limit": 5}, "scan",
+     t.ScanRequest("t", limit=5, prefix=b"cu", reverse=True, options=options(), from_key=b"cub", to_key=b"cut"), [["cup", "tea"]]),
+    ({"do": "get", "key": "cup", "touch_s": 60}, "get", t.GetRequest("t", b"cup", options(), touch_s=60), ...),
     # What comes before a call: the suite puts `client` in the place of the library's name, and has a newer ring asked for.
     ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
@@ -91,7 +96,7 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
 # What the fields of an answer hold, by their names; the others get a value of their type. All are set, so those to come as well.
 ANSWERS: dict[str, Any] = {"status": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
                            "written_us": 1_700_000_000_000_000, "error_code": None, "detail": None, "retry_safe": None, "retry_after_ms": None,
-                           "may_have_landed": None, "page": None, "stored": True, "found": True,
+                           "may_have_landed": None, "page": None, "stored": True, "found": True, "group_by": b"/", "serial": False,
                            # The suite puts the node's own port there.
                            "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "first": "0" * 16, "owner": 0}
 

@@ -18,11 +18,13 @@ import cases_answers  # noqa: F401
 import cases_certificates  # noqa: F401
 import cases_connections  # noqa: F401
 import cases_frames  # noqa: F401
+import cases_groups  # noqa: F401
 import cases_manners  # noqa: F401
 import cases_repeats  # noqa: F401
 import cases_rights  # noqa: F401
 import cases_routing  # noqa: F401
 import cases_tables  # noqa: F401
+import cases_touch  # noqa: F401
 import cases_writes  # noqa: F401
 from trial import CASES, Case, run
 

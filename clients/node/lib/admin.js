@@ -1,9 +1,9 @@
 // The one call that goes to the port for operators: a program makes the tables that it needs.
 
 const api = require('./api.js')
-const { PASSING, cancelled } = require('./caller.js')
 const { Connection, Lost, whole } = require('./connection.js')
 const { CODES, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
+const { PASSING, cancelled } = require('./failure.js')
 const { Over } = require('./limit.js')
 const { refusalOf, Writer } = require('./wire.js')
 
@@ -15,7 +15,7 @@ const HEARD_MS = 10_000 // until every node must have heard of it
 
 /** @typedef {import('./caller.js').Caller} Caller */
 /** @typedef {import('./limit.js').Limit} Limit */
-/** @typedef {{ resolver?: string, replicas?: number, ttl?: number, admin?: string | string[], timeout?: number, signal?: AbortSignal }} TableFacts */
+/** @typedef {{ resolver?: string, groupBy?: string, replicas?: number, ttl?: number, admin?: string | string[], timeout?: number, signal?: AbortSignal }} TableFacts */
 
 /**
  * As given, else as the command `ashlar` finds them, else the usual port of the nodes.
@@ -29,12 +29,42 @@ function portsOf(given, nodes) {
 }
 
 /**
+ * Only set_table knows groups, and only create_table is known to all nodes.
+ * @param {Writer} writer
+ * @param {number} number of the call
+ * @param {string} name
+ * @param {TableFacts} facts
+ * @param {number} ms
+ */
+function write(writer, number, name, { resolver, groupBy, replicas = 0, ttl }, ms) {
+  if (groupBy) {
+    const settings = Object.entries({ 'group-by': groupBy, resolver, replicas, ttl: ttl && `${ttl}s` }).filter(([, said]) => said)
+    writer.begin('set_table', number)
+    writer.bytes(api.SetTableRequest.name, Buffer.from(name))
+    writer.structs(api.SetTableRequest.settings, settings, ([one, said]) => {
+      writer.bytes(api.Fact.name, Buffer.from(one))
+      writer.bytes(api.Fact.text, Buffer.from(String(said)))
+    })
+    writer.flag(api.SetTableRequest.create, true)
+    writer.i32(api.SetTableRequest.timeout_ms, ms)
+    return
+  }
+  writer.begin('create_table', number)
+  writer.bytes(api.CreateTableRequest.name, Buffer.from(name))
+  writer.i32(api.CreateTableRequest.replicas, replicas)
+  writer.bytes(api.CreateTableRequest.resolver, resolver === undefined ? undefined : Buffer.from(resolver))
+  writer.i64(api.CreateTableRequest.ttl_s, ttl)
+  writer.i32(api.CreateTableRequest.timeout_ms, ms)
+}
+
+/**
  * @param {Caller} caller
  * @param {string} name
  * @param {TableFacts} facts
  * @returns {Promise<boolean>} false: it was there
  */
-function createTable(caller, name, { resolver, replicas = 0, ttl, admin, timeout = TIMEOUT_MS, signal }) {
+function createTable(caller, name, facts) {
+  const { admin, timeout = TIMEOUT_MS, signal } = facts
   const ports = portsOf(admin, caller.options.nodes)
   /** @type {import('./errors.js').Try[]} */
   const tries = []
@@ -51,12 +81,7 @@ function createTable(caller, name, { resolver, replicas = 0, ttl, admin, timeout
       sent = true
       return await limit.wait((/** @type {(answer: import('./wire.js').Answer) => void} */ resolve, reject) => {
         const writer = new Writer(128)
-        writer.begin('create_table', connection.next())
-        writer.bytes(api.CreateTableRequest.name, Buffer.from(name))
-        writer.i32(api.CreateTableRequest.replicas, replicas)
-        writer.bytes(api.CreateTableRequest.resolver, resolver === undefined ? undefined : Buffer.from(resolver))
-        writer.i64(api.CreateTableRequest.ttl_s, ttl)
-        writer.i32(api.CreateTableRequest.timeout_ms, Math.max(Math.floor(limit.left), 1))
+        write(writer, connection.next(), name, facts, Math.max(Math.floor(limit.left), 1))
         connection.send(writer, limit.left, resolve, reject)
       })
     } catch (why) {

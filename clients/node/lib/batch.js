@@ -1,9 +1,10 @@
 // Many keys at once: in parts that the node takes, and what fails of a part is sent again alone.
 
 const api = require('./api.js')
-const { PASSING, PAUSE_MOST_MS } = require('./caller.js')
+const { PAUSE_MOST_MS } = require('./caller.js')
 const { AshlarError, CODES, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
+const { PASSING } = require('./failure.js')
 const { crypto } = require('./system.js')
 
 const ITEM_BYTES = 1024 // what the protocol adds to an item, at most
@@ -122,6 +123,7 @@ class Batches {
         ({ good } = await this.caller.call({
           call,
           table: this.kind.name,
+          group: ring => ring.groupOfAll(this.kind.name, count ? part : items),
           consistency: this.options.consistency,
           write: writes,
           id,

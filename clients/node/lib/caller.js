@@ -2,7 +2,9 @@
 
 const api = require('./api.js')
 const { Lost } = require('./connection.js')
-const { CODES, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
+const { CODES, NotAuthorized, Rejected } = require('./errors.js')
+const { ELSEWHERE, failure, LATER } = require('./failure.js')
+const { Learner } = require('./learner.js')
 const { Limit, Over } = require('./limit.js')
 const { log } = require('./log.js')
 const { Names } = require('./names.js')
@@ -17,20 +19,11 @@ const BUDGET_BACK = 0.1 // for each success
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
-const LATER_MS = 1000 // until a ring that is not whole is asked for again; then twice as long
-const LATER_MOST_MS = 60_000
 const UNREAD_MS = 60_000 // until a write tries again to read a table that it may not
-
-/** Another node may do better at once. */
-const ELSEWHERE = new Set(/** @type {number[]} */ ([CODES.IO, CODES.CORRUPT, CODES.CLOSED]))
-/** They pass by themselves. */
-const LATER = new Set(/** @type {number[]} */ ([CODES.UNAVAILABLE, CODES.TIMED_OUT, CODES.OVERLOADED]))
-const PASSING = new Set([...ELSEWHERE, ...LATER])
 
 /** @typedef {import('./wire.js').Fields} Fields */
 /** @typedef {import('./wire.js').Answer} Answer */
 /** @typedef {import('./wire.js').Refusal} Refusal */
-/** @typedef {import('./connection.js').Connection} Connection */
 /** @typedef {import('./errors.js').Try} Try */
 
 /**
@@ -38,6 +31,7 @@ const PASSING = new Set([...ELSEWHERE, ...LATER])
  * @property {string} call
  * @property {string} table
  * @property {Buffer} [key] by which it is routed
+ * @property {(ring: Ring) => Buffer | undefined} [group] by which one without a key is routed
  * @property {number} size bytes of what fields() writes, about
  * @property {(writer: Writer, options: (field: number) => void, hello: Fields) => void} fields writes them, in the order of their
  *   numbers; options() writes RequestOptions; hello has the limits of the node
@@ -92,12 +86,7 @@ class Caller {
   #unread = new Map()
   /** @type {Set<Limit>} */
   #open = new Set()
-  /** The newest epoch for which the ring was asked, and when to ask for it all the same. */
-  #asked = 0n
-  #askAgain = Infinity
-  #laterMs = LATER_MS
-  /** @type {Promise<void> | undefined} */
-  #learning
+  #learner
   /** An address that never answered was silent: perhaps none is within reach but those that did. */
   #far = false
   /** @type {string | undefined} */
@@ -119,6 +108,7 @@ class Caller {
   constructor(options) {
     this.options = { ...options, patience: this.#tryMs(options.timeout) }
     this.ring = new Ring(options.nodes, options.datacentre, options.addresses)
+    this.#learner = new Learner(this.ring, this.options.patience)
     this.names = new Names(options.nodes)
   }
 
@@ -191,11 +181,11 @@ class Caller {
     let code = /** @type {number} */ (CODES.UNAVAILABLE)
 
     /** @param {string} what */
-    const fail = what => this.#failure(what, { code, tries, unsure, limit })
+    const fail = what => failure(what, { code, tries, unsure, limit })
 
     attempts: for (;;) {
       /** @type {Node} */
-      const node = only ?? again ?? this.#choose(request.key, asked, knownFirst)
+      const node = only ?? again ?? this.#choose(request, asked, knownFirst)
       again = undefined
       const tryMs = this.#tryMs(limit.timeout)
       const openingMs = this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
@@ -225,8 +215,8 @@ class Caller {
         const hello = /** @type {Fields} */ (connection.hello)
         const seen = hello[api.HelloResponse.epoch]
         if (!seen) throw new Lost(connection.close('it is in no ring yet'), false)
-        if (this.#outdated(seen)) {
-          await this.#renew(connection, seen, limit)
+        if (this.#learner.outdated(seen)) {
+          await this.#learner.renew(connection, seen, limit)
           continue // perhaps another node owns the key
         }
         if (limit.left <= 0) { // the program did something else meanwhile
@@ -254,7 +244,7 @@ class Caller {
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)
           if (node.answered()) log(node.address, 'answers again')
           const epoch = request.achieved && answer.good[request.achieved]?.[api.Achieved.epoch]
-          if (this.#outdated(epoch)) await this.#renew(connection, epoch, limit).catch(() => {})
+          if (this.#learner.outdated(epoch)) await this.#learner.renew(connection, epoch, limit).catch(() => {})
           return { good: answer.good, unsure }
         }
         bad = refusalOf(answer)
@@ -289,7 +279,7 @@ class Caller {
       }
 
       if (operation && unsure) {
-        if (!request.key || !this.ring.walk(request.key)) throw fail('no node is sure to know the change again')
+        if (!this.#owners(request)) throw fail('no node is sure to know the change again')
         only = node
       }
       if (unsure && this.latestWins.get(request.table)) {
@@ -319,21 +309,6 @@ class Caller {
       if (this.#budget < 1) throw fail('nothing is repeated for now, since too many calls fail')
       this.#budget -= 1
     }
-  }
-
-  /** @param {string} what @param {{ code: number, tries: Try[], unsure: boolean, limit: Limit }} call */
-  #failure(what, { code, tries, unsure, limit }) {
-    /** @type {Map<string, number>} */
-    const times = new Map()
-    for (const { node, why } of tries) times.set(`${node}: ${why}`, (times.get(`${node}: ${why}`) ?? 0) + 1)
-    const said = [...times].map(([why, count]) => count > 1 ? `${why} (${count} times)` : why)
-    const why = [what, ...said].filter(Boolean).join('; ')
-    /** @type {Error} */
-    let error
-    if (unsure) error = new OutcomeUnknown(`the write may be there, or come yet: read the key to know: ${why}`, code, tries)
-    else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries)
-    else error = new (rejectionOf(code))(why, code, tries)
-    return limit.signal?.aborted ? cancelled(limit.signal, unsure ? error : undefined) : error
   }
 
   /**
@@ -371,7 +346,7 @@ class Caller {
     this.#far ||= silent && !node.known
     if (node.failed(silent)) log(node.address, `is asked last for now: ${why}`)
     // It may have moved to another address, which leaves the epoch as it is.
-    if (this.ring.has(node.address)) this.#askAgain = 0
+    if (this.ring.has(node.address)) this.#learner.doubt()
   }
 
   /** @param {string} address */
@@ -381,14 +356,20 @@ class Caller {
     return node
   }
 
+  /** @param {Request} request */
+  #owners({ table, key, group }) {
+    const placing = key ? this.ring.groupOf(table, key) : group?.(this.ring)
+    return placing && this.ring.walk(placing)
+  }
+
   /**
    * The first owner that was not asked yet; those that failed lately come last.
-   * @param {Buffer | undefined} key
+   * @param {Request} request
    * @param {Set<string>} asked
    * @param {boolean} knownFirst those that have ever answered before others
    */
-  #choose(key, asked, knownFirst) {
-    const owners = key && this.ring.walk(key)
+  #choose(request, asked, knownFirst) {
+    const owners = this.#owners(request)
     const walk = owners ?? this.ring.all
     const from = owners ? 0 : Math.floor(Math.random() * walk.length)
     const now = performance.now()
@@ -417,59 +398,6 @@ class Caller {
     if (answer?.bad) throw new Refused(refusalOf(answer))
   }
 
-  /**
-   * Whether to ask for the ring before going on: all wait for the first one, and only one call for each later one.
-   * @param {bigint} epoch that a node has named
-   */
-  #outdated(epoch) {
-    if (this.#learning) return this.ring.epoch === 0n
-    return epoch > this.#asked || performance.now() >= this.#askAgain
-  }
-
-  /**
-   * @param {Connection} connection
-   * @param {bigint} epoch
-   * @param {Limit} limit
-   */
-  async #renew(connection, epoch, limit) {
-    if (!this.#learning) {
-      if (epoch > this.#asked) this.#asked = epoch
-      this.#askAgain = Infinity
-      this.#learning = this.#learn(connection).finally(() => { this.#learning = undefined })
-    }
-    const learning = this.#learning
-    await limit.wait(resolve => { learning.then(resolve) })
-  }
-
-  /** @param {Connection} connection */
-  async #learn(connection) {
-    const limit = new Limit(this.options.patience)
-    try {
-      const { good } = await limit.wait((/** @type {(answer: Answer) => void} */ resolve, reject) => {
-        const writer = new Writer(64)
-        writer.begin('ring', connection.next())
-        if (this.ring.whole) {
-          writer.i64(api.RingRequest.epoch, this.ring.epoch)
-          writer.i64(api.RingRequest.addresses, this.ring.addresses)
-        }
-        connection.send(writer, limit.timeout, resolve, reject)
-      })
-      if (!good || good[api.RingResponse.epoch] < this.ring.epoch) return
-      const before = this.ring.epoch
-      this.ring.learn(good, String(connection.hello?.[api.HelloResponse.node]))
-      if (this.ring.whole) this.#laterMs = LATER_MS
-      else { // the node has not heard of all others yet
-        this.#askAgain = performance.now() + this.#laterMs
-        this.#laterMs = Math.min(2 * this.#laterMs, LATER_MOST_MS)
-      }
-      if (this.ring.epoch !== before) log('', `the ring has epoch ${this.ring.epoch} and ${this.ring.all.length} addresses`)
-    } catch {
-      this.#askAgain = performance.now() + 1000 // until then the old ring costs a hop
-    } finally {
-      limit.done()
-    }
-  }
-
   /** Ends open calls; later ones fail at once. */
   close() {
     this.#closed = 'the store was closed'
@@ -478,16 +406,4 @@ class Caller {
   }
 }
 
-/**
- * As Node.js itself does it, with the write that may have happened as the cause.
- * @param {AbortSignal} signal
- * @param {Error} [cause]
- */
-function cancelled(signal, cause) {
-  const reason = signal.reason
-  const error = new Error(reason?.message ?? String(reason), { cause: cause ?? reason })
-  error.name = reason?.name ?? 'AbortError'
-  return error
-}
-
-module.exports = { PAUSE_MOST_MS, PASSING, Caller, cancelled }
+module.exports = { PAUSE_MOST_MS, Caller }

@@ -3,6 +3,8 @@
 /** The program says nothing: the table's time to live counts. */
 const OF_THE_TABLE = undefined
 const NEVER = 0n
+/** Times the life that a touch asks for, as nodes give it. */
+const SPARE = 1.25
 
 /**
  * When a value expires, as it is sent: both fields, since nodes before 0.3.0 know only ttl_s.
@@ -22,4 +24,4 @@ function expiry(ttl, kept) {
   return ttl === 0 ? NEVER : BigInt(Date.now() + ttl * 1000) * 1000n
 }
 
-module.exports = { OF_THE_TABLE, NEVER, lifetime, expiry }
+module.exports = { OF_THE_TABLE, NEVER, SPARE, lifetime, expiry }

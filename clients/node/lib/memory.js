@@ -3,8 +3,10 @@
 
 const api = require('./api.js')
 const { GET, PUT } = require('./batch.js')
-const { Caller, cancelled } = require('./caller.js')
+const { Caller } = require('./caller.js')
 const { AshlarError, CODES, Rejected, Unavailable } = require('./errors.js')
+const { SPARE } = require('./expiry.js')
+const { cancelled } = require('./failure.js')
 const { changed, kindOf, shown, stepsOf } = require('./memory-merging.js')
 const { Reader, Writer } = require('./wire.js')
 
@@ -64,8 +66,9 @@ class Kept {
   /** @type {Map<string, Cell>} */
   cells = new Map()
 
-  /** @param {string} resolver @param {bigint} ttl */
-  constructor(resolver = '', ttl = 0n) {
+  /** @param {string} resolver @param {bigint} ttl @param {string} separator */
+  constructor(resolver = '', ttl = 0n, separator = '') {
+    this.separator = separator
     this.resolver = resolver
     this.ttl = ttl
   }
@@ -76,6 +79,24 @@ class Kept {
     let cell = this.cells.get(name)
     if (!cell) this.cells.set(name, cell = new Cell())
     return cell
+  }
+
+  /**
+   * Of two keys. As on nodes it means something within a group alone.
+   * @param {string} a
+   * @param {string} b
+   */
+  order(a, b) {
+    const [ofA, ofB] = [a, b].map(key => (this.separator && key.split(this.separator)[0]) || key)
+    return ofA !== ofB ? (ofA < ofB ? 1 : -1) : a < b ? -1 : Number(a > b)
+  }
+
+  /** @param {Cell} cell @param {bigint} seconds */
+  touch(cell, seconds) {
+    if (this.resolver === 'crdt') throw refused(`a table with the resolver ${this.resolver} takes no touch`, CODES.UNSUPPORTED)
+    for (const one of cell.alive()) {
+      if (one.expires && one.expires < now() + seconds * 1_000_000n) one.expires = now() + seconds * BigInt(SPARE * 1_000_000)
+    }
   }
 
   /** @param {bigint | undefined} ttl @param {bigint | undefined} expires */
@@ -138,6 +159,7 @@ class Place {
   get(wanted) {
     const table = this.entry(wanted)
     const cell = table.cells.get(wanted[KEY].toString('latin1')) ?? new Cell()
+    if (wanted[api.GetRequest.touch_s]) table.touch(cell, wanted[api.GetRequest.touch_s])
     return {
       [api.GetResponse.values]: cell.alive().map(one => fieldsOf(one, wanted[api.GetRequest.without_values])),
       [api.GetResponse.context]: cell.context(),
@@ -233,14 +255,19 @@ class Place {
   }
 
   /**
-   * In no order that means something, as on nodes.
+   * A page is known by its last key. The library itself leaves out what is beyond the range.
    * @param {Fields} wanted
    * @returns {Fields}
    */
   scan(wanted) {
     const prefix = wanted[api.ScanRequest.prefix]?.toString('latin1') ?? ''
-    const found = [...this.table(wanted).cells].filter(([key, cell]) => key.startsWith(prefix) && cell.alive().length).reverse()
+    const last = wanted[api.ScanRequest.page]?.toString('latin1')
+    const table = this.table(wanted)
+    const way = wanted[api.ScanRequest.reverse] ? -1 : 1
+    const all = [...table.cells].filter(([key, cell]) => key.startsWith(prefix) && cell.alive().length && (!last || way * table.order(key, last) > 0))
+    const found = all.sort(([a], [b]) => way * table.order(a, b)).slice(0, wanted[api.ScanRequest.limit] || undefined)
     return {
+      [api.ScanResponse.page]: found.length < all.length ? Buffer.from(found[found.length - 1][0], 'latin1') : undefined,
       [api.ScanResponse.entries]: found.map(([key, cell]) => ({
         [api.ScanEntry.key]: Buffer.from(key, 'latin1'),
         [api.ScanEntry.values]: cell.versions.map(one => fieldsOf(one, wanted[api.ScanRequest.keys_only])),
@@ -295,12 +322,14 @@ class MemoryCaller extends Caller {
   }
 
   /** @param {string} name @param {import('./admin.js').TableFacts} facts */
-  async createTable(name, { resolver = '', ttl = 0 }) {
+  async createTable(name, { resolver = '', groupBy = '', ttl = 0 }) {
     return this.within(undefined, async () => {
       const { tables } = this.#place
       if (tables.has(name)) return false
       if (resolver && !RESOLVERS.includes(resolver)) throw refused(`there is no resolver ${resolver}: ${RESOLVERS.join(', ')}`)
-      tables.set(name, new Kept(resolver, BigInt(ttl)))
+      const separator = /^0x[0-9a-f]{2}$/i.test(groupBy) ? String.fromCharCode(Number(groupBy)) : Buffer.from(groupBy).toString('latin1')
+      if (separator.length > 1) throw refused('groupBy is one byte, as / or 0x00')
+      tables.set(name, new Kept(resolver, BigInt(ttl), separator))
       return true
     })
   }

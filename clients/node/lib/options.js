@@ -14,15 +14,19 @@ const LEVELS = new Map([['one', api.LEVEL_ONE], ['two', api.LEVEL_TWO], ['three'
   ['each_quorum', api.LEVEL_EACH_QUORUM], ['any', api.LEVEL_ANY]])
 
 const OF_A_CALL = ['timeout', 'signal', 'consistency']
+const OF_A_RANGE = [...OF_A_CALL, 'prefix', 'from', 'to']
 /** Where options are given, and which. */
 const OPTIONS = {
   connect: ['timeout', 'consistency', 'datacentre', 'connections', 'tls', 'user', 'password', 'onCall', 'trace', 'around', 'addresses'],
   table: ['values', 'merge', 'timeout', 'consistency'],
   read: OF_A_CALL,
   write: [...OF_A_CALL, 'ttl', 'ttlMs'],
-  scan: [...OF_A_CALL, 'prefix'],
+  get: [...OF_A_CALL, 'touchMs'],
+  range: OF_A_RANGE,
+  scan: [...OF_A_RANGE, 'reverse', 'limit'],
+  page: [...OF_A_RANGE, 'reverse', 'limit', 'after'],
   ping: ['timeout', 'signal'],
-  createTable: ['resolver', 'replicas', 'ttl', 'ttlMs', 'admin', 'timeout', 'signal']
+  createTable: ['resolver', 'groupBy', 'replicas', 'ttl', 'ttlMs', 'admin', 'timeout', 'signal']
 }
 
 /** @type {{ [name: string]: (value: any) => string | false }} */
@@ -34,6 +38,8 @@ const WRONG = {
   replicas: value => !(Number.isInteger(value) && value > 0) && 'is a number of replicas',
   ttl: value => !(Number.isSafeInteger(value) && value >= 0) && 'is in whole seconds, or 0 for never',
   ttlMs: value => !(value >= 0 && Number.isSafeInteger(Math.ceil(value))) && 'is in milliseconds, or 0 for never',
+  touchMs: value => !(value > 0 && Number.isSafeInteger(Math.ceil(value))) && 'is in milliseconds, more than 0',
+  limit: value => !(Number.isInteger(value) && value > 0) && 'is a number of entries, more than 0',
   merge: value => !(value === null || typeof value === 'function' || value === 'latest') && "is a function that makes one value of all, or 'latest'"
 }
 

@@ -36,6 +36,11 @@ class Ring {
   #owners = []
   /** @type {Member[]} */
   #members = []
+  /**
+   * Of the tables that have groups.
+   * @type {Map<string, number>}
+   */
+  #separators = new Map()
   #token = xxh3
   #longest = HASHED_BYTES_MAX
 
@@ -83,6 +88,10 @@ class Ring {
     this.#firsts = claims.map(one => BigInt('0x' + one.first))
     this.#owners = claims.map(one => one.owner)
     this.whole = new Set(this.#members.map(one => one.address)).size === told.length && claims.length === claimed.length
+    /** @type {import('./wire.js').Fields[]} */
+    const tables = ring[api.RingResponse.tables] ?? []
+    this.#separators = new Map(tables.filter(one => one[api.RingTable.group_by]?.length)
+      .map(one => [String(one[api.RingTable.name]), one[api.RingTable.group_by][0]]))
     this.seed(this.seeds)
   }
 
@@ -99,6 +108,33 @@ class Ring {
    */
   has(address) {
     return this.#members.some(one => one.address === address)
+  }
+
+  /**
+   * What places a key.
+   * @param {string} table
+   * @param {Buffer} key
+   */
+  groupOf(table, key) {
+    return this.groupOfPrefix(table, key) ?? key
+  }
+
+  /**
+   * What places all keys that begin so; undefined: they lie anywhere.
+   * @param {string} table
+   * @param {Buffer} prefix
+   */
+  groupOfPrefix(table, prefix) {
+    const separator = this.#separators.get(table)
+    const at = separator === undefined ? -1 : prefix.indexOf(separator)
+    return at > 0 ? prefix.subarray(0, at) : undefined
+  }
+
+  /** @param {string} table @param {{ key: Buffer }[]} items */
+  groupOfAll(table, items) {
+    if (!this.#separators.has(table) || !items.length) return undefined
+    const group = this.groupOf(table, items[0].key)
+    return items.every(({ key }) => group.equals(this.groupOf(table, key))) ? group : undefined
   }
 
   /**

@@ -40,6 +40,16 @@ const shown = entry => ({
   ...entry.expires && { expires_ms: Number(entry.expires) }
 })
 const value = given => tableOptions.values || typeof given !== 'string' ? given : bytes(given)
+const pair = entry => [text(entry.keyBytes), text(entry.value)]
+const listed = ({ prefix, from_key: from, to_key: to, reverse, limit, after }, options) => ({
+  ...options,
+  prefix: prefix && bytes(prefix),
+  from: from && bytes(from),
+  to: to && bytes(to),
+  ...reverse && { reverse },
+  ...limit !== undefined && { limit },
+  ...after && { after }
+})
 
 const work = {
   connect({ nodes, timeout_ms: timeout, values, merge, consistency, datacentre, trace, addresses, tls }) {
@@ -49,7 +59,7 @@ const work = {
   async get(c, table, options) {
     const remember = entry => entries.set(c.key, entry)
     try {
-      const entry = await table.get(bytes(c.key), options)
+      const entry = await table.get(bytes(c.key), { ...options, touchMs: c.touch_s && c.touch_s * 1000 })
       remember(entry)
       return { ...shown(entry), ...c.default !== undefined && { or: text(entry.valueOr(c.default)) } }
     } catch (why) {
@@ -82,16 +92,21 @@ const work = {
   put_many: (c, table, options) => table.putMany(c.items.map(([key, one]) => [bytes(key), value(one)]), options),
   async scan(c, table, options) {
     const found = []
-    const prefix = c.prefix && bytes(c.prefix)
-    for await (const entry of table.scan({ ...options, prefix })) found.push([text(entry.keyBytes), text(entry.value)])
+    for await (const entry of table.scan(listed(c, options))) found.push(pair(entry))
     return found
   },
+  async page(c, table, options) {
+    const { entries, next = null } = await table.page(listed(c, options))
+    return { entries: entries.map(pair), next }
+  },
+  count: (c, table, options) => table.count(listed(c, options)),
+  remove_all: (c, table, options) => table.removeAll(listed(c, options)),
   ping: (c, table, options) => store.ping(options),
-  create_table: ({ name, resolver, admin }, table, options) => store.createTable(name, { ...options, resolver, admin }),
+  create_table: ({ name, resolver, group_by: groupBy, admin }, table, options) => store.createTable(name, { ...options, resolver, groupBy, admin }),
   remove_many: (c, table, options) => table.removeMany(c.keys.map(bytes), options),
   async keys(c, table, options) {
     const found = []
-    for await (const key of table.keys({ ...options, prefix: bytes(c.prefix) })) found.push(key)
+    for await (const key of table.keys(listed(c, options))) found.push(key)
     return found
   },
   async operate(c, table, options) {

@@ -8,10 +8,11 @@
 `ashlar.aio` has the same calls for asyncio.
 """
 from ._entry import Entry
+from ._lists import Page
 from ._rules import Call, Event
 from ._version import VERSION as __version__
 from .blocking import Counter, Map, Register, Set, Store, Table, connect
 from .errors import AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
-__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "Map", "NotAuthorized", "OutcomeUnknown", "Register", "Rejected", "Set",
-           "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]
+__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "Map", "NotAuthorized", "OutcomeUnknown", "Page", "Register", "Rejected",
+           "Set", "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]

@@ -53,16 +53,27 @@ def ask(node: str, store: "Union[Pool, Streams]", frame: bytes, until: float) ->
                 return None, codec.failure(0, sentence(why).encode(), False)
 
 
-def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replicas: int, ttl: Optional[Ttl],
-                 admin: Union[str, Sequence[str], None], timeout: float) -> bool:
-    core, until, landed = store.core, time.monotonic() + checked(timeout), False
-    ports = ports_of(core, admin)
-    tries: List[Tuple[str, str]] = []
+def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_by: str) -> Tuple[bytes, List[bytes], int]:
+    """The call, its fields, and the number of that for its time. Only set_table knows groups, and only create_table is known to all nodes."""
+    if group_by:
+        settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{ttl_seconds(ttl)}s" if ttl else ""}
+        facts = [codec.text(api.FACT_NAME, one.encode()) + codec.text(api.FACT_TEXT, said.encode()) + b"\0" for one, said in settings.items() if said]
+        return b"set_table", [codec.text(api.SET_TABLE_REQUEST_NAME, name.encode()), codec.listed(api.SET_TABLE_REQUEST_SETTINGS, codec.STRUCT, facts),
+                              codec.flag(api.SET_TABLE_REQUEST_CREATE, True)], api.SET_TABLE_REQUEST_TIMEOUT_MS
     fields = [codec.text(api.CREATE_TABLE_REQUEST_NAME, name.encode()), codec.i32(api.CREATE_TABLE_REQUEST_REPLICAS, replicas)]
     if resolver:
         fields.append(codec.text(api.CREATE_TABLE_REQUEST_RESOLVER, resolver.encode()))
     if ttl is not None:
         fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, ttl_seconds(ttl)))
+    return b"create_table", fields, api.CREATE_TABLE_REQUEST_TIMEOUT_MS
+
+
+def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replicas: int, ttl: Optional[Ttl],
+                 admin: Union[str, Sequence[str], None], timeout: float, group_by: str) -> bool:
+    core, until, landed = store.core, time.monotonic() + checked(timeout), False
+    ports = ports_of(core, admin)
+    tries: List[Tuple[str, str]] = []
+    call, fields, timeout_at = request(name, resolver, replicas, ttl, group_by)
     while True:
         for node in ports:
             left = int((until - time.monotonic()) * 1000)
@@ -70,7 +81,7 @@ def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replic
                 raise OutcomeUnknown("the table may be there, or come yet", 0, tries) if landed else Unavailable(
                     "the table was not made in time: admin= or ASHLAR_ADMIN names the nodes' ports for operators", 0, tries)
             try:
-                good, bad = ask(node, store, codec.frame(b"create_table", 1, *fields, codec.i32(api.CREATE_TABLE_REQUEST_TIMEOUT_MS, left)), until)
+                good, bad = ask(node, store, codec.frame(call, 1, *fields, codec.i32(timeout_at, left)), until)
             except OSError as failure:
                 good, bad = None, codec.failure(0, sentence(failure).encode(), True)
             code, said, unsure = codec.refusal(bad) if bad else (0, "", False)

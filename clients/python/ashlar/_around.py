@@ -7,7 +7,7 @@ from ._rules import Call, Steps
 
 T = TypeVar("T")
 Around = Callable[[Call], ContextManager[Any]]
-NAMES = {"page": "scan", "read": "get", "operate": "change", "add": "change", "merged": "value"}
+NAMES = {"read": "get", "operate": "change", "add": "change", "merged": "value"}
 
 
 class Run(Protocol):

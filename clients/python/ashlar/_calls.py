@@ -1,24 +1,27 @@
 """The calls of a table as steps, for blocking programs and for asyncio alike. The public classes say what each does."""
 from __future__ import annotations
 
+import math
 import os
-from typing import Any, Callable, Dict, Generic, Iterable, List, Literal, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
+import time
+from datetime import timedelta
+from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, Sequence, TypeVar, Union
 
-from . import _api as api, _codec as codec
-from ._codec import Fields, flag, i32, i64, text
-from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, key_text, ttl_seconds
+from . import _api as api
+from ._codec import flag, i64, text
+from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, ttl_seconds
 from ._nodes import PATIENCE
-from ._rules import ELSEWHERE, LATER, OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try
+from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try
 from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, both_ways, key_bytes, level, merged, nothing, step, varint
-from .errors import INVALID_REQUEST, NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable, rejection
+from .errors import INVALID_REQUEST, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
 V = TypeVar("V")
 R = TypeVar("R")
 Change = Callable[[Any], Any]
-Items = Union[Mapping[str, V], Mapping[bytes, V], Iterable[Tuple[Key, V]]]
 LIMIT_MAX = 60.0
-PART_MAX = 4 << 20  # bytes that one call of a batch sends, so that it is done long before its deadline
 UNREAD = 60.0  # seconds until a write tries again to read a table that it may not
+SPARE = 1.25  # times the life that a touch asks for, as nodes give it
+TOUCHES = 3  # tries at a node that does not touch, while others write the key
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # as in every request
 
@@ -35,29 +38,10 @@ class Replacing(NamedTuple):
     expires: int
 
 
-class Batch(NamedTuple):
-    """A call with many keys, and the numbers of its fields: of the request, of the response, and of an item in that."""
-
-    call: bytes
-    kind: int
-    wanted: int
-    options: int
-    items: int
-    status: int
-    code: int
-    detail: int
-    safe: int
-    after: int
-
-
 PUT = Replacing(b"put", api.PUT_REQUEST_KEY, api.PUT_REQUEST_VALUE, api.PUT_REQUEST_CONTEXT, api.PUT_REQUEST_TTL_S, api.PUT_REQUEST_OPTIONS,
                 api.PUT_REQUEST_EXPIRES_US)
 PUT_IF = Replacing(b"put_if", api.PUT_IF_REQUEST_KEY, api.PUT_IF_REQUEST_VALUE, api.PUT_IF_REQUEST_EXPECTED, api.PUT_IF_REQUEST_TTL_S,
                    api.PUT_IF_REQUEST_OPTIONS, api.PUT_IF_REQUEST_EXPIRES_US)
-MULTI_GET = Batch(b"multi_get", READ, api.MULTI_GET_REQUEST_KEYS, api.MULTI_GET_REQUEST_OPTIONS, api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_STATUS,
-                  api.MULTI_GET_ITEM_ERROR_CODE, api.MULTI_GET_ITEM_DETAIL, api.MULTI_GET_ITEM_RETRY_SAFE, api.MULTI_GET_ITEM_RETRY_AFTER_MS)
-MULTI_PUT = Batch(b"multi_put", WRITE, api.MULTI_PUT_REQUEST_ITEMS, api.MULTI_PUT_REQUEST_OPTIONS, api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_STATUS,
-                  api.MULTI_PUT_ITEM_ERROR_CODE, api.MULTI_PUT_ITEM_DETAIL, api.MULTI_PUT_ITEM_RETRY_SAFE, api.MULTI_PUT_ITEM_RETRY_AFTER_MS)
 
 
 def new_id() -> bytes:
@@ -127,10 +111,26 @@ class Calls(Generic[V]):
             self.core.unread[self.table] = self.core.clock() + UNREAD
             return None
 
-    def get(self, key: Key, timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
-        entry = yield from self.read(key_bytes(key), self.limits(timeout, consistency))
+    def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
+        raw, limits = key_bytes(key), self.limits(timeout, consistency)
+        entry = yield from (self.read(raw, limits) if touch is None else self.touch(raw, whole_seconds("touch", touch), limits))
         if len(entry._versions) > 1:
             entry.value  # merges, or raises SiblingsError
+        return entry
+
+    def touch(self, key: bytes, seconds: int, limits: Limits) -> Steps[Entry[V]]:
+        """An older node leaves the end as it is. Then the value is stored again, but only if it is unchanged: else a remove would be undone."""
+        for _ in range(TOUCHES):
+            wanted = time.time() + seconds - min(seconds / 10, 1)  # clocks differ a little
+            entry = yield from self.read(key, limits, i64(api.GET_REQUEST_TOUCH_S, seconds))
+            end = entry._end()
+            if not end or end / 1e6 >= wanted:
+                break
+            try:
+                if (yield from self.replace_if_unchanged(entry, entry._data(), math.ceil(SPARE * seconds), limits)):
+                    break
+            except (Unavailable, OutcomeUnknown):
+                break  # the read stands, as when too few replicas take a touch: `expires` tells
         return entry
 
     def within_life(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[Ttl]], Steps[R]]) -> Steps[R]:
@@ -217,6 +217,9 @@ class Calls(Generic[V]):
             entry = found
         if not entry._versions:
             return False
+        return (yield from self.remove_read(entry, limits))
+
+    def remove_read(self, entry: Entry[V], limits: Limits) -> Steps[bool]:
         yield from self.ready(entry.key_bytes, limits)
         before = b"".join((self._name, text(api.REMOVE_REQUEST_KEY, entry.key_bytes), text(api.REMOVE_REQUEST_CONTEXT, entry._context)))
         request = Try(b"remove", self.table, before, api.REMOVE_REQUEST_OPTIONS, WRITE, new_id())
@@ -227,121 +230,6 @@ class Calls(Generic[V]):
     def remove_unread(self, key: bytes, limits: Limits) -> Steps[bool]:
         request = Try(b"remove", self.table, self._name + text(api.REMOVE_REQUEST_KEY, key), api.REMOVE_REQUEST_OPTIONS, OVERWRITE, new_id())
         return bool((yield from self.core.call(request, key, limits)).get(api.REMOVE_RESPONSE_FOUND))
-
-    # Many keys.
-
-    def parts(self, batch: Batch, items: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, Fields], Dict[int, AshlarError]]]:
-        """Sends (key, its bytes in the list) in as many calls as the node's limits want. Failed items are asked for again, alone.
-
-        Gives the answers and the errors by the places of the items. Each part has the whole time: there may be any number of them.
-        """
-        kind = batch.kind
-        limits = limits if kind else reading(limits)
-        rid, left, at = new_id() if kind else b"", list(range(len(items))), 0
-        found: Dict[int, Fields] = {}
-        failed: Dict[int, AshlarError] = {}
-        if not self.core.mapped:
-            yield from self.core.first_ring(limits, True)  # the hello before it says what a batch may have
-        time, progress, most = limits.end - self.core.clock(), True, min(self.core.frame_max, PART_MAX)
-        while at < len(left):
-            if progress or at < len(items):
-                limits = limits._replace(end=self.core.clock() + time)
-            part: List[int] = []
-            size = 0
-            for place in left[at:at + self.core.batch_max]:
-                size += len(items[place][1]) + 1024
-                if part and size > most:
-                    break
-                part.append(place)
-            at += len(part)
-            wanted = codec.listed(batch.wanted, codec.STRUCT if kind else codec.BYTES, [items[place][1] for place in part])
-            try:
-                good = yield from self.core.call(Try(batch.call, self.table, self._name + wanted, batch.options, kind, rid), None, limits)
-            except AshlarError as why:
-                refused = isinstance(why, NotAuthorized)  # the right is one for the whole table
-                if not failed and (len(part) == len(items) or refused and not found):
-                    raise
-                failed.update({place: why for place in part if not isinstance(failed.get(place), OutcomeUnknown)})
-                failed.update({place: why if refused else Unavailable("not sent") for place in left[at:] if place not in failed})
-                break
-            again, pause = [], 0.0
-            for place, item in zip(part, good[batch.items]):
-                if item.get(batch.status) == api.STATUS_OK:
-                    found[place] = item
-                    failed.pop(place, None)
-                    continue
-                passing, failed[place] = item_error(item, batch, place in failed and isinstance(failed[place], OutcomeUnknown))
-                if passing and not (isinstance(failed[place], OutcomeUnknown) and (kind == OVERWRITE or self.core.latest_wins.get(self.table))):
-                    again.append(place)
-                    pause = max(pause, (item.get(batch.after) or 0) / 1000)
-            if again:
-                progress = len(again) < len(part)  # as with a full answer: the rest fits into the next
-                pause = pause if progress else max(pause, 0.05)
-                if limits.end - self.core.clock() - pause > 0.01 and self.core.budget >= 1:
-                    self.core.budget -= 0 if progress else 1
-                    left += again
-                    if pause:
-                        yield pause
-        return found, failed
-
-    def get_many(self, keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[List[Entry[V]]]:
-        wanted = [(raw, len(raw).to_bytes(4, "big") + raw) for raw in map(key_bytes, keys)]
-        found, failed = yield from self.parts(MULTI_GET, wanted, self.limits(timeout, consistency))
-        if failed:
-            raise summary({wanted[place][0]: why for place, why in failed.items()}, len(wanted))
-        return [Entry(self, key, found[place].get(api.MULTI_GET_ITEM_VALUES) or [], found[place].get(api.MULTI_GET_ITEM_CONTEXT, b""))
-                for place, (key, _) in enumerate(wanted)]
-
-    def contexts(self, keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]:
-        """By the places of the keys: the field of a PutItem with the context of what is there, or why there is none."""
-        if keys:
-            yield from self.ready(keys[0][0], limits)
-        read, unread = yield from self.parts(MULTI_GET, keys, limits)
-        return {place: text(api.PUT_ITEM_CONTEXT, one.get(api.MULTI_GET_ITEM_CONTEXT, b"")) for place, one in read.items()}, unread
-
-    def put_many(self, items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
-        pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
-        data = {key_bytes(key): self.dump(value) for key, value in pairs}
-        limits, life = self.limits(timeout, consistency), b"" if ttl is None else i64(api.PUT_ITEM_TTL_S, ttl_seconds(ttl))
-        keys = [(key, len(key).to_bytes(4, "big") + key) for key in data]
-        read = yield from self.before(self.contexts(keys, limits))
-        replaces, unread = read or (dict.fromkeys(range(len(keys)), flag(api.PUT_ITEM_OVERWRITE, True)), {})
-        wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), replaces[place], life, b"\0")))
-                  for place, (key, _) in enumerate(keys) if place in replaces]
-        _, unwritten = yield from self.parts(MULTI_PUT if read else MULTI_PUT._replace(kind=OVERWRITE), wanted, self.limits(timeout, consistency))
-        if unread or unwritten:
-            raise summary({**{keys[place][0]: why for place, why in unread.items()},
-                           **{wanted[place][0]: why for place, why in unwritten.items()}}, len(keys))
-
-    def remove_many(self, keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[int]:
-        """One after the other, each with the whole time. Gives how many were there."""
-        wanted = list(dict.fromkeys(map(key_bytes, keys)))
-        failed: Dict[bytes, AshlarError] = {}
-        removed = 0
-        for place, key in enumerate(wanted):
-            try:
-                removed += yield from self.remove(key, timeout, consistency)
-            except NotAuthorized as why:  # the right is one for the whole table
-                failed.update(dict.fromkeys(wanted[place:], why))
-                break
-            except Rejected as why:
-                failed[key] = why
-            except AshlarError as why:  # the others would have to wait as long
-                failed.update({other: Unavailable("not sent") for other in wanted[place:]})
-                failed[key] = why
-                break
-        if failed:
-            raise summary(failed, len(wanted))
-        return removed
-
-    def page(self, prefix: bytes, page: bytes, timeout: Optional[float], consistency: Optional[Consistency],
-             keys_only: bool = False) -> Steps[Tuple[List[Entry[V]], bytes]]:
-        """Some entries, and where the next ones begin; no bytes: these were the last."""
-        before = b"".join((self._name, text(api.SCAN_REQUEST_PAGE, page) if page else b"", i32(api.SCAN_REQUEST_LIMIT, 0),
-                           text(api.SCAN_REQUEST_PREFIX, prefix) if prefix else b"", flag(api.SCAN_REQUEST_KEYS_ONLY, True) if keys_only else b""))
-        good = yield from self.core.call(Try(b"scan", self.table, before, api.SCAN_REQUEST_OPTIONS), None, reading(self.limits(timeout, consistency)))
-        return [Entry(self, one[api.SCAN_ENTRY_KEY], one.get(api.SCAN_ENTRY_VALUES) or [], one.get(api.SCAN_ENTRY_CONTEXT, b""))
-                for one in good.get(api.SCAN_RESPONSE_ENTRIES) or []], good.get(api.SCAN_RESPONSE_PAGE, b"")
 
     # Values that merge.
 
@@ -390,25 +278,15 @@ def reading(limits: Limits) -> Limits:
     return limits._replace(level=ONE) if limits.level == ANY else limits
 
 
+def whole_seconds(name: str, given: Ttl) -> int:
+    """Of a time that cannot be for ever."""
+    seconds = given.total_seconds() if isinstance(given, timedelta) else given
+    if not 0 < seconds < 1 << 40:
+        raise Rejected(f"{name} is {given}: give seconds from now, more than 0")
+    return math.ceil(seconds)
+
+
 def checked(timeout: float) -> float:
     if not 0 < timeout <= LIMIT_MAX:
         raise Rejected(f"timeout is {timeout} s: at most {LIMIT_MAX:g}, and more than 0")
     return timeout
-
-
-def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarError]:
-    """Of a failed item: whether it may be sent again, and what it becomes if that does not help."""
-    code, why = item.get(batch.code, 0), item.get(batch.detail, b"").decode(errors="replace")
-    safe = item.get(batch.safe, False)
-    passing = code in LATER or code in ELSEWHERE
-    if unknown or batch.kind and item.get(api.MULTI_PUT_ITEM_MAY_HAVE_LANDED, not safe):
-        return passing, OutcomeUnknown(why, code)
-    return passing, Unavailable(why, code) if passing or code == NO_SPACE else rejection(why, code)
-
-
-def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:
-    """One error for all items: the one that says least about what is stored."""
-    worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable), isinstance(one, NotAuthorized)))
-    out = type(worst)(f"{len(failed)} of {count} keys failed, see `failed` of this error; the first: {worst.args[0]}", worst.code)
-    out.failed = {key_text(key): one for key, one in failed.items()}
-    return out

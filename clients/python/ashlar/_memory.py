@@ -5,18 +5,20 @@ It takes the same requests as a real one, so all else is the library itself. tes
 from __future__ import annotations
 
 import json
+import re
 import struct
 import threading
 import time
 import zlib
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Callable, Dict, List, Optional, Tuple
 
 from . import _api as api, _codec as codec
-from ._calls import MULTI_GET, MULTI_PUT, TABLE, Batch
+from ._batches import MULTI_GET, MULTI_PUT, Batch
+from ._calls import SPARE, TABLE
 from ._codec import Fields
 from ._memory_merging import Leaves, Refused, changed, kind_of, shown, steps_of
 from ._values import MARK
-from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND
+from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED
 
 ADDRESS = "memory://"
 RESOLVERS = ("", "dotted_version_vector", "vector_clock", "last_write_wins", "crdt")
@@ -72,12 +74,16 @@ def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
 
 
 class Table:
-    def __init__(self, resolver: str = "", ttl: int = 0) -> None:
-        self.resolver, self.ttl = resolver, ttl
+    def __init__(self, resolver: str = "", ttl: int = 0, separator: bytes = b"") -> None:
+        self.resolver, self.ttl, self.separator = resolver, ttl, separator
         self.cells: Dict[bytes, Cell] = {}
 
     def cell(self, key: bytes) -> Cell:
         return self.cells.get(key) or self.cells.setdefault(key, Cell())
+
+    def order(self, key: bytes) -> Tuple[int, bytes]:
+        """As on nodes it means something within a group alone."""
+        return zlib.crc32(self.separator and key.partition(self.separator)[0] or key), key
 
 
 class Place:
@@ -124,18 +130,39 @@ class Place:
 
     def create_table(self, wanted: Fields) -> Fields:
         name, resolver = wanted[api.CREATE_TABLE_REQUEST_NAME].decode(), wanted.get(api.CREATE_TABLE_REQUEST_RESOLVER, b"").decode()
+        return self.make(name, resolver, wanted.get(api.CREATE_TABLE_REQUEST_TTL_S, 0), b"")
+
+    def set_table(self, wanted: Fields) -> Fields:
+        settings = {one[api.FACT_NAME]: one[api.FACT_TEXT] for one in wanted[api.SET_TABLE_REQUEST_SETTINGS]}
+        given = settings[b"group-by"]
+        separator = bytes([int(given, 16)]) if re.fullmatch(rb"0x[0-9a-fA-F]{2}", given) else given
+        if len(separator) != 1:
+            raise Refused(INVALID_REQUEST, "group_by is one byte, as / or 0x00")
+        return self.make(wanted[api.SET_TABLE_REQUEST_NAME].decode(), settings.get(b"resolver", b"").decode(), int(settings.get(b"ttl", b"0s")[:-1]), separator)
+
+    def make(self, name: str, resolver: str, ttl: int, separator: bytes) -> Fields:
         if name in self.tables:
             raise Refused(CONFLICT, f"the table {name} is there")
         if resolver not in RESOLVERS:
             raise Refused(INVALID_REQUEST, f"there is no resolver {resolver}: {', '.join(RESOLVERS[1:])}")
-        self.tables[name] = Table(resolver, wanted.get(api.CREATE_TABLE_REQUEST_TTL_S, 0))
+        self.tables[name] = Table(resolver, ttl, separator)
         return {api.CREATE_TABLE_RESPONSE_STATUS: api.STATUS_OK}
 
     def get(self, wanted: Fields) -> Fields:
         table, key = self.entry(wanted, api.GET_REQUEST_KEY)
         cell = table.cells.get(key) or Cell()
+        if api.GET_REQUEST_TOUCH_S in wanted:
+            self.touch(table, cell, wanted[api.GET_REQUEST_TOUCH_S] * 1_000_000)
         return {api.GET_RESPONSE_VALUES: [one.fields(not wanted.get(api.GET_REQUEST_WITHOUT_VALUES)) for one in cell.alive()],
                 api.GET_RESPONSE_CONTEXT: cell.context(), api.GET_RESPONSE_LATEST_WINS: table.resolver == "last_write_wins"}
+
+    def touch(self, table: Table, cell: Cell, life: int) -> None:
+        if table.resolver == "crdt":
+            raise Refused(UNSUPPORTED, f"a table with the resolver {table.resolver} takes no touch")
+        now = int(time.time() * 1e6)
+        for one in cell.alive():
+            if 0 < one.expires < now + life:
+                one.expires = now + int(SPARE * life)
 
     def end(self, table: Table, ttl: Optional[int], expires: Optional[int]) -> int:
         now = int(time.time() * 1e6)
@@ -214,12 +241,16 @@ class Place:
         return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}
 
     def scan(self, wanted: Fields) -> Fields:
-        cells, prefix = self.table(wanted).cells, wanted.get(api.SCAN_REQUEST_PREFIX, b"")
-        with_values = not wanted.get(api.SCAN_REQUEST_KEYS_ONLY)
-        # In no order that means something, as on nodes.
-        keys: Iterator[bytes] = iter(sorted((key for key in cells if key.startswith(prefix)), key=zlib.crc32))
+        """A page is known by its last key. The library itself leaves out what is beyond the range."""
+        table, prefix, last = self.table(wanted), wanted.get(api.SCAN_REQUEST_PREFIX, b""), wanted.get(api.SCAN_REQUEST_PAGE)
+        cells, reverse, with_values = table.cells, bool(wanted.get(api.SCAN_REQUEST_REVERSE)), not wanted.get(api.SCAN_REQUEST_KEYS_ONLY)
+        keys = sorted((key for key in cells if key.startswith(prefix) and cells[key].alive()), key=table.order, reverse=reverse)
+        if last:
+            keys = [key for key in keys if key != last and (table.order(key) < table.order(last)) == reverse]
+        some = keys[:wanted.get(api.SCAN_REQUEST_LIMIT) or None]
         return {api.SCAN_RESPONSE_ENTRIES: [{api.SCAN_ENTRY_KEY: key, api.SCAN_ENTRY_VALUES: [one.fields(with_values) for one in cells[key].versions],
-                                             api.SCAN_ENTRY_CONTEXT: cells[key].context()} for key in keys if cells[key].alive()]}
+                                             api.SCAN_ENTRY_CONTEXT: cells[key].context()} for key in some],
+                api.SCAN_RESPONSE_PAGE: some[-1] if len(some) < len(keys) else b""}
 
 
 PLACES: Dict[str, Place] = {}

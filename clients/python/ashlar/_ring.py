@@ -4,7 +4,7 @@ from __future__ import annotations
 import bisect
 import copy
 import random
-from typing import Dict, List, Mapping, Optional, Sequence
+from typing import Dict, Iterable, List, Mapping, Optional, Sequence
 
 from . import _api as api
 from ._codec import Fields
@@ -57,6 +57,8 @@ class Ring:
         self.routed = bool(self._firsts) and self.partitioner in ("equal_partitions", "hash_ring", "ordered")
         if not self._firsts:
             self._owners = self.nodes
+        tables = {text(one.get(api.RING_TABLE_NAME)): one for one in answer.get(api.RING_RESPONSE_TABLES) or []}
+        self.separators: Dict[str, bytes] = {name: one[api.RING_TABLE_GROUP_BY] for name, one in tables.items() if one.get(api.RING_TABLE_GROUP_BY)}
         self.found(seeds)
 
     def found(self, seeds: Sequence[str]) -> None:
@@ -69,6 +71,20 @@ class Ring:
         other = copy.copy(self)
         other.found(seeds)
         return other
+
+    def group_of(self, table: str, key: bytes) -> bytes:
+        """What places a key."""
+        separator = self.separators.get(table)
+        return separator and key.partition(separator)[0] or key
+
+    def group_of_prefix(self, table: str, prefix: bytes) -> Optional[bytes]:
+        """What places all keys that begin so; None: they lie anywhere."""
+        group = self.group_of(table, prefix)
+        return group if group != prefix else None
+
+    def group_of_all(self, table: str, keys: Iterable[bytes]) -> Optional[bytes]:
+        groups = {self.group_of(table, key) for key in keys} if table in self.separators else set()
+        return groups.pop() if len(groups) == 1 else None
 
     def walk(self, key: Optional[bytes]) -> List[str]:
         """The owners of the key first, those of the own data centre before others; without a key any node."""

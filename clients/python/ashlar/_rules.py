@@ -166,6 +166,8 @@ class Core(Nodes):
             yield from self.first_ring(limits, request.kind == OPERATION)
         if self.trace:
             request.trace = self.traced()
+        if key and self.ring.separators:
+            key = self.ring.group_of(request.table, key)
         walk = self.walk(key)
         tries: List[Tuple[str, str]] = []
         turn, pause, stay = 0, 0.02, 0.0

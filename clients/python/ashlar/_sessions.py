@@ -9,6 +9,7 @@ import contextlib
 import time
 from typing import Any, Callable, Dict, List, NamedTuple, Optional, Tuple
 
+from ._calls import SPARE
 from ._entry import Entry
 from .blocking import Store, Table
 from .errors import AshlarError
@@ -49,6 +50,7 @@ def readable(load: Callable[[bytes], Record]) -> Callable[[bytes], Record]:
 class Found(NamedTuple):
     values: Dict[str, Any]
     left: float  # seconds that it lives
+    life: float  # those that it was given
 
 
 class Sessions:
@@ -61,8 +63,8 @@ class Sessions:
     def parts(self, values: Dict[str, Any]) -> Dict[str, Any]:
         return {name: self.dump(value) for name, value in values.items()}
 
-    def _read(self, name: str) -> Entry[Record]:
-        entry = self.table.get(name)
+    def _read(self, name: str, touch: Optional[float] = None) -> Entry[Record]:
+        entry = self.table.get(name, touch=touch)
         if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
             with contextlib.suppress(AshlarError):  # the next one who reads it does it then
                 self.table.save(entry)  # the mark lives as long as what was written beside it
@@ -82,7 +84,13 @@ class Sessions:
         if not record or not is_session(record):
             return None
         left = entry.expires.timestamp() - time.time() if entry.expires else float("inf")
-        return Found({name: told[1] for name, told in record["keys"].items() if len(told) > 1}, left)
+        return Found({name: told[1] for name, told in record["keys"].items() if len(told) > 1}, left, record.get("life", 0))
+
+    def lengthen(self, name: str, given: float, now: Dict[str, Any], life: float) -> bool:
+        """For a request that has changed nothing in a session that was `given` so many seconds. False: it has ended meanwhile."""
+        if life <= 0 or int(life * SPARE) > given:  # the record must say it: a mark goes by that
+            return self.save(name, self.parts(now), now, life, SPARE)
+        return is_session(self._read(name, touch=life).value)
 
     def save(self, name: str, was: Optional[Dict[str, Any]], now: Dict[str, Any], life: float, spare: float = 1.0, new: bool = False) -> bool:
         """Writes what differs from `was`, the `parts` that the request has loaded; None: it replaces all. It lives `life` seconds, times

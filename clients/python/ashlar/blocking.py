@@ -4,11 +4,13 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Callable, Generic, Iterable, Iterator, List, Literal, Mapping, Optional, Tuple, TypeVar, Union, overload
 
-from . import _admin, _connect
-from ._calls import Calls, Items
+from . import _admin, _batches, _connect, _lists
+from ._batches import Items
+from ._calls import Calls
 from ._connect import Nodes, Tls
 from ._entry import Entry, Ttl
 from ._around import Around, within
+from ._lists import Cursor, Page, range_of
 from ._rules import Event, Limits
 from ._sockets import Pool
 from ._values import Consistency, Data, Key, Module, key_bytes, step
@@ -17,6 +19,7 @@ V = TypeVar("V")
 W = TypeVar("W")
 Seconds = Optional[float]
 Level = Optional[Consistency]
+End = Optional[Key]
 
 
 class Merging:
@@ -117,9 +120,11 @@ class Table(Generic[V]):
     def __init__(self, pool: Pool, calls: "Calls[V]", around: Optional[Around] = None) -> None:
         self._run, self._calls = within(pool.run, around, calls.table), calls
 
-    def get(self, key: Key, *, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
-        """The entry, also where nothing is: then `entry.exists` is false and `entry.value` None."""
-        return self._run(self._calls.get(key, timeout, consistency))
+    def get(self, key: Key, *, touch: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
+        """The entry, also where nothing is: then `entry.exists` is false and `entry.value` None.
+
+        `touch`: seconds or a timedelta that what is found shall live at least, from now on."""
+        return self._run(self._calls.get(key, touch, timeout, consistency))
 
     def put(self, key: Key, value: V, *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> None:
         """Replaces what is there now. `ttl`: seconds or a timedelta until it expires, 0 for never; else as the table says."""
@@ -144,34 +149,45 @@ class Table(Generic[V]):
 
     def remove_many(self, keys: Iterable[Key], *, timeout: Seconds = None, consistency: Level = None) -> int:
         """Removes what is there under each key, and says under how many there was something. `timeout` is for each key."""
-        return self._run(self._calls.remove_many(keys, timeout, consistency))
+        return self._run(_batches.remove_many(self._calls, keys, timeout, consistency))
 
     def get_many(self, keys: Iterable[Key], *, timeout: Seconds = None, consistency: Level = None) -> "list[Entry[V]]":
         """The entries of any number of keys, in their order."""
-        return self._run(self._calls.get_many(keys, timeout, consistency))
+        return self._run(_batches.get_many(self._calls, keys, timeout, consistency))
 
     def put_many(self, items: Items[V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> None:
         """Puts any number of values: a dict, or pairs of key and value. Each stands for itself; the error has those that `failed`."""
-        self._run(self._calls.put_many(items, ttl, timeout, consistency))
+        self._run(_batches.put_many(self._calls, items, ttl, timeout, consistency))
 
-    def scan(self, prefix: Key = b"", *, timeout: Seconds = None, consistency: Level = None) -> Iterator[Entry[V]]:
-        """All entries whose key begins so, page by page. `timeout` is for each page."""
-        raw, page = key_bytes(prefix), b""
-        while True:
-            entries, page = self._run(self._calls.page(raw, page, timeout, consistency))
-            yield from entries
-            if not page:
-                return
+    def scan(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, reverse: bool = False, limit: Optional[int] = None,
+             timeout: Seconds = None, consistency: Level = None) -> Iterator[Entry[V]]:
+        """All entries whose key begins so, from `from_key` on and below `to_key`; at most `limit`. Those of one group come in the order
+        of their keys, or in `reverse`. `timeout` is for each page that a node sends."""
+        cursor = Cursor(self._calls, range_of(prefix, from_key, to_key, reverse), limit, timeout, consistency)
+        while not cursor.ended:
+            yield from self._run(cursor.scan())
 
-    def keys(self, prefix: Key = b"", *, timeout: Seconds = None, consistency: Level = None) -> Iterator[str]:
+    def keys(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, reverse: bool = False, limit: Optional[int] = None,
+             timeout: Seconds = None, consistency: Level = None) -> Iterator[str]:
         """The keys alone, as scan() finds them: their values stay where they are."""
-        raw, page = key_bytes(prefix), b""
-        while True:
-            entries, page = self._run(self._calls.page(raw, page, timeout, consistency, keys_only=True))
-            for entry in entries:
+        cursor = Cursor(self._calls, range_of(prefix, from_key, to_key, reverse), limit, timeout, consistency, keys_only=True)
+        while not cursor.ended:
+            for entry in self._run(cursor.scan()):
                 yield entry.key
-            if not page:
-                return
+
+    def page(self, prefix: Key = b"", *, limit: int, after: Optional[str] = None, from_key: End = None, to_key: End = None,
+             reverse: bool = False, timeout: Seconds = None, consistency: Level = None) -> Page[V]:
+        """`limit` entries as scan() finds them, fewer only at the end. `after`: the `next` of the page before, of the same list."""
+        return self._run(_lists.page(Cursor(self._calls, range_of(prefix, from_key, to_key, reverse), limit, timeout, consistency), after))
+
+    def count(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, timeout: Seconds = None, consistency: Level = None) -> int:
+        """How many keys scan() would find. It reads them all, without their values."""
+        return self._run(_lists.count(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
+
+    def remove_all(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, timeout: Seconds = None,
+                   consistency: Level = None) -> int:
+        """Removes what scan() finds, and says how many keys. What others write meanwhile stays. `timeout` is for each key."""
+        return self._run(_lists.remove_all(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
 
     def __getitem__(self, key: Key) -> V:
         entry = self.get(key)
@@ -240,11 +256,12 @@ class Store:
         return self._pool.run(self._core.ping(calls.limits(None, None)))
 
     def create_table(self, name: str, *, resolver: str = "", replicas: int = 0, ttl: Optional[Ttl] = None, admin: Nodes = None,
-                     timeout: float = 10.0) -> bool:
+                     timeout: float = 10.0, group_by: str = "") -> bool:
         """Makes a table unless it is there. False: it was, and stays as it is. `resolver`: "crdt" for values that merge.
+        `group_by`: "/" lets what stands before it place a key.
 
         `admin`: the nodes' ports for operators ("n1:7312,n2:7312"). Else ASHLAR_ADMIN, else port 7312 of the nodes."""
-        return _admin.create_table(self._pool, name, resolver, replicas, ttl, admin, timeout)
+        return _admin.create_table(self._pool, name, resolver, replicas, ttl, admin, timeout, group_by)
 
     def close(self) -> None:
         """Ends calls that are under way, and all connections. A program may as well just end."""

@@ -12,6 +12,7 @@ from typing import Any, Dict, Optional
 from django.conf import settings  # type: ignore
 from django.contrib.sessions.backends.base import CreateError, SessionBase, UpdateError  # type: ignore
 
+from ._calls import SPARE
 from ._sessions import Sessions
 from .blocking import connect
 
@@ -31,7 +32,7 @@ class SessionStore(SessionBase):  # type: ignore
     def __init__(self, session_key: Optional[str] = None) -> None:
         super().__init__(session_key)
         self._was: Optional[Dict[str, Any]] = None  # what was loaded; None: nothing, so a save replaces all
-        self._left = 0.0
+        self._left = self._given = 0.0
 
     @property
     def _sessions(self) -> Sessions:
@@ -43,7 +44,7 @@ class SessionStore(SessionBase):  # type: ignore
         if not found:
             self._session_key = None
             return {}
-        self._was, self._left = self._sessions.parts(found.values), found.left
+        self._was, self._left, self._given = self._sessions.parts(found.values), found.left, found.life
         return found.values
 
     def exists(self, session_key: Optional[str]) -> bool:
@@ -68,9 +69,15 @@ class SessionStore(SessionBase):  # type: ignore
         parts, life = self._sessions.parts(now), self.get_expiry_age()
         # With SESSION_SAVE_EVERY_REQUEST it gets a quarter more, so that not each request has to write. A date of expiry stays.
         slides = settings.SESSION_SAVE_EVERY_REQUEST and isinstance(now.get("_session_expiry", 0), int)
-        if not must_create and parts == self._was and self._left >= life - 1:
+        unchanged = not must_create and parts == self._was
+        if unchanged and self._left >= life - 1:
             return
-        if not self._sessions.save(self.session_key, None if must_create else self._was, now, life, 1.25 if slides else 1.0, new=must_create):
+        if unchanged and slides:
+            stored = self._sessions.lengthen(self.session_key, self._given, now, life)
+        else:
+            stored = self._sessions.save(self.session_key, None if must_create else self._was, now, life, SPARE if slides else 1.0, new=must_create)
+            self._given = 0.0  # the next load tells
+        if not stored:
             raise CreateError if must_create else UpdateError
         self._was, self._left = parts, life
 

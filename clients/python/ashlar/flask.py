@@ -12,15 +12,17 @@ from typing import Any, Dict, Optional
 from flask.sessions import SecureCookieSession, SessionInterface, session_json_serializer as serializer  # type: ignore
 
 from . import _sessions
+from ._calls import SPARE
 from .blocking import Store, connect
 
 
 class Session(SecureCookieSession):  # type: ignore
     """What a request has as `flask.session`. It is saved if it has changed, also deep inside."""
 
-    def __init__(self, name: str = "", values: Optional[Dict[str, Any]] = None, was: Optional[Dict[str, Any]] = None, left: float = 0) -> None:
+    def __init__(self, name: str = "", values: Optional[Dict[str, Any]] = None, was: Optional[Dict[str, Any]] = None, left: float = 0,
+                 given: float = 0) -> None:
         super().__init__(values)
-        self.name, self.was, self.left = name, was, left
+        self.name, self.was, self.left, self.given = name, was, left, given
         self.before = name  # that of the browser
         self.new = not name
 
@@ -42,7 +44,7 @@ class Sessions(SessionInterface):  # type: ignore
         found = self._sessions.load(name) if 0 < len(name) < 100 else None
         if not found:
             return Session()  # never by a name that the browser has chosen
-        return Session(name, found.values, self._sessions.parts(found.values), found.left)
+        return Session(name, found.values, self._sessions.parts(found.values), found.left, found.life)
 
     def save_session(self, app: Any, session: Any, response: Any) -> None:
         cookie = {"domain": self.get_cookie_domain(app), "path": self.get_cookie_path(app), "secure": self.get_cookie_secure(app),
@@ -58,10 +60,14 @@ class Sessions(SessionInterface):  # type: ignore
         parts, life = self._sessions.parts(session), app.permanent_session_lifetime.total_seconds()
         if not session.name:
             session.name = secrets.token_urlsafe(32)
-            self._sessions.save(session.name, None, dict(session), life, 1.25, new=True)
+            self._sessions.save(session.name, None, dict(session), life, SPARE, new=True)
         else:
             # A quarter more than asked for, so that not each request has to write.
-            if (parts != session.was or session.left < life) and not self._sessions.save(session.name, session.was, dict(session), life, 1.25):
+            if parts != session.was:
+                there = self._sessions.save(session.name, session.was, dict(session), life, SPARE)
+            else:
+                there = session.left >= life or self._sessions.lengthen(session.name, session.given, dict(session), life)
+            if not there:
                 return  # somebody has logged out meanwhile, and perhaps in again: the cookie is not ours
             if not self.should_set_cookie(app, session):
                 return

@@ -51,6 +51,16 @@ def key_of(c):
     return c.get("key", "").encode("latin-1")
 
 
+def listed(c):
+    """Which keys, of a command that lists some."""
+    out = {name: c[name].encode("latin-1") for name in ("prefix", "from_key", "to_key") if name in c}
+    return {**out, **{name: c[name] for name in ("reverse", "limit", "after") if name in c}}
+
+
+def pair(entry):
+    return [entry.key_bytes.decode("latin-1"), said(entry.value)]
+
+
 def raw(made, value):
     """A value as the table takes it."""
     return value.encode("latin-1") if made["values"] is None and isinstance(value, str) else value

@@ -8,7 +8,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 import ashlar.aio  # noqa: E402
-from common import Own, arguments, entry_answer, error_answer, key_of, log_lines, whole_calls, merged_answer, options, changing, raw, said, changed, field_changed  # noqa: E402
+from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, said, changed, field_changed  # noqa: E402
 
 kept = {}
 events = []
@@ -32,7 +32,7 @@ async def do(c):
     key = key_of(c)
     if what == "get":
         try:
-            kept[key] = await table.get(key, **how)
+            kept[key] = await table.get(key, touch=c.get("touch_s"), **how)
         except ashlar.SiblingsError as error:
             kept[key] = error.entry
             raise
@@ -57,15 +57,20 @@ async def do(c):
     if what == "put_many":
         return await table.put_many([(key_of({"key": one}), raw(store.made, value)) for one, value in c["items"]], **ttl, **how)
     if what == "scan":
-        return [[one.key_bytes.decode("latin-1"), said(one.value)] async for one in table.scan(c.get("prefix", "").encode("latin-1"), **how)]
+        return [pair(one) async for one in table.scan(**listed(c), **how)]
+    if what == "page":
+        page = await table.page(**listed(c), **how)
+        return {"entries": [pair(one) for one in page], "next": page.next}
+    if what in ("count", "remove_all"):
+        return await getattr(table, what)(**listed(c), **how)
     if what == "ping":
         return await store.ping(**how)
     if what == "create_table":
-        return await store.create_table(c["name"], resolver=c.get("resolver", ""), admin=c["admin"], **ttl, **how)
+        return await store.create_table(c["name"], resolver=c.get("resolver", ""), group_by=c.get("group_by", ""), admin=c["admin"], **ttl, **how)
     if what == "remove_many":
         return await table.remove_many([key_of({"key": one}) for one in c["keys"]], **how)
     if what == "keys":
-        return [one async for one in table.keys(c["prefix"], **how)]
+        return [one async for one in table.keys(**listed(c), **how)]
     if what == "operate":
         if c["type"] != "map":
             return await changed(getattr(table, c["type"])(key), c["steps"], how)

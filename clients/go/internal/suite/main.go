@@ -21,6 +21,13 @@ import (
 type command struct {
 	Do, Key, Type, Merge, Values, Datacentre, Add, Prefix, Trace string
 	Then, TLS, Name, Resolver, Admin                             string
+	After                                                        string
+	FromKey                                                      string `json:"from_key"`
+	ToKey                                                        string `json:"to_key"`
+	GroupBy                                                      string `json:"group_by"`
+	Reverse                                                      bool
+	Limit                                                        int
+	Touch                                                        *int `json:"touch_s"`
 	Default                                                      *string
 	Addresses                                                    map[string]string
 	Nodes, Keys                                                  []string
@@ -172,7 +179,13 @@ func work(ctx context.Context, c command) (any, error) {
 	}
 	switch c.Do {
 	case "get":
-		e, err := t.Get(ctx, key)
+		get := t.Get
+		if c.Touch != nil {
+			get = func(ctx context.Context, key string) (*ashlar.Entry[string], error) {
+				return t.Touch(ctx, key, time.Duration(*c.Touch)*time.Second)
+			}
+		}
+		e, err := get(ctx, key)
 		mutex.Lock()
 		entries[c.Key] = e
 		mutex.Unlock()
@@ -189,7 +202,7 @@ func work(ctx context.Context, c command) (any, error) {
 	case "ping":
 		return nil, store.Ping(ctx)
 	case "create_table":
-		made := ashlar.NewTable{Resolver: c.Resolver, Admin: c.Admin}
+		made := ashlar.NewTable{Resolver: c.Resolver, GroupBy: c.GroupBy, Admin: c.Admin}
 		if ttl != nil {
 			made.TTL = ttl[0]
 		}
@@ -199,12 +212,6 @@ func work(ctx context.Context, c command) (any, error) {
 			c.Keys[at] = bytesOf(c.Keys[at])
 		}
 		return t.RemoveMany(ctx, c.Keys...)
-	case "keys":
-		out, scan := []string{}, t.Keys(bytesOf(c.Prefix))
-		for scan.Next(ctx) {
-			out = append(out, textOf(scan.Key()))
-		}
-		return out, scan.Err()
 	case "put":
 		if c.Value != nil && !isText {
 			return nil, errTyped
@@ -251,82 +258,14 @@ func work(ctx context.Context, c command) (any, error) {
 			values[bytesOf(one[0])] = bytesOf(one[1])
 		}
 		return nil, t.PutMany(ctx, values, ttl...)
-	case "scan":
-		out := [][2]string{}
-		scan := t.Scan(bytesOf(c.Prefix))
-		for scan.Next(ctx) {
-			out = append(out, [2]string{textOf(scan.Entry().Key), textOf(scan.Entry().Value)})
-		}
-		return out, scan.Err()
+	case "scan", "keys", "page", "count", "remove_all":
+		return list(ctx, t, c)
 	case "operate":
 		return operate(ctx, t, key, c)
 	case "merged":
 		return merged(ctx, t, key, c.Type)
 	}
 	return nil, errFork
-}
-
-func operate(ctx context.Context, t *ashlar.Table[string], key string, c command) (any, error) {
-	arguments := make([]string, len(c.Steps))
-	sum := int64(0)
-	for at, one := range c.Steps {
-		switch argument := one[1].(type) {
-		case string:
-			arguments[at] = bytesOf(argument)
-		case json.Number:
-			number, err := argument.Int64()
-			if err != nil {
-				return nil, err
-			}
-			sum += number
-		}
-	}
-	switch c.Type {
-	case "counter":
-		return t.Counter(key).Add(ctx, sum)
-	case "register":
-		return nil, t.Register(key).Assign(ctx, arguments[len(arguments)-1])
-	case "set":
-		if c.Steps[0][0] == "add" {
-			return nil, t.Set(key).Add(ctx, arguments...)
-		}
-		return nil, t.Set(key).Remove(ctx, arguments...)
-	}
-	return nil, t.Map(key).Together(ctx, func(m *ashlar.Map) {
-		for at, one := range c.Steps {
-			inner := m
-			for _, name := range one[2 : len(one)-1] {
-				inner = inner.Map(name.(string))
-			}
-			field := one[len(one)-1].(string)
-			switch one[0] {
-			case "increment":
-				by, _ := one[1].(json.Number).Int64()
-				inner.Counter(field).Add(ctx, by)
-			case "add":
-				inner.Set(field).Add(ctx, arguments[at])
-			case "remove":
-				inner.Set(field).Remove(ctx, arguments[at])
-			case "assign":
-				inner.Register(field).Assign(ctx, arguments[at])
-			case "clear":
-				inner.Clear(ctx, field)
-			}
-		}
-	})
-}
-
-func merged(ctx context.Context, t *ashlar.Table[string], key, kind string) (any, error) {
-	switch kind {
-	case "counter":
-		return t.Counter(key).Value(ctx)
-	case "set":
-		return t.Set(key).Value(ctx)
-	case "register":
-		value, _, err := t.Register(key).Value(ctx)
-		return value, err
-	}
-	return t.Map(key).Value(ctx)
 }
 
 var (

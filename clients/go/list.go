@@ -1,0 +1,264 @@
+package ashlar
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"math"
+)
+
+// Range says which keys: those that begin with Prefix, from From on and below To. What is empty leaves none out. The keys of one
+// group come in the order of their bytes.
+type Range struct {
+	Prefix, From, To string
+	Reverse          bool
+	Limit            int // so many entries at most; 0: all
+}
+
+func (r *Range) has(key []byte) bool {
+	return string(key) >= r.From && (r.To == "" || string(key) < r.To)
+}
+
+// cursor is how far a list has come. Each page has the whole time.
+type cursor struct {
+	Range
+	table    *Table[[]byte]
+	keysOnly bool
+	exact    bool // place shall be right behind the last entry that is wanted
+	sifts    bool // the node sends keys outside the range
+	place    []byte
+	given    int
+	ended    bool
+}
+
+// bare gives the same table with values that are not looked at.
+func (t *Table[T]) bare() *Table[[]byte] {
+	same := func(value []byte) ([]byte, error) { return value, nil }
+	return &Table[[]byte]{caller: t.caller, name: t.name, level: t.level, encode: same, decode: same, latest: true}
+}
+
+func (t *Table[T]) cursor(keys Range, keysOnly bool) *cursor {
+	if keys.Prefix == "" { // what both ends begin with, all keys between them do: that may name a group
+		same := 0
+		for same < len(keys.From) && same < len(keys.To) && keys.From[same] == keys.To[same] {
+			same++
+		}
+		keys.Prefix = keys.From[:same]
+	}
+	return &cursor{Range: keys, table: t.bare(), keysOnly: keysOnly, ended: keys.To != "" && keys.To <= keys.From}
+}
+
+func (c *cursor) request() *request {
+	asked := c.Limit - c.given
+	if c.Limit == 0 || c.sifts && !c.exact {
+		asked = 0
+	} else if asked > math.MaxInt32 {
+		asked = math.MaxInt32
+	}
+	q := &request{call: "scan", table: c.table.name, options: scanRequestOptions, level: c.table.level}
+	q.group = func(r *ring) (string, bool) { return r.groupOf(q.table, c.Prefix) }
+	q.fields = func(w *writer, _ *hello) {
+		if len(c.place) > 0 {
+			w.bytes(scanRequestPage, c.place)
+		}
+		w.i32(scanRequestLimit, asked)
+		if c.Prefix != "" {
+			w.text(scanRequestPrefix, c.Prefix)
+		}
+		if c.Reverse {
+			w.flag(scanRequestReverse)
+		}
+		if c.keysOnly {
+			w.flag(scanRequestKeysOnly)
+		}
+	}
+	q.after = func(w *writer) {
+		if c.From != "" {
+			w.text(scanRequestFromKey, c.From)
+		}
+		if c.To != "" {
+			w.text(scanRequestToKey, c.To)
+		}
+	}
+	return q
+}
+
+// next gives the entries of the node's next page: perhaps none.
+func (c *cursor) next(ctx context.Context) (within []found, err error) {
+	if c.Limit < 0 {
+		return nil, rejected("Limit is %d: give a number of entries, or 0 for all", c.Limit)
+	}
+	l, err := c.table.caller.limit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out, _, err := c.table.caller.send(l, c.request())
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range out.items {
+		if !c.has(one.key) {
+			c.sifts = true
+		} else if c.Limit == 0 || c.given < c.Limit {
+			within = append(within, one)
+			c.given++
+		}
+	}
+	c.place, c.ended = out.page, len(out.page) == 0 || c.Limit > 0 && c.given == c.Limit
+	return within, nil
+}
+
+// Page gives keys.Limit entries as List finds them, fewer only at the end. after is empty, or the next of the page before, of the same
+// list; next is fit for a URL, and empty where no page follows. ErrSiblings comes with all entries, as in GetMany.
+func (t *Table[T]) Page(ctx context.Context, keys Range, after string) (entries []*Entry[T], next string, err error) {
+	defer t.caller.begin(&ctx, "Page", t.name).end(&err)
+	if keys.Limit <= 0 {
+		return nil, "", rejected("Limit is %d: give the number of entries that a page has", keys.Limit)
+	}
+	c := t.cursor(keys, false)
+	if c.place, err = base64.RawURLEncoding.DecodeString(after); err != nil {
+		return nil, "", rejected("after is not the next of a page")
+	}
+	var conflict error
+	for c.exact = true; !c.ended; {
+		some, err := c.next(ctx)
+		if err != nil {
+			return nil, "", err
+		}
+		for _, one := range some {
+			e, err := t.entry(string(one.key), one)
+			if errors.Is(err, ErrSiblings) {
+				conflict = err
+			} else if err != nil {
+				return nil, "", err
+			}
+			entries = append(entries, e)
+		}
+	}
+	return entries, base64.RawURLEncoding.EncodeToString(c.place), conflict
+}
+
+// Count tells how many keys List would find. It reads them all, without their values.
+func (t *Table[T]) Count(ctx context.Context, keys Range) (count int, err error) {
+	defer t.caller.begin(&ctx, "Count", t.name).end(&err)
+	c := t.cursor(keys, true)
+	for !c.ended {
+		if _, err := c.next(ctx); err != nil {
+			return 0, err
+		}
+	}
+	return c.given, nil
+}
+
+// RemoveAll removes what List finds, and tells how many keys. Each goes with the context that the list has for it, so what others
+// write meanwhile stays. The time of the store is for each key.
+func (t *Table[T]) RemoveAll(ctx context.Context, keys Range) (count int, err error) {
+	defer t.caller.begin(&ctx, "RemoveAll", t.name).end(&err)
+	if keys.Prefix == "" && keys.From == "" && keys.To == "" {
+		return 0, rejected("RemoveAll needs a prefix or a range: `ashlar table drop` removes a whole table")
+	}
+	err = t.removeListed(ctx, t.cursor(keys, true), &count)
+	if known, is := err.(*Error); is && count > 0 {
+		known.why = fmt.Sprintf("%d keys are removed, and the same call removes the others: %s", count, known.why)
+	}
+	return count, err
+}
+
+func (t *Table[T]) removeListed(ctx context.Context, c *cursor, count *int) error {
+	for !c.ended {
+		some, err := c.next(ctx)
+		if err != nil {
+			return err
+		}
+		for _, one := range some {
+			l, err := t.caller.limit(ctx)
+			if err != nil {
+				return err
+			}
+			_, was, err := t.remove(l, string(one.key), one.context)
+			if err != nil {
+				return err
+			} else if was {
+				*count++
+			}
+		}
+	}
+	return nil
+}
+
+// Scanner goes through a table: see Scan.
+type Scanner[T any] struct {
+	table  *Table[T]
+	cursor *cursor
+	ready  []found
+	entry  *Entry[T]
+	err    error
+}
+
+// Scan gives all entries, or those whose keys begin with the prefix, in no order that means something unless
+// the prefix names a group.
+//
+//	scan := carts.Scan("a")
+//	for scan.Next(ctx) {
+//		fmt.Println(scan.Entry().Key)
+//	}
+//	return scan.Err()
+func (t *Table[T]) Scan(prefix string) *Scanner[T] { return t.List(Range{Prefix: prefix}) }
+
+// List is a Scan of a range, perhaps backwards and up to a limit: carts.List(ashlar.Range{Prefix: "ann/", Reverse: true, Limit: 10}).
+func (t *Table[T]) List(keys Range) *Scanner[T] {
+	return &Scanner[T]{table: t, cursor: t.cursor(keys, false)}
+}
+
+// Next goes on to the next entry; false at the end, or after an error. At ErrSiblings the entry is there, and Next goes on behind it.
+func (s *Scanner[T]) Next(ctx context.Context) bool {
+	if s.err != nil && !errors.Is(s.err, ErrSiblings) {
+		return false
+	}
+	s.entry, s.err = nil, nil
+	for len(s.ready) == 0 {
+		if s.cursor.ended {
+			return false
+		}
+		if s.err = s.fetch(ctx); s.err != nil {
+			return false
+		}
+	}
+	next := s.ready[0]
+	s.ready = s.ready[1:]
+	s.entry, s.err = s.table.entry(string(next.key), next)
+	return s.err == nil
+}
+
+func (s *Scanner[T]) fetch(ctx context.Context) (err error) {
+	defer s.table.caller.begin(&ctx, "Scan", s.table.name).end(&err)
+	s.ready, err = s.cursor.next(ctx)
+	return err
+}
+
+// Entry is the one that Next has found.
+func (s *Scanner[T]) Entry() *Entry[T] { return s.entry }
+
+// Err tells why Next was false; nil: the scan is complete.
+func (s *Scanner[T]) Err() error { return s.err }
+
+// KeyScanner goes through the keys of a table: see Keys.
+type KeyScanner struct{ scan *Scanner[[]byte] }
+
+// Keys is a Scan for the keys alone: their values stay where they are.
+func (t *Table[T]) Keys(prefix string) *KeyScanner { return t.ListKeys(Range{Prefix: prefix}) }
+
+// ListKeys is a List for the keys alone.
+func (t *Table[T]) ListKeys(keys Range) *KeyScanner {
+	return &KeyScanner{&Scanner[[]byte]{table: t.bare(), cursor: t.cursor(keys, true)}}
+}
+
+// Next goes on to the next key; false at the end, or after an error.
+func (s *KeyScanner) Next(ctx context.Context) bool { return s.scan.Next(ctx) }
+
+// Key is the one that Next has found.
+func (s *KeyScanner) Key() string { return s.scan.entry.Key }
+
+// Err tells why Next was false; nil: these were all.
+func (s *KeyScanner) Err() error { return s.scan.err }

@@ -1,0 +1,53 @@
+package ashlar
+
+import (
+	"encoding/hex"
+	"sort"
+	"strings"
+)
+
+// Groups and lists of the store in memory.
+
+func separatorOf(groupBy string) (string, error) {
+	if data, err := hex.DecodeString(strings.TrimPrefix(groupBy, "0x")); err == nil && len(data) == 1 && len(groupBy) == 4 {
+		return string(data), nil
+	} else if len(groupBy) > 1 {
+		return "", rejected("GroupBy is one byte, as / or 0x00")
+	}
+	return groupBy, nil
+}
+
+// precedes is an order that means something within a group alone, as on nodes.
+func (t *memoryTable) precedes(a, b string) bool {
+	group := func(key string) string {
+		if at := strings.Index(key, t.separator); at > 0 {
+			return key[:at]
+		}
+		return key
+	}
+	if group(a) != group(b) {
+		return group(a) > group(b)
+	}
+	return a < b
+}
+
+// scan knows a page by its last key. The library itself leaves out what is beyond the range.
+func (t *memoryTable) scan(wanted map[int]any) (out found) {
+	prefix, _ := wanted[scanRequestPrefix].([]byte)
+	last, goesOn := wanted[scanRequestPage].([]byte)
+	precedes := t.precedes
+	if wanted[scanRequestReverse] == true {
+		precedes = func(a, b string) bool { return t.precedes(b, a) }
+	}
+	for key, cell := range t.cells {
+		if strings.HasPrefix(key, string(prefix)) && len(cell.alive()) > 0 && (!goesOn || precedes(string(last), key)) {
+			versions := cell.found(wanted[scanRequestKeysOnly] == true)
+			out.items = append(out.items, found{key: []byte(key), versions: versions, context: cell.context(0)})
+		}
+	}
+	sort.Slice(out.items, func(a, b int) bool { return precedes(string(out.items[a].key), string(out.items[b].key)) })
+	if limit, _ := wanted[scanRequestLimit].(int); limit > 0 && limit < len(out.items) {
+		out.items, out.page = out.items[:limit], out.items[limit-1].key
+	}
+	return out
+}

@@ -1,0 +1,53 @@
+package ashlar
+
+import "context"
+
+// Remove removes what is there. False: there was nothing.
+func (t *Table[T]) Remove(ctx context.Context, key string) (was bool, err error) {
+	defer t.caller.begin(&ctx, "Remove", t.name).end(&err)
+	return t.removeNow(ctx, key)
+}
+
+func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
+	l, err := t.caller.limit(ctx)
+	if err != nil {
+		return false, err
+	}
+	before, blind, err := t.before(l, key)
+	if blind {
+		out, err := t.overwrite(l, t.request("remove", key, removeRequestOptions, nil))
+		return out.yes, err
+	}
+	if err != nil || len(before.versions) == 0 {
+		return false, err
+	}
+	_, was, err := t.remove(l, key, before.context)
+	return was, err
+}
+
+// RemoveEntry removes exactly what was read.
+func (t *Table[T]) RemoveEntry(ctx context.Context, e *Entry[T]) (was bool, err error) {
+	defer t.caller.begin(&ctx, "RemoveEntry", t.name).end(&err)
+	if err := e.of(t); err != nil {
+		return false, err
+	}
+	l, err := t.caller.limit(ctx)
+	if err != nil || !e.Exists {
+		return false, err
+	}
+	context, was, err := t.remove(l, e.Key, e.context)
+	if err == nil {
+		*e = Entry[T]{Key: e.key, key: e.key, store: e.store, table: e.table, context: context}
+	}
+	return was, err
+}
+
+func (t *Table[T]) remove(l *limit, key string, context []byte) ([]byte, bool, error) {
+	if err := t.ready(l, key); err != nil {
+		return nil, false, err
+	}
+	q := t.request("remove", key, removeRequestOptions, func(w *writer) { w.bytes(removeRequestContext, context) })
+	q.write = true
+	out, unsure, err := t.caller.send(l, q)
+	return out.context, err == nil && (out.yes || unsure), err
+}

@@ -1,0 +1,59 @@
+package ashlar
+
+import (
+	"context"
+	"errors"
+	"math"
+	"time"
+)
+
+const (
+	spare   = 1.25 // times the life that a touch asks for, as nodes give it
+	touches = 3    // tries at a node that does not touch, while others write the key
+)
+
+// wholeSeconds of a time that cannot be for ever.
+func wholeSeconds(name string, given time.Duration) (int64, error) {
+	if given <= 0 {
+		return 0, rejected("%s is %v: give a time from now, more than 0", name, given)
+	}
+	return int64(math.Ceil(given.Seconds())), nil
+}
+
+// Touch is a Get after which what is found lives at least so long, from now on; in whole seconds. Expires of the entry tells what holds.
+func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e *Entry[T], err error) {
+	defer t.caller.begin(&ctx, "Touch", t.name).end(&err)
+	seconds, err := wholeSeconds("the life of a touch", life)
+	if err != nil {
+		return nil, err
+	}
+	l, err := t.caller.limit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for try := 1; ; try++ {
+		wanted := time.Now().UnixMicro() + seconds*1e6 - int64(math.Min(float64(seconds)*1e5, 1e6)) // clocks differ a little
+		q := t.request("get", key, getRequestOptions, nil)
+		q.after = func(w *writer) { w.i64(getRequestTouchS, seconds) }
+		out, err := t.find(l, q)
+		if err != nil {
+			return nil, err
+		}
+		if e, err = t.entry(key, out); err != nil || e.end <= 0 || int64(e.end) >= wanted {
+			return e, err
+		}
+		// An older node leaves the end as it is. Then the value is stored again, but only if it is unchanged: else a remove would be undone.
+		data := out.versions[0].value
+		if len(e.Siblings) > 1 {
+			if data, err = t.dataOf(e); err != nil {
+				return nil, err
+			}
+		}
+		stored, err := t.replaceIfUnchanged(l, e, data, span{seconds: int64(math.Ceil(spare * float64(seconds)))})
+		if errors.Is(err, ErrRejected) || errors.Is(err, context.Canceled) {
+			return nil, err
+		} else if stored || err != nil || try == touches {
+			return e, nil // the read stands, as when too few replicas take a touch
+		}
+	}
+}

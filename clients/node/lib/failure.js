@@ -1,0 +1,41 @@
+// What a call that has failed throws.
+
+const { CODES, OutcomeUnknown, rejectionOf, Unavailable } = require('./errors.js')
+
+/** @typedef {import('./errors.js').Try} Try */
+/** @typedef {import('./limit.js').Limit} Limit */
+
+/** Another node may do better at once. */
+const ELSEWHERE = new Set(/** @type {number[]} */ ([CODES.IO, CODES.CORRUPT, CODES.CLOSED]))
+/** They pass by themselves. */
+const LATER = new Set(/** @type {number[]} */ ([CODES.UNAVAILABLE, CODES.TIMED_OUT, CODES.OVERLOADED]))
+const PASSING = new Set([...ELSEWHERE, ...LATER])
+
+/** @param {string} what @param {{ code: number, tries: Try[], unsure: boolean, limit: Limit }} call */
+function failure(what, { code, tries, unsure, limit }) {
+  /** @type {Map<string, number>} */
+  const times = new Map()
+  for (const { node, why } of tries) times.set(`${node}: ${why}`, (times.get(`${node}: ${why}`) ?? 0) + 1)
+  const said = [...times].map(([why, count]) => count > 1 ? `${why} (${count} times)` : why)
+  const why = [what, ...said].filter(Boolean).join('; ')
+  /** @type {Error} */
+  let error
+  if (unsure) error = new OutcomeUnknown(`the write may be there, or come yet: read the key to know: ${why}`, code, tries)
+  else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries)
+  else error = new (rejectionOf(code))(why, code, tries)
+  return limit.signal?.aborted ? cancelled(limit.signal, unsure ? error : undefined) : error
+}
+
+/**
+ * As Node.js itself does it, with the write that may have happened as the cause.
+ * @param {AbortSignal} signal
+ * @param {Error} [cause]
+ */
+function cancelled(signal, cause) {
+  const reason = signal.reason
+  const error = new Error(reason?.message ?? String(reason), { cause: cause ?? reason })
+  error.name = reason?.name ?? 'AbortError'
+  return error
+}
+
+module.exports = { ELSEWHERE, LATER, PASSING, cancelled, failure }

@@ -1,0 +1,128 @@
+// Lists of keys: those of a prefix or a range, page by page. In a group they come in order, and from its owner.
+
+const api = require('./api.js')
+const { Entry } = require('./entry.js')
+const { AshlarError, Rejected } = require('./errors.js')
+const { keyBytes } = require('./values.js')
+
+const ASKED_MOST = 2 ** 31 - 1 // entries; a node gives as many as its pages have
+
+/** @typedef {import('./wire.js').Fields} Fields */
+/** @typedef {string | Uint8Array} Key */
+/** @typedef {import('./table.js').CallOptions & { prefix?: Key, from?: Key, to?: Key, reverse?: boolean, limit?: number }} ListOptions */
+
+/** @param {Key | undefined} key */
+const unlessEmpty = key => key === undefined || key?.length === 0 ? undefined : keyBytes(key)
+
+/**
+ * What both ends begin with, all keys between them do: that may name a group.
+ * @param {Buffer} from
+ * @param {Buffer} to
+ */
+function common(from, to) {
+  const differs = from.findIndex((byte, at) => byte !== to[at])
+  return unlessEmpty(differs < 0 ? from : from.subarray(0, differs))
+}
+
+/** How far a list has come. Each page has the whole time. */
+class Cursor {
+  /** @type {Buffer | undefined} */
+  #place
+  /** The node sends keys outside the range. */
+  #sifts = false
+
+  /** @param {import('./requests.js').Requests} requests @param {ListOptions} [options] @param {true} [keysOnly] */
+  constructor(requests, options = {}, keysOnly) {
+    this.requests = requests
+    this.options = options
+    this.keysOnly = keysOnly
+    const from = this.from = unlessEmpty(options.from)
+    const to = this.to = unlessEmpty(options.to)
+    this.prefix = unlessEmpty(options.prefix) ?? (from && to && common(from, to))
+    this.left = options.limit ?? Infinity
+    this.ended = Boolean(from && to && to.compare(from) <= 0)
+  }
+
+  /**
+   * The ScanEntries of the node's next page: perhaps none.
+   * @param {boolean} [exact] the place shall be right behind the last one that is wanted
+   * @returns {Promise<Fields[]>}
+   */
+  async next(exact) {
+    const { requests, options, prefix, from, to } = this
+    const asked = this.left === Infinity || (this.#sifts && !exact) ? 0 : Math.min(this.left, ASKED_MOST)
+    const { good } = await requests.limited(options, limit => requests.caller.call({
+      call: 'scan',
+      table: requests.name,
+      group: ring => prefix && ring.groupOfPrefix(requests.name, prefix),
+      consistency: options.consistency ?? requests.options.consistency,
+      achieved: api.ScanResponse.achieved,
+      size: 256,
+      fields: (writer, request) => {
+        writer.bytes(api.ScanRequest.table, requests.nameBytes)
+        writer.bytes(api.ScanRequest.page, this.#place)
+        writer.i32(api.ScanRequest.limit, asked)
+        writer.bytes(api.ScanRequest.prefix, prefix)
+        writer.flag(api.ScanRequest.reverse, options.reverse || undefined)
+        writer.flag(api.ScanRequest.keys_only, this.keysOnly)
+        request(api.ScanRequest.options)
+        writer.bytes(api.ScanRequest.from_key, from)
+        writer.bytes(api.ScanRequest.to_key, to)
+      }
+    }, limit))
+    /** @type {Fields[]} */
+    const sent = good[api.ScanResponse.entries]
+    const within = sent.filter(one => !(from && from.compare(one[api.ScanEntry.key]) > 0) && !(to && to.compare(one[api.ScanEntry.key]) <= 0))
+    this.#sifts ||= within.length < sent.length
+    const found = within.slice(0, this.left)
+    this.left -= found.length
+    this.#place = unlessEmpty(good[api.ScanResponse.page])
+    this.ended = !this.#place || this.left === 0
+    return found
+  }
+
+  /** @param {Fields} one a ScanEntry */
+  entry(one) {
+    return new Entry(this.requests.kind, Buffer.from(one[api.ScanEntry.key]), one[api.ScanEntry.values], one[api.ScanEntry.context])
+  }
+
+  /** @param {string | undefined} after */
+  async page(after) {
+    if (after) {
+      if (typeof after !== 'string' || !/^[\w-]+$/.test(after) || after.length % 4 === 1) throw new Rejected('after is not the `next` of a page')
+      this.#place = Buffer.from(after, 'base64url')
+    }
+    const entries = []
+    while (!this.ended) for (const one of await this.next(true)) entries.push(this.entry(one))
+    return { entries, next: this.#place?.toString('base64url') }
+  }
+
+  async count() {
+    let found = 0
+    while (!this.ended) found += (await this.next()).length
+    return found
+  }
+
+  /** Each key with the context that the list has for it: what others write meanwhile stays. */
+  async removeAll() {
+    const { requests, options } = this
+    if (!(this.prefix || this.from || this.to)) {
+      throw new Rejected('removeAll needs a prefix or a range: `ashlar table drop` removes a whole table')
+    }
+    let removed = 0
+    try {
+      while (!this.ended) {
+        for (const one of await this.next()) {
+          const entry = this.entry(one)
+          removed += Number(await requests.limited(options, limit => requests.removeRead(entry.keyBytes, entry, options, limit)))
+        }
+      }
+    } catch (why) {
+      if (removed && why instanceof AshlarError) why.message = `${removed} keys are removed, and the same call removes the others: ${why.message}`
+      throw why
+    }
+    return removed
+  }
+}
+
+module.exports = { Cursor }

@@ -1,0 +1,119 @@
+"""Lists of keys: those of a prefix or a range, page by page. In a group they come in order, and from its owner."""
+from __future__ import annotations
+
+import base64
+import os
+import re
+from typing import Generic, Iterator, List, NamedTuple, Optional, TypeVar
+
+from . import _api as api
+from ._calls import Calls, reading
+from ._codec import flag, i32, text
+from ._entry import Entry
+from ._rules import Steps, Try
+from ._values import Consistency, Key, key_bytes
+from .errors import AshlarError, Rejected
+
+V = TypeVar("V")
+ASKED_MAX = 2**31 - 1  # entries; a node gives as many as its pages have
+
+
+class Page(Generic[V]):
+    """Some `entries`. `next` is text for the `after` of the page behind them, fit for a URL; None: there is none."""
+
+    __slots__ = ("entries", "next")
+
+    def __init__(self, entries: List[Entry[V]], behind: bytes) -> None:
+        self.entries, self.next = entries, base64.urlsafe_b64encode(behind).decode().rstrip("=") or None
+
+    def __iter__(self) -> Iterator[Entry[V]]:
+        return iter(self.entries)
+
+
+class Range(NamedTuple):
+    """Which keys: those with the prefix, from `first` on and below `below`."""
+
+    prefix: bytes
+    first: bytes
+    below: Optional[bytes]
+    reverse: bool
+
+    def has(self, key: bytes) -> bool:
+        return self.first <= key and (self.below is None or key < self.below)
+
+
+def range_of(prefix: Key, from_key: Optional[Key], to_key: Optional[Key], reverse: bool = False) -> Range:
+    first, below = key_bytes(from_key or b""), key_bytes(to_key or b"") or None
+    # What both ends begin with, all keys between them do: that may name a group.
+    return Range(key_bytes(prefix) or os.path.commonprefix([first, below or b""]) or b"", first, below, bool(reverse))
+
+
+class Cursor(Generic[V]):
+    """How far a list has come. Each page has the whole time."""
+
+    def __init__(self, calls: Calls[V], keys: Range, limit: Optional[int], timeout: Optional[float], consistency: Optional[Consistency],
+                 keys_only: bool = False) -> None:
+        if limit is not None and not (isinstance(limit, int) and limit > 0):
+            raise Rejected(f"limit is {limit!r}: give a number of entries, more than 0")
+        self.calls, self.keys, self.left, self.keys_only = calls, keys, limit, keys_only
+        self.timeout, self.consistency = timeout, consistency
+        self.place, self.ended = b"", keys.below is not None and keys.below <= keys.first
+        self.sifts = False  # the node sends keys outside the range
+
+    def scan(self, exact: bool = False) -> Steps[List[Entry[V]]]:
+        """The entries of the node's next page: perhaps none. `exact`: `place` shall be right behind the last one that is wanted."""
+        calls, keys = self.calls, self.keys
+        asked = 0 if self.left is None or self.sifts and not exact else min(self.left, ASKED_MAX)
+        before = b"".join((calls._name, text(api.SCAN_REQUEST_PAGE, self.place) if self.place else b"", i32(api.SCAN_REQUEST_LIMIT, asked),
+                           text(api.SCAN_REQUEST_PREFIX, keys.prefix) if keys.prefix else b"",
+                           flag(api.SCAN_REQUEST_REVERSE, True) if keys.reverse else b"",
+                           flag(api.SCAN_REQUEST_KEYS_ONLY, True) if self.keys_only else b""))
+        ends = (text(api.SCAN_REQUEST_FROM_KEY, keys.first) if keys.first else b"") + (text(api.SCAN_REQUEST_TO_KEY, keys.below) if keys.below else b"")
+        limits = reading(calls.limits(self.timeout, self.consistency))
+        if not calls.core.mapped:
+            yield from calls.core.first_ring(limits, False)  # it tells which tables have groups
+        group = calls.core.ring.group_of_prefix(calls.table, keys.prefix)
+        good = yield from calls.core.call(Try(b"scan", calls.table, before, api.SCAN_REQUEST_OPTIONS, after=ends), group, limits)
+        sent = good.get(api.SCAN_RESPONSE_ENTRIES) or []
+        found = [one for one in sent if keys.has(one[api.SCAN_ENTRY_KEY])]
+        self.sifts = self.sifts or len(found) < len(sent)
+        if self.left is not None:
+            found = found[:self.left]
+            self.left -= len(found)
+        self.place = good.get(api.SCAN_RESPONSE_PAGE, b"")
+        self.ended = not self.place or self.left == 0
+        return [Entry(calls, one[api.SCAN_ENTRY_KEY], one.get(api.SCAN_ENTRY_VALUES) or [], one.get(api.SCAN_ENTRY_CONTEXT, b"")) for one in found]
+
+
+def page(cursor: Cursor[V], after: Optional[str]) -> Steps[Page[V]]:
+    if after:
+        if not re.fullmatch(r"[\w-]+", after, re.ASCII) or len(after) % 4 == 1:
+            raise Rejected("after is not the `next` of a page")
+        cursor.place = base64.urlsafe_b64decode(after + "==")
+    entries: List[Entry[V]] = []
+    while not cursor.ended:
+        entries += yield from cursor.scan(exact=True)
+    return Page(entries, cursor.place)
+
+
+def count(cursor: Cursor[V]) -> Steps[int]:
+    found = 0
+    while not cursor.ended:
+        found += len((yield from cursor.scan()))
+    return found
+
+
+def remove_all(cursor: Cursor[V]) -> Steps[int]:
+    """Each key with the context that the list has for it: what others write meanwhile stays."""
+    calls, keys, removed = cursor.calls, cursor.keys, 0
+    if not (keys.prefix or keys.first or keys.below):
+        raise Rejected("remove_all needs a prefix or a range: `ashlar table drop` removes a whole table")
+    try:
+        while not cursor.ended:
+            for entry in (yield from cursor.scan()):
+                removed += yield from calls.remove_read(entry, calls.limits(cursor.timeout, cursor.consistency))
+    except AshlarError as why:
+        if removed:
+            why.args = (f"{removed} keys are removed, and the same call removes the others: {why.args[0]}",)
+        raise
+    return removed

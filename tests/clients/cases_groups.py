@@ -1,0 +1,145 @@
+"""Groups of keys: where they are, and lists with ranges and pages."""
+from __future__ import annotations
+
+from typing import Any
+
+import scripted_node
+from cases_routing import TOKENS, token_key
+from scripted_node import Arrival, Node, Step, answer, error, value
+from trial import Trial, case, expect
+
+DAYS = [f"ann/{day:02}" for day in range(1, 21)]
+WEEK: dict[str, Any] = {"from_key": "ann/05", "to_key": "ann/12"}
+RANGES: list[tuple[dict[str, Any], list[str]]] = [
+    ({"prefix": "ann/", **WEEK}, DAYS[4:11]), (WEEK, DAYS[4:11]), ({**WEEK, "reverse": True}, DAYS[10:3:-1]), ({**WEEK, "limit": 4}, DAYS[4:8]),
+    ({**WEEK, "limit": 2, "reverse": True}, DAYS[10:8:-1]), ({"from_key": "ann/20"}, ["ann/20", "bob/05"]), ({"to_key": "ann/02"}, ["ann", "ann/01"]),
+    ({"from_key": "ann/12", "to_key": "ann/05"}, [])]
+SIZE, GROUP = next((size, token_key(size)) for size in range(5, 241) if "/" not in token_key(size) and "\0" not in token_key(size))
+
+
+def owned_by_the_last(t: Trial, tables: list[dict[str, Any]]) -> None:
+    """The last node owns the token of GROUP and no other, so nothing comes there by chance but what may go to any node."""
+    token = TOKENS[SIZE - 1]
+    for node in t.nodes:
+        node.ring = {**scripted_node.ring([one.address for one in t.nodes], [(0, 0), (token, len(t.nodes) - 1), (token + 1, 0)]), "tables": tables}
+    t.ask("get", key="warm")
+
+
+def at_the_owner(t: Trial, call: str, do: str, **fields: Any) -> bool:
+    """Of so many calls one would go elsewhere if any node were taken."""
+    before = [len(node.calls(call)) for node in t.nodes]
+    for _ in range(12):
+        t.ask(do, **fields)
+    return [len(node.calls(call)) > was for node, was in zip(t.nodes, before)] == [False] * (len(t.nodes) - 1) + [True]
+
+
+def lists(keys: list[str], ranges: bool = True, most: int = 3) -> Step:
+    """A node that has these keys, and gives `most` in a page. Every other page is empty. An older one knows no `ranges`."""
+    def step(arrival: Arrival) -> None:
+        asked = {name: one.decode("latin-1") if isinstance(one, bytes) else one for name, one in arrival.request.items()}
+        found = sorted((key for key in keys if key.startswith(asked.get("prefix", ""))), reverse=asked.get("reverse", False))
+        if ranges:
+            found = [key for key in found if asked.get("from_key", "") <= key < asked.get("to_key", "\xff")]
+        page = asked.get("page", "\xff0")
+        at = int(page[1:])
+        end = at + min(asked["limit"] or most, most) if page[0] == "\xff" else at
+        entries = [{"key": key, "values": [] if asked.get("keys_only") else [value(key.upper())], "context": "of " + key} for key in found[at:end]]
+        answer(entries=entries, page=("\xfe" if end > at else "\xff") + str(end) if end < len(found) else None)(arrival)
+    return step
+
+
+@case(nodes=3)
+def keys_of_a_group_are_at_its_owner(t: Trial) -> None:
+    owned_by_the_last(t, [{"name": "carts", "group_by": "/"}, {"name": "zeros", "group_by": "\0"}])
+    for table, key in (("carts", GROUP + "/a/b"), ("carts", GROUP + "/"), ("carts", GROUP), ("carts", GROUP + "/" + "x" * 300), ("zeros", GROUP + "\0a")):
+        expect(at_the_owner(t, "get", "get", table=table, key=key), f"a key of {len(key)} bytes in {table} is not asked of the owner of its group")
+    for table, key in (("t", GROUP + "/a"), ("zeros", GROUP + "/a"), ("carts", "/" + GROUP)):
+        expect(not at_the_owner(t, "get", "get", table=table, key=key), f"a key in {table} is placed by a group that it does not have")
+    expect(at_the_owner(t, "put", "operate", table="carts", key=GROUP + "/n", type="counter", steps=[["increment", 1]]), "an increment goes elsewhere")
+
+
+@case(nodes=3)
+def key_that_begins_with_the_separator(t: Trial) -> None:
+    """It places itself, not the empty group."""
+    owned_by_the_last(t, [{"name": "t", "group_by": GROUP[0]}])
+    expect(at_the_owner(t, "get", "get", key=GROUP), "it is not asked of its own owner")
+
+
+@case(nodes=3)
+def lists_and_batches_of_a_group_go_to_its_owner(t: Trial) -> None:
+    """The table is made while the program runs."""
+    owned_by_the_last(t, [])
+    for node in t.nodes:
+        node.epoch, node.ring = 2, {**node.ring, "tables": [{"name": "t", "group_by": "/"}]}
+    t.ask("get", key="warm")
+    keys = [GROUP + "/a", GROUP + "/b", GROUP]
+    expect(at_the_owner(t, "scan", "scan", prefix=GROUP + "/"), "a list goes elsewhere")
+    expect(at_the_owner(t, "scan", "count", from_key=keys[0], to_key=keys[1]), "a range within the group goes elsewhere")
+    expect(at_the_owner(t, "multi_get", "get_many", keys=keys), "a batch of reads goes elsewhere")
+    expect(at_the_owner(t, "multi_put", "put_many", items=[[key, "tea"] for key in keys]), "a batch of writes goes elsewhere")
+
+
+@case(values="text")
+def ranges_whatever_the_node_knows(t: Trial) -> None:
+    """An older node sends all keys of the prefix."""
+    for ranges in (True, False):
+        t.nodes[0].does(scan=[lists(["ann", *DAYS, "bob/05"], ranges)])
+        for asked, wanted in RANGES:
+            found = t.ask("scan", **asked)
+            expect(found == [[key, key.upper()] for key in wanted], f"{asked} gives {found}")
+            expect(t.ask("keys", **asked) == wanted, f"{asked} gives other keys than entries")
+        expect(t.ask("count", **WEEK) == 7 and t.ask("count", prefix="ann/") == 20, "another count")
+        expect(t.calls("scan")[-1].request.get("keys_only"), "the values came for a count")
+
+
+@case(values="text")
+def list_ends_at_its_limit(t: Trial) -> None:
+    t.nodes[0].does(scan=[lists(DAYS, most=1000)])
+    expect(t.ask("keys", prefix="ann/", limit=5, reverse=True) == DAYS[:-6:-1], "other keys")
+    expect([one.request["limit"] for one in t.calls("scan")] == [5], "more was asked for than is wanted")
+    t.ask("keys", prefix="ann/", limit=-1, fails="rejected")
+
+
+@case(values="text")
+def pages_are_full_and_go_on(t: Trial) -> None:
+    """Whatever the node's own pages are. What leads to the next one is fit for a URL."""
+    for ranges in (True, False):
+        t.nodes[0].does(scan=[lists(DAYS, ranges, 3 if ranges else 1000)])
+        pages: list[list[str]] = []
+        after: dict[str, str] = {}
+        while len(pages) < 10:
+            page = t.ask("page", prefix="ann/", from_key="ann/03", limit=7, reverse=ranges, **after)
+            pages.append([key for key, _ in page["entries"]])
+            if page["next"] is None:
+                break
+            expect(page["next"].replace("-", "").replace("_", "").isalnum(), f"{page['next']!r} is not fit for a URL")
+            after = {"after": page["next"]}
+        wanted = DAYS[:1:-1] if ranges else DAYS[2:]
+        expect(pages == [wanted[:7], wanted[7:14], wanted[14:]], f"the pages are {pages}")
+    before = len(t.calls("scan"))
+    t.ask("page", prefix="ann/", limit=7, after="no page!", fails="rejected")
+    expect(len(t.calls("scan")) == before, "what is no page was sent")
+
+
+@case()
+def list_is_removed_with_its_contexts(t: Trial) -> None:
+    """So what others write meanwhile stays. An older node sends keys outside the range, too."""
+    t.nodes[0].does(scan=[lists(DAYS, ranges=False)], remove=[answer(), answer(found=False), answer()])
+    expect(t.ask("remove_all", prefix="ann/", from_key="ann/05", to_key="ann/10") == 4, "not the number of those that were there")
+    removed = [(one.request["key"].decode(), one.request.get("context", b"").decode()) for one in t.calls("remove")]
+    expect(removed == [(key, "of " + key) for key in DAYS[4:9]], f"removed {removed}")
+    t.ask("remove_all", prefix="", fails="rejected")
+    expect(len(t.calls("remove")) == 5, "without a prefix the whole table was removed")
+    t.nodes[0].does(remove=[answer(), answer(), error("NO_SPACE")])
+    said = t.ask("remove_all", prefix="ann/", fails="unavailable")["detail"]
+    expect("2 keys are removed" in said, f"the error does not say how far it came: {said}")
+
+
+@case()
+def table_with_groups_made_by_the_program(t: Trial) -> None:
+    admin = Node()
+    expect(t.ask("create_table", name="carts", group_by="/", ttl_s=60, admin=admin.address) is True, "the table is not new")
+    asked = admin.calls("set_table")[0].request
+    admin.close()
+    expect((asked["name"], asked["create"]) == (b"carts", True), f"it asked for {asked}")
+    expect({one["name"]: one["text"] for one in asked["settings"]} == {b"group-by": b"/", b"ttl": b"60s"}, f"it asked for {asked}")

@@ -1,0 +1,57 @@
+"""A get that lengthens a life, also at nodes that do not know how."""
+from __future__ import annotations
+
+import time
+
+from scripted_node import Step, answer, error, value
+from trial import Trial, case, expect
+
+HOUR = 3600
+
+
+def ending(seconds: int, data: str = "tea", context: str = "read") -> Step:
+    return answer(values=[value(data, expires_us=int(time.time() + seconds) * 10**6)], context=context)
+
+
+@case(values="text")
+def touch_is_one_call(t: Trial) -> None:
+    """Where the node has done it, where nothing is, and where nothing ends."""
+    for found in (ending(HOUR + 900), answer(values=[]), answer()):
+        t.nodes[0].does(get=[found])
+        t.ask("get", key="a", touch_s=HOUR)
+    expect([one.request.get("touch_s") for one in t.calls("get")] == [HOUR] * 3, "the node is not asked for it, or twice")
+    expect(not t.calls("put") and not t.calls("put_if"), "the value was written")
+    t.ask("get", key="a", touch_s=0, fails="rejected")
+
+
+@case(values="text")
+def touch_at_an_older_node(t: Trial) -> None:
+    """It leaves the end as it is. So does a newer one for a program whose clock is far ahead."""
+    t.nodes[0].does(get=[ending(600)], put_if=[answer(context="saved")])
+    found = t.ask("get", key="a", touch_s=HOUR)
+    expect(found["value"] == "tea" and found["expires_ms"] > (time.time() + HOUR) * 1000, f"the entry is {found}")
+    saved = t.calls("put_if")[0].request
+    expect((saved["value"], saved["expected"], saved["ttl_s"], saved.get("expires_us")) == (b"tea", b"read", 4500, None), f"it saved {saved}")
+    t.ask("save", key="a", value="milk")
+    expect(t.calls("put")[0].request["context"] == b"saved", "a save of the entry would stand beside what the touch has written")
+
+
+@case(values="text")
+def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
+    """They come between the read and the write at an older node."""
+    t.nodes[0].does(get=[ending(600), answer(values=[])], put_if=[answer(stored=False)])
+    expect(not t.ask("get", key="a", touch_s=HOUR)["exists"], "what was removed is shown")
+    t.nodes[0].does(get=[ending(600), ending(600, "milk", "newer")], put_if=[answer(stored=False), answer()])
+    expect(t.ask("get", key="a", touch_s=HOUR)["value"] == "milk", "what was replaced is shown")
+    saved = [(one.request["value"], one.request["expected"]) for one in t.calls("put_if")]
+    expect(saved == [(b"tea", b"read"), (b"tea", b"read"), (b"milk", b"newer")] and not t.calls("put"), f"it saved {saved}")
+
+
+@case(values="text")
+def touch_that_is_not_stored_is_still_a_read(t: Trial) -> None:
+    """The entry tells when it ends. What can never succeed is an error."""
+    t.nodes[0].does(get=[ending(600)], put_if=[error("NO_SPACE")])
+    found = t.ask("get", key="a", touch_s=HOUR)
+    expect(found["value"] == "tea" and found["expires_ms"] < (time.time() + 601) * 1000, f"the entry is {found}")
+    t.nodes[0].does(put_if=[error("NOT_AUTHORIZED")])
+    t.ask("get", key="a", touch_s=HOUR, fails="rejected")
