@@ -9,7 +9,7 @@
 #pragma once
 
 #include <functional>
-#include <unordered_map>
+#include <map>
 
 #include "ashlar/host.h"
 #include "kit/serial_entry.h"
@@ -63,7 +63,7 @@ private:
     const std::uint64_t forgotten_round_;  ///< earlier runs may have promised up to this one
     std::uint64_t round_seen_ = 0;
     Epoch term_;
-    std::unordered_map<std::uint64_t, Promised> promised_;  ///< by table and number of the partition, in term_
+    std::map<std::uint64_t, Promised> promised_;  ///< by table and number of the partition, in term_
     bool is_leasing_ = false;
     std::optional<Error> lease_failure_;
     bool may_have_lost_;  ///< before this start

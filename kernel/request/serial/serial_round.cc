@@ -175,6 +175,11 @@ void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const L
 void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
     if (round.votes.is_won(round.majority()))
         return round.step == Step::reading ? conclude_read(turn, round) : answer(turn, round);
+    // A conflict is over in a moment, so a new round is won sooner than a silent owner answers.
+    if (!round.trouble.detail.empty() && round.trouble.code == Code::conflict)
+        for (Voter& voter : round.votes.voters)
+            if (voter.state == Voter::State::asked && parts_.silent.is(voter.node, turn.now.steady))
+                voter.state = Voter::State::no;
     if (round.step == Step::confirming) ask_for_promises(turn, round, false);
     if (round.votes.is_in_reach(round.majority())) return;
     const auto lack =

@@ -1,0 +1,194 @@
+// What requests make of one key: conditions, tokens, expiry, and how long a request id is known.
+#include "request/serial/key_changes.h"
+
+#include <gtest/gtest.h>
+
+namespace ashlar::request {
+namespace {
+
+using Kind = wire::SerialRequest::Kind;
+using Expects = wire::SerialRequest::Expects;
+using Outcome = wire::SerialResponse::Outcome;
+
+/// One key under one leader after another, each request in a round of its own.
+class OneKey : public testing::Test {
+protected:
+    RequestId id_made(WallTime when) {
+        RequestId out;
+        for (std::size_t i = 0; i < 6; ++i) out.bytes[i] = static_cast<std::uint8_t>(when.us / 1000 >> (40 - 8 * i));
+        ++ids_;
+        out.bytes[14] = static_cast<std::uint8_t>(ids_ >> 8);
+        out.bytes[15] = static_cast<std::uint8_t>(ids_);
+        return out;
+    }
+    wire::SerialRequest put(View value, Expects expects = Expects::anything) {
+        wire::SerialRequest out;
+        out.kind = Kind::put;
+        out.value = value;
+        out.expects = expects;
+        out.request = id_made(now_);
+        return out;
+    }
+    wire::SerialRequest remove() {
+        wire::SerialRequest out = put({});
+        out.kind = Kind::remove;
+        return out;
+    }
+    static wire::SerialRequest repeated(wire::SerialRequest request) {
+        request.repeated = true;
+        return request;
+    }
+    static wire::SerialRequest settling(wire::SerialRequest request) {
+        request.kind = Kind::settle;
+        return repeated(request);
+    }
+    wire::SerialResponse apply(const wire::SerialRequest& request) {
+        before_ = entry_;
+        KeyChanges changes(before_.empty() ? kit::SerialEntry{} : *kit::open_serial(before_), now_, purged_, scratch_);
+        const wire::SerialResponse out = changes.apply(request);
+        if (changes.changed()) entry_ = changes.finish({Epoch{1}, ++rounds_, NodeId{1}});
+        return out;
+    }
+    std::string value() {
+        const wire::SerialResponse read = apply({});
+        return read.found ? std::string(read.value) : "(none)";
+    }
+    void others_write(std::size_t times, Duration each) {
+        for (std::size_t i = 0; i < times; ++i) {
+            now_ = now_ + each;
+            ASSERT_EQ(apply(put("other")).outcome, Outcome::done);
+        }
+    }
+
+    WallTime now_{1'700'000'000'000'000}, purged_{0};
+    Bytes entry_;
+    std::uint64_t rounds_ = 0;
+
+private:
+    Bytes before_, scratch_;
+    unsigned ids_ = 0;
+};
+
+TEST_F(OneKey, OfTwoThatExpectTheSameOneIsStored) {
+    const auto first = apply(put("ann", Expects::nothing));
+    EXPECT_EQ(first.outcome, Outcome::done);
+    EXPECT_EQ(apply(put("bob", Expects::nothing)).outcome, Outcome::refused);
+    for (const Outcome outcome : {Outcome::done, Outcome::refused}) {
+        auto change = put(outcome == Outcome::done ? "cat" : "dan", Expects::version);
+        change.writer = first.writer;
+        change.time = first.time;
+        EXPECT_EQ(apply(change).outcome, outcome);
+    }
+    EXPECT_EQ(value(), "cat");
+    EXPECT_EQ(rounds_, 2u) << "what changes nothing is not written";
+}
+
+TEST_F(OneKey, TokensRiseWhateverTheClockShows) {
+    const WallTime first = apply(put("a")).time;
+    now_.us -= 50'000'000;
+    apply(remove());
+    const WallTime second = apply(put("b")).time;
+    EXPECT_GT(second, first);
+    // All of the key is purged.
+    entry_.clear();
+    purged_ = second + seconds(1);
+    auto third = put("c");
+    third.request = id_made(purged_ + seconds(1));
+    EXPECT_GT(apply(third).time, purged_);
+}
+
+TEST_F(OneKey, AValueThatHasExpiredDoesNotComeBackUnderASlowerClock) {
+    auto lease = put("held");
+    lease.ttl = seconds(10);
+    apply(lease);
+    now_ = now_ + microseconds(9'999'999);
+    EXPECT_EQ(value(), "held");
+    now_ = now_ + microseconds(1);
+    EXPECT_EQ(value(), "(none)");
+    now_.us -= 5'000'000;
+    EXPECT_EQ(value(), "(none)");
+}
+
+TEST_F(OneKey, ARepeatIsAnsweredAsTheFirstTryWasAlsoAfterOtherChanges) {
+    const auto mine = put("mine", Expects::nothing);
+    const auto first = apply(mine);
+    others_write(KeyChanges::records_max - 1, milliseconds(1));
+    for (const auto& again : {mine, repeated(mine), settling(mine)}) {
+        const auto answer = apply(again);
+        EXPECT_EQ(answer.outcome, Outcome::done);
+        EXPECT_EQ(answer.time, first.time);
+        EXPECT_EQ(answer.writer, first.writer);
+    }
+    EXPECT_EQ(value(), "other");
+    auto another = mine;
+    another.value = "not mine";
+    EXPECT_EQ(apply(another).fault.code, static_cast<std::uint8_t>(Code::invalid_request));
+}
+
+TEST_F(OneKey, ARepeatThatIsForgottenIsNotMadeAgain) {
+    for (const auto& [times, each] :
+         {std::pair{KeyChanges::records_max, milliseconds(1)}, {KeyChanges::records_least, seconds(2)}}) {
+        const auto mine = put("mine");
+        apply(mine);
+        others_write(times, each);
+        const auto answer = apply(repeated(mine));
+        EXPECT_EQ(answer.outcome, Outcome::failed);
+        EXPECT_TRUE(answer.may_have_landed);
+        EXPECT_EQ(value(), "other");
+    }
+    EXPECT_EQ(kit::open_serial(entry_)->record_count(), KeyChanges::records_least);
+}
+
+TEST_F(OneKey, AFirstTryThatComesAfterItsRefusalIsNeverMade) {
+    apply(put("taken"));
+    const auto refused = put("late", Expects::nothing), settled = put("late"), purged = put("late");
+    EXPECT_EQ(apply(repeated(refused)).outcome, Outcome::refused);
+    EXPECT_EQ(apply(settling(settled)).outcome, Outcome::refused);
+    apply(remove());
+    for (const auto& late : {refused, settled}) EXPECT_EQ(apply(late).outcome, Outcome::refused);
+    others_write(KeyChanges::records_least, seconds(2));
+    apply(remove());
+    for (const auto& late : {refused, settled}) EXPECT_EQ(apply(late).outcome, Outcome::failed);
+    entry_.clear();
+    purged_ = now_;
+    EXPECT_EQ(apply(purged).outcome, Outcome::failed);
+    EXPECT_EQ(value(), "(none)");
+}
+
+TEST_F(OneKey, ARepeatedRemoveOfNothingDoesNotRemoveWhatComesLater) {
+    const auto mine = remove();
+    EXPECT_FALSE(apply(repeated(mine)).found);
+    apply(put("later"));
+    EXPECT_FALSE(apply(mine).found);
+    EXPECT_EQ(value(), "later");
+}
+
+TEST_F(OneKey, WhoHasWaitedBehindManyOthersIsServed) {
+    const auto mine = put("mine");
+    others_write(3 * KeyChanges::records_max, milliseconds(1));
+    EXPECT_EQ(apply(mine).outcome, Outcome::done);
+}
+
+TEST_F(OneKey, IdsWithoutATimeAreKnownAndKeepNobodyOut) {
+    auto drawn = put("old library");
+    drawn.request.bytes.fill(0xee);
+    const WallTime first = apply(drawn).time;
+    EXPECT_EQ(apply(drawn).time, first);
+    others_write(KeyChanges::records_max, milliseconds(1));
+    EXPECT_TRUE(apply(repeated(drawn)).may_have_landed);
+    now_ = now_ + seconds(1);
+    EXPECT_EQ(apply(repeated(put("new"))).outcome, Outcome::done);
+}
+
+TEST_F(OneKey, AValueThatIsStoredAgainFillsOnlyAGapAndKeepsItsToken) {
+    auto restored = put("old", Expects::gap);
+    restored.written = now_ + seconds(30);
+    EXPECT_EQ(apply(restored).time, restored.written);
+    restored.request = id_made(now_);
+    EXPECT_EQ(apply(restored).outcome, Outcome::refused);
+    apply(remove());
+    EXPECT_EQ(apply(restored).outcome, Outcome::refused);
+}
+
+}  // namespace
+}  // namespace ashlar::request

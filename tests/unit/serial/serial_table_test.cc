@@ -1,0 +1,206 @@
+// Serial tables on nodes whose messages a test holds back: the orders of events that a seed hardly ever draws.
+// Nodes 1 to 3 own everything, and 1 leads.
+#include <gtest/gtest.h>
+
+#include "kit/serial_entry.h"
+#include "test_cluster.h"
+
+namespace ashlar::test {
+namespace {
+
+ClusterOptions serial_cast(std::uint32_t nodes = 3) {
+    return ClusterOptions{nodes, 3, "serial"};
+}
+
+port::Request creating(View value) {
+    port::Request out = TestNode::order_of(port::Call::put_if, "seat", value);
+    out.item.has_context = true;
+    return out;
+}
+
+EntryKey seat_key() {
+    return EntryKey{kit::hash64("seat"), TableId{1}, "seat"};
+}
+
+Bytes seat_at(TestCluster& cluster, std::uint32_t node) {
+    return Bytes(cluster.at(node).engine->get(seat_key())->entry());
+}
+
+/// As anti-entropy does.
+void copy_seat(TestCluster& cluster, View entry, std::uint32_t to) {
+    const Write write{seat_key(), entry};
+    ASSERT_TRUE(cluster.at(to).engine->apply(std::span(&write, 1)));
+}
+
+/// What a leader has written at its own node only.
+Bytes unfinished(View value, std::uint64_t term, std::uint64_t round) {
+    return kit::write_serial({{Epoch{term}, round, NodeId{9}}, 1, true, value, WallTime{1'000}, {}, 7, {}, {}, {}});
+}
+
+TEST(SerialTable, OfClientsAtAllNodesOneGetsTheSeatInTwoRounds) {
+    TestCluster cluster(serial_cast(5));
+    EXPECT_EQ(cluster.get(1, "seat").value(), "(none)");
+    const std::string names[] = {"a", "b", "c", "d", "e"};
+    std::vector<port::Ticket> tickets;
+    for (std::uint32_t node = 1; node <= 5; ++node) tickets.push_back(cluster.at(node).send(creating(names[node - 1])));
+    cluster.run(milliseconds(100));
+    std::string winners;
+    for (std::uint32_t node = 1; node <= 5; ++node)
+        if (cluster.at(node).take(tickets[node - 1]).value().stored) winners += names[node - 1];
+    EXPECT_EQ(winners.size(), 1u);
+    EXPECT_EQ(cluster.get(4, "seat").value(), winners);
+    EXPECT_EQ(cluster.said("serial_write"), 2u);
+}
+
+TEST(SerialTable, AKnownKeyIsReadWithOneOwnerAndWrittenWithoutARead) {
+    TestCluster cluster(serial_cast());
+    const Answer first = cluster.put(1, "seat", "ann");
+    const auto reads = cluster.said("serial_read");
+    const Answer second = cluster.call(1, TestNode::order_of(port::Call::put, "seat", "bob", first.item.context));
+    EXPECT_EQ(second.item.achieved.synced, 2u);
+    EXPECT_EQ(cluster.said("serial_read"), reads);
+    EXPECT_EQ(cluster.get(1, "seat").value(), "bob");
+    EXPECT_EQ(cluster.said("serial_read"), reads + 1);
+    const Answer stale = cluster.call(2, TestNode::order_of(port::Call::put, "seat", "cat", first.item.context));
+    ASSERT_TRUE(stale.failure);
+    EXPECT_EQ(stale.failure->error.code, Code::conflict);
+    EXPECT_FALSE(stale.failure->may_have_landed);
+}
+
+TEST(SerialTable, ALeaderThatWasCutOffShowsNothingOld) {
+    TestCluster cluster(serial_cast());
+    ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
+    cluster.silence(1, 2);
+    cluster.silence(1, 3);
+    const Instant began = cluster.at(2).now.steady;
+    ASSERT_TRUE(cluster.put(3, "seat", "bob").ok());
+    EXPECT_LT(cluster.at(2).now.steady - began, seconds(1)) << "of the cluster's own clock";
+    port::Request get = TestNode::order_of(port::Call::get, "seat");
+    get.deadline = cluster.at(1).now.steady + seconds(1);
+    EXPECT_FALSE(cluster.call(1, get).ok());
+    cluster.isolate(1, false);
+    EXPECT_EQ(cluster.get(1, "seat").value(), "bob");
+}
+
+TEST(SerialTable, APromiseOutlivesARestart) {
+    TestCluster cluster(serial_cast());
+    ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
+    // 2 leads with the promise of 3, and 1 does not hear of that.
+    cluster.cut(1, 2);
+    ASSERT_TRUE(cluster.get(2, "seat").ok());
+    cluster.at(3).restart();
+    cluster.run(seconds(3));
+    std::optional<std::uint64_t> refused_for;
+    cluster.change([&refused_for](std::uint32_t from, wire::Message& message) {
+        if (const auto* vote = std::get_if<wire::SerialVote>(&message); vote != nullptr && from == 3 && !refused_for)
+            refused_for = vote->promised;
+    });
+    EXPECT_TRUE(cluster.put(1, "seat", "cat").ok());
+    EXPECT_GT(refused_for.value_or(0), 0u) << "its first try had the old ballot";
+    EXPECT_EQ(cluster.get(2, "seat").value(), "cat");
+}
+
+TEST(SerialTable, WhatAllOwnersHoldIsShownWithoutAWrite) {
+    TestCluster cluster(serial_cast());
+    ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
+    cluster.at(1).restart();
+    cluster.run(seconds(3));
+    const auto writes = cluster.said("serial_write");
+    EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
+    EXPECT_EQ(cluster.said("serial_write"), writes);
+    cluster.lose({3});
+    EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
+    EXPECT_EQ(cluster.get(1, "no such seat").value(), "(none)");
+    EXPECT_EQ(cluster.said("serial_write"), writes);
+}
+
+TEST(SerialTable, WhatAMajorityHoldsAsCopiesIsStoredBeforeItIsShown) {
+    TestCluster cluster(serial_cast());
+    cluster.hold_back_comparisons();
+    for (std::uint32_t node : {1u, 2u}) copy_seat(cluster, unfinished("ann", 0, 1), node);
+    copy_seat(cluster, unfinished("bob", 0, 2), 3);
+    cluster.lose({3});
+    EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
+    cluster.bring_back(3);
+    cluster.lose({1});
+    EXPECT_EQ(cluster.get(3, "seat").value(), "ann");
+}
+
+TEST(SerialTable, WhatWasWrittenUnderOtherOwnersIsStoredBeforeItIsShown) {
+    TestCluster cluster(serial_cast());
+    for (std::uint32_t node : {1u, 2u, 3u}) copy_seat(cluster, unfinished("ann", 1, 1), node);
+    const std::uint32_t fresh = cluster.come_home_empty(3);
+    cluster.run(seconds(30));
+    ASSERT_EQ(seat_at(cluster, fresh), seat_at(cluster, 1));
+    EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
+    // A former owner comes back with what a later leader of that time had begun.
+    for (std::uint32_t node : {1u, 2u, fresh}) copy_seat(cluster, unfinished("bob", 1, 2), node);
+    EXPECT_EQ(cluster.get(1, "seat").value(), "ann");
+}
+
+TEST(SerialTable, WithoutAMajorityItSaysSoAndWritesNothing) {
+    TestCluster cluster(serial_cast(5));
+    cluster.lose({2, 3});
+    const Answer put = cluster.put(4, "seat", "ann");
+    ASSERT_TRUE(put.failure);
+    EXPECT_EQ(put.failure->error.code, Code::unavailable);
+    EXPECT_EQ(put.failure->error.detail, "a serial table needs a majority of the key's owners: of 3, 2 cannot answer");
+    EXPECT_FALSE(put.failure->may_have_landed);
+    EXPECT_EQ(seat_at(cluster, 1), "");
+    EXPECT_EQ(cluster.at(4).node->refused().tables, std::vector<std::string>{"default"});
+}
+
+TEST(SerialTable, TooManyForOneKeyAreRefused) {
+    TestCluster cluster(serial_cast());
+    ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
+    port::Ticket last;
+    for (int i = 0; i < 1 + 1024; ++i) last = cluster.at(1).send(TestNode::put_request("seat", "bob"));
+    const port::Ticket over = cluster.at(1).send(TestNode::put_request("seat", "cat"));
+    EXPECT_EQ(cluster.at(1).take(over).value().failure.value().error.code, Code::overloaded);
+    cluster.run(milliseconds(100));
+    EXPECT_TRUE(cluster.at(1).take(last).value().ok());
+}
+
+TEST(SerialTable, TombstonesAndExpiredValuesGoOnlyAsFarAsAllHaveAgreed) {
+    for (const std::uint32_t nodes : {1u, 3u}) {
+        for (const bool expires : {false, true}) {
+            ClusterOptions cast = serial_cast(nodes);
+            cast.limits.convergence_target = seconds(3);
+            cast.limits.tombstone_grace = seconds(2);
+            TestCluster cluster(cast);
+            port::Request put = TestNode::put_request("seat", "ann");
+            put.item.has_ttl = expires;
+            put.item.ttl = seconds(1);
+            ASSERT_TRUE(cluster.call(1, put).ok());
+            ASSERT_TRUE(expires || cluster.call(1, TestNode::order_of(port::Call::remove, "seat")).found);
+            const WallTime last = kit::open_serial(seat_at(cluster, 1))->last_time();
+            cluster.run(seconds(20));
+            for (std::uint32_t node = 1; node <= nodes; ++node) {
+                WallTime purged{0};
+                for (const Retirement& one : cluster.at(node).engine->retirements)
+                    if (one.tokens.holds(seat_key().token)) purged = std::max(purged, one.forget_before);
+                EXPECT_GT(purged, last) << nodes << " nodes, expires " << expires;
+                EXPECT_LE(purged, cluster.at(node).ledger->state().agreed.purged_before);
+            }
+            if (nodes == 1) continue;
+            const Epoch epoch = cluster.at(1).ledger->state().agreed.epoch();
+            cluster.run(seconds(20));
+            EXPECT_EQ(cluster.at(1).ledger->state().agreed.epoch(), epoch) << "nothing waits any more";
+        }
+    }
+}
+
+TEST(SerialTable, ItsLevelIsAMajorityAndItsWritesAreSynced) {
+    TestCluster cluster(serial_cast());
+    EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of all owners"), std::string::npos);
+    port::Request unsynced = TestNode::put_request("seat", "ann");
+    unsynced.sync = Sync::never;
+    EXPECT_NE(cluster.call(1, unsynced).value().find("every write is synced"), std::string::npos);
+    TestCluster plain(3);
+    port::Request create = creating("ann");
+    create.only_serial = true;
+    EXPECT_EQ(plain.call(1, create).failure.value().error.code, Code::unsupported);
+}
+
+}  // namespace
+}  // namespace ashlar::test
