@@ -13,6 +13,8 @@ using apache::thrift::protocol::TBinaryProtocol;
 using apache::thrift::transport::TMemoryBuffer;
 
 constexpr std::size_t length_bytes = 4;
+/// Of the method in an answer: behind the version, and its length.
+constexpr std::size_t name_at = 8;
 constexpr std::size_t answer_bytes_max = 64 * 1024 * 1024;
 
 std::vector<std::string> values_of(std::vector<thrift::VersionValue>& versions) {
@@ -23,12 +25,15 @@ std::vector<std::string> values_of(std::vector<thrift::VersionValue>& versions) 
 
 class AshlarProtocol final : public Protocol {
 public:
-    AshlarProtocol(std::string table, const thrift::RequestOptions& options) {
+    AshlarProtocol(std::string table, const thrift::RequestOptions& options, bool conditional)
+        : conditional_(conditional) {
         get_.__set_table(table);
         get_.__set_options(options);
         get_.options.__isset.sync = false;
         put_.__set_table(table);
         put_.__set_options(options);
+        put_if_.__set_table(table);
+        put_if_.__set_options(options);
         scan_.__set_table(std::move(table));
         scan_.__set_options(get_.options);
     }
@@ -39,6 +44,12 @@ public:
     }
     std::string_view put(const std::string& key, const std::string& value, const std::string& context,
                          const std::string& id) override {
+        if (conditional_ && !context.empty()) {
+            put_if_.key = key;
+            put_if_.value = value;
+            put_if_.expected = context;
+            return framed([this] { client_.send_put_if(put_if_); });
+        }
         put_.options.__isset.request_id = !id.empty();
         put_.options.request_id = id;
         put_.key = key;
@@ -70,7 +81,10 @@ public:
         heard_->resetBuffer(reinterpret_cast<std::uint8_t*>(const_cast<char*>(answer.data())),  // NOLINT
                             static_cast<std::uint32_t>(answer.size()));
         try {
-            take(call, out);
+            if (call == Call::put && answer.substr(std::min(answer.size(), name_at)).starts_with("put_if"))
+                take_put_if(out);
+            else
+                take(call, out);
             out.is_done = true;
         } catch (const thrift::StoreError& error) {
             out.refusal = error.detail;
@@ -85,10 +99,17 @@ public:
     }
 
 private:
+    void take_put_if(Answer& out) {
+        thrift::PutIfResponse response;
+        client_.recv_put_if(response);
+        out.is_stale = !response.stored;
+        out.context = std::move(response.context);
+    }
     void take(Call call, Answer& out) {
         if (call == Call::put) {
             thrift::PutResponse response;
             client_.recv_put(response);
+            out.context = std::move(response.context);
         } else if (call == Call::get) {
             thrift::GetResponse response;
             client_.recv_get(response);
@@ -117,6 +138,8 @@ private:
         return {reinterpret_cast<const char*>(bytes), size};
     }
 
+    const bool conditional_;
+    thrift::PutIfRequest put_if_;
     thrift::GetRequest get_;
     thrift::PutRequest put_;
     thrift::ScanRequest scan_;
@@ -127,8 +150,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options) {
-    return std::make_unique<AshlarProtocol>(std::move(table), options);
+std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options, bool conditional) {
+    return std::make_unique<AshlarProtocol>(std::move(table), options, conditional);
 }
 
 }  // namespace ashlar::cli::bench

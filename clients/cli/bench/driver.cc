@@ -10,6 +10,7 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include "ashlar_constants.h"
 #include "import/patience.h"
 
 namespace ashlar::cli::bench {
@@ -224,6 +225,7 @@ void Driver::begin(std::size_t at, Clock::time_point due) {
     choose(request);
     connection.is_busy = true;
     ++busy_;
+    if (request.step == Step::update && workload_.conditional) return write(at, contexts_[request.key]);
     if (request.step == Step::update || request.step == Step::insert) return write(at, {});
     request.call = request.step == Step::scan ? Call::scan : Call::get;
     request.oldest = history_.oldest(request.key);
@@ -272,6 +274,13 @@ void Driver::take(std::size_t at, const Answer& answer) {
     Connection& connection = connections_[at];
     Request& request = connection.request;
     if (!answer.is_done && insists() && import::is_worth_repeating(answer.error_code)) return lose(at, answer.refusal);
+    if (answer.is_done && workload_.conditional && request.call != Call::scan) contexts_[request.key] = answer.context;
+    // A serial table has refused it, since another connection was faster.
+    const bool has_lost = answer.error_code == thrift::g_ashlar_constants.ERROR_CONFLICT && !request.context.empty();
+    if (answer.is_stale || has_lost) {
+        request.context = answer.context;
+        return send(at);
+    }
     if (!answer.is_done) {
         connection.rests_until =
             Clock::now() +

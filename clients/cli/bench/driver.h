@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "bench/link.h"
@@ -112,6 +113,7 @@ private:
     std::vector<std::int64_t> again_;  ///< keys of the fill that were refused
     std::deque<std::int64_t> turns_;   ///< of applications: keys that no request is about, the next one first
     std::vector<bool> unread_;         ///< of applications, by key: its last write was not read back yet
+    std::unordered_map<std::int64_t, std::string> contexts_;  ///< with Workload::conditional: the last of each key
     std::size_t busy_ = 0;
     Tally tally_;
     std::string value_;

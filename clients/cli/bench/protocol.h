@@ -24,7 +24,8 @@ struct Found {
 struct Answer {
     bool is_done = false;
     std::vector<std::string> values;  ///< of a get: several are siblings
-    std::string context;              ///< of a get, for the put that builds on it
+    std::string context;              ///< for the put that builds on a get, or on a put
+    bool is_stale = false;            ///< a conditional put found something else, of which that is the context
     std::vector<Found> entries;       ///< of a scan
     std::string page;                 ///< of a scan: where it goes on; empty: it was the last
     std::string refusal;              ///< why it is not done
@@ -51,7 +52,9 @@ public:
     virtual Answer read(Call call, std::string_view answer) = 0;
 };
 
-std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options);
+/// `conditional`: a put with a context is a put_if.
+std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options,
+                                          bool conditional = false);
 std::unique_ptr<Protocol> redis_protocol();
 
 }  // namespace ashlar::cli::bench

@@ -34,7 +34,8 @@ struct Workload {
     std::int64_t hot_keys = 10;
     int hot_percent = 90;
     int value_bytes = 1'000;
-    int scan_max = 100;  ///< entries of a scan: 1 to so many
+    int scan_max = 100;        ///< entries of a scan: 1 to so many
+    bool conditional = false;  ///< a write expects what was last seen of its key, and tries until it is stored
     std::string key_begins = "bench:";
 
     int share_of_all() const;

@@ -88,7 +88,9 @@ std::vector<Endpoint> servers_of(const bench::Target& target, Session& session) 
 
 Exit run(const Bench& wanted, Session& session) {
     const bool asks_redis = !wanted.redis.empty();
-    const auto protocol = asks_redis ? bench::redis_protocol() : bench::ashlar_protocol(wanted.table, wanted.options);
+    const auto protocol = asks_redis
+                              ? bench::redis_protocol()
+                              : bench::ashlar_protocol(wanted.table, wanted.options, wanted.workload.conditional);
     if (wanted.workload.share[static_cast<std::size_t>(bench::Step::scan)] != 0 && !protocol->can_scan())
         return session.fail(misused("Redis has no scan in the order of keys: take another workload than e"));
     bench::Target target;
@@ -159,6 +161,7 @@ constexpr int value_min = 16;  ///< a key's number, a run's and a write's, by wh
 
 struct TypedBench {
     std::string workload = "a", mix, spread, time = "10s", redis, table;
+    bool conditional = false;
     std::int64_t keys = 0, hot_keys = 0, value_bytes = 0;
     int hot_percent = 0, scan_max = 0;
 };
@@ -210,6 +213,8 @@ std::optional<Failure> finish_workload(const TypedBench& typed, bench::Workload&
 
 std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
     if (auto bad = finish_workload(typed, out.workload)) return bad;
+    out.workload.conditional = typed.conditional;
+    if (typed.conditional && !typed.redis.empty()) return misused("--conditional needs put_if, which Redis has not");
     const auto seconds = parse_seconds(typed.time);
     constexpr std::int64_t day_s = 24 * 60 * 60;
     if (!seconds || *seconds < 1 || *seconds > day_s)
@@ -236,6 +241,8 @@ void add_bench(Verb& ashlar) {
                 "read-modify-write")
         .shows_default();
     verb.option("--mix", &typed.mix, "Shares of your own: read=90,update=10 (and insert, scan, modify)");
+    verb.option("--conditional", &typed.conditional,
+                "Write by put_if, expecting what was last seen of the key, until it is stored");
     verb.option("--for", &typed.time, "How long: 30s, 10m").shows_default();
     verb.number("-c,--connections", asked.connections, "So many requests at the same time", 1, connections_max)
         .shows_default();

@@ -71,6 +71,14 @@ json::object json_replica(const Replica& replica) {
             {"read_repair", replica.repaired}};
 }
 
+/// Of a serial table: the first owner that answers. nullptr: the table is another, or none does.
+const Replica* leader_of(const Answer& answer) {
+    const auto found = std::ranges::find_if(answer.replicas, [](const Replica& replica) {
+        return replica.owner && replica.state != "down" && (replica.said == "entry" || replica.said == "nothing");
+    });
+    return answer.resolver != "serial" || found == answer.replicas.end() ? nullptr : &*found;
+}
+
 void print_json(const KeyExplain& wanted, const Answer& answer, Session& session) {
     auto document = json_document();
     document["table"] = answer.table;
@@ -81,6 +89,7 @@ void print_json(const KeyExplain& wanted, const Answer& answer, Session& session
     document["partition_last"] = answer.partition_last;
     document["epoch"] = answer.epoch;
     document["owners"] = answer.owners;
+    if (const Replica* leader = leader_of(answer)) document["leader"] = leader->name;
     json::array replicas;
     std::size_t hints = 0;
     for (const Replica& replica : answer.replicas) {
@@ -255,6 +264,7 @@ Exit run(const KeyExplain& wanted, Session& session) {
                  escape(answer->partition_last) + ", ring epoch " + std::to_string(answer->epoch) + ", " +
                  counted(static_cast<std::size_t>(answer->owners), "owner", "owners") + ", resolver " +
                  escape(answer->resolver));
+        if (const Replica* leader = leader_of(*answer)) out.line("its leader is " + escape(leader->name));
         out.line("");
         print_replicas(*answer, out);
         print_versions(*answer, out);

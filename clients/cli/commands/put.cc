@@ -42,6 +42,8 @@ void report(const char* done, const std::string& table, const std::string& key, 
         add_bytes(document, "key", key);
         document[fact] = value;
         document["context"] = to_base64(answer.context);
+        if constexpr (requires { answer.written_us; })
+            if (answer.__isset.written_us) document["written_us"] = answer.written_us;
         document["achieved"] = json_achieved(answer.achieved);
         session.document(document);
         return;
