@@ -43,7 +43,7 @@ Cluster::Cluster(const Plan& plan)
         clients_.push_back(std::make_unique<Client>(*town_, random_.next()));
     if (plan_.serial)
         serial_ = std::make_unique<SerialClients>(*town_, random_.next(),
-                                                  [this](std::size_t place) { crash_after_answer(place); });
+                                                  [this] { strike_after_answer(); });
     trace_.note(agenda_.now(), verdict_.swarm);
 }
 
@@ -120,6 +120,7 @@ void Cluster::build() {
             users_.disk_lost(i);
         };
         reports.agreed = [this, i] { agreed(i); };
+        reports.leads = [this, i](bool writes) { cut_leader(i, writes); };
         if (scaling_) {
             reports.busy = [this, i] { return busy_milli(i); };
             reports.agreed = [this, i] {

@@ -102,7 +102,9 @@ private:
     void draw_serial(SeededRandom random);
     void make_serial_table();
     void duel();
-    void crash_after_answer(std::size_t place);
+    void cut_off(std::size_t place, bool from_all, Duration most);
+    void cut_leader(std::size_t place, bool writes);
+    void strike_after_answer();
     void judge_serial();
 
     // cluster_crowd.cc
@@ -205,7 +207,9 @@ private:
     struct {
         std::uint32_t replicas = 3;
         Duration duel_every{0};
-        std::uint64_t crash_after = 0;  ///< one in so many answers; 0: none
+        std::uint64_t strike_after = 0;  ///< one in so many answers; 0: none
+        std::uint64_t cut_at = 0;        ///< one in so many messages of a write; 0: none
+        std::size_t leader = 0;          ///< the machine that has led last
         bool purges_soon = false;
     } serial_faults_;
     std::map<Epoch, Agreed> agreed_;  ///< as first seen

@@ -1,5 +1,5 @@
-// Cluster: a serial table, and the faults that its protocol fears most: two owners that both lead, and a loss of power
-// just after an answer.
+// Cluster: a serial table, and the faults that its protocol fears most: two owners that both lead, a write that reaches
+// only some of them, and a leader that goes just after an answer.
 #include "cluster.h"
 #include "kit/serial_entry.h"
 #include "kit/text.h"
@@ -13,7 +13,12 @@ void Cluster::draw_serial(SeededRandom random) {
     swarm_.think = seconds(3);
     if (random.one_in(2))
         serial_faults_.duel_every = milliseconds(static_cast<std::int64_t>(500 + random.below(3'000)));
-    if (random.one_in(2)) serial_faults_.crash_after = 50 + random.below(400);
+    if (!random.one_in(3)) serial_faults_.strike_after = 5 + random.below(random.one_in(2) ? 30 : 300);
+    if (!random.one_in(3)) serial_faults_.cut_at = 4 + random.below(random.one_in(2) ? 10 : 100);
+    if (storm_.wipe_every.us != 0 && random.one_in(2)) {
+        storm_.wipe_every = seconds(10);
+        storm_.replace_dead_node_after = seconds(1);
+    }
     if (random.one_in(3)) swarm_.lane_delay_max = milliseconds(30);
     if (random.one_in(2)) storm_.down_most = milliseconds(300);
     serial_faults_.replicas = storm_.by_site.empty() && !random.one_in(3)
@@ -45,13 +50,29 @@ void Cluster::duel() {
     if (one != other) part({{one, other}, {other, one}}, up_to(seconds(3)), false);
 }
 
-/// The machine that has answered, another one, or all.
-void Cluster::crash_after_answer(std::size_t place) {
-    if (healed_ || serial_faults_.crash_after == 0 || !random_.one_in(serial_faults_.crash_after)) return;
-    const std::uint64_t whom = random_.below(4);
+void Cluster::cut_off(std::size_t place, bool from_all, Duration most) {
+    std::vector<std::pair<std::size_t, std::size_t>> ways;
+    for (std::size_t other = 0; other < posts_.size(); ++other)
+        if (other != place && (from_all || random_.one_in(2)))
+            ways.insert(ways.end(), {{place, other}, {other, place}});
+    if (!ways.empty()) part(ways, up_to(most), false);
+}
+
+void Cluster::cut_leader(std::size_t place, bool writes) {
+    serial_faults_.leader = place;
+    if (healed_ || !writes || serial_faults_.cut_at == 0 || !random_.one_in(serial_faults_.cut_at)) return;
+    const bool from_all = random_.one_in(2);
+    agenda_.in(Duration{0}, [this, place, from_all] { cut_off(place, from_all, milliseconds(100)); });
+}
+
+/// The leader is cut off; or it, another machine or all lose their power.
+void Cluster::strike_after_answer() {
+    if (healed_ || serial_faults_.strike_after == 0 || !random_.one_in(serial_faults_.strike_after)) return;
+    const std::uint64_t whom = random_.below(8);
+    if (whom > 3) return cut_off(serial_faults_.leader, whom > 5, seconds(2));
     const std::size_t another = random_.below(posts_.size());
     for (std::size_t i = 0; i < posts_.size(); ++i)
-        if (posts_[i]->machine->up() && (whom == 0 || i == (whom == 1 ? place : another)))
+        if (posts_[i]->machine->up() && (whom == 0 || i == (whom == 1 ? serial_faults_.leader : another)))
             posts_[i]->machine->crash(Loss::everything);
 }
 

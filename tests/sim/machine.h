@@ -130,6 +130,8 @@ struct Reports {
     std::function<void(const std::string&)> complain;
     std::function<void()> agreed = [] {};  ///< another epoch is served
     std::function<void()> wiped = [] {};
+    /// It asks the owners of a serial table's key, to write or not; the message has not left yet.
+    std::function<void(bool)> leads = [](bool) {};
     std::function<std::uint32_t()> busy = nullptr;  ///< x 1000; none: it is the busier the more happens to it
 };
 

@@ -19,6 +19,7 @@ bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) 
     const auto* read = std::get_if<wire::SerialRead>(&message);
     const auto* write = std::get_if<wire::SerialWrite>(&message);
     if (read == nullptr && write == nullptr) return false;
+    reports_.leads(write != nullptr);
     const bool reads_entry = read != nullptr && read->wants != wire::SerialRead::Wants::promise;
     const Sabotage bug = recipe_.sabotage;
     if (reads_entry && (bug == Sabotage::show_minority || bug == Sabotage::show_majority))

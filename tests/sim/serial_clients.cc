@@ -18,15 +18,16 @@ T any_of_these(SeededRandom& random, const T (&these)[N]) {
 
 }  // namespace
 
-SerialClients::SerialClients(Town& town, std::uint64_t seed, std::function<void(std::size_t)> after_answer)
+SerialClients::SerialClients(Town& town, std::uint64_t seed, std::function<void()> after_answer)
     : town_(town), random_(seed), after_answer_(std::move(after_answer)), hot_(1 + random_.below(3)), cold_(12) {
     think_ = milliseconds(any_of_these(random_, {100, 300, 600}));
     patience_ = milliseconds(any_of_these(random_, {100, 500, 1'500}));
-    gets_ = any_of_these(random_, {20u, 50u, 80u});
+    gets_ = any_of_these(random_, {30u, 60u, 90u});
     removes_ = any_of_these(random_, {0u, 20u, 50u});
     with_ttl_ = any_of_these(random_, {0u, 0u, 30u});
     held_up_ = any_of_these(random_, {0u, 5u, 20u});
-    abandons_ = any_of_these(random_, {0u, 10u, 60u});
+    abandons_ = any_of_these(random_, {0u, 10u, 90u});
+    in_haste_ = any_of_these(random_, {0u, 10u, 70u});
 }
 
 Duration SerialClients::up_to(Duration most) {
@@ -45,25 +46,45 @@ void SerialClients::rest(std::size_t home) {
 SerialClients::Key& SerialClients::pick_key() {
     std::vector<Key*>& among = random_.one_in(4) ? cold_ : hot_;
     Key*& key = among[random_.below(among.size())];
-    if (key == nullptr || key->calls + 1 == SerialHistory::calls_max || key->abandoned >= abandoned_max) {
+    if (key == nullptr || key->calls + 1 >= SerialHistory::calls_max || key->abandoned >= abandoned_max) {
         key = &keys_.emplace_back();
         key->name = kit::text(std::string(1, static_cast<char>('a' + random_.below(26))), "-seat-", keys_.size());
     }
-    ++key->calls;
     return *key;
+}
+
+SerialClients::Shared SerialClients::begin(Key& key) {
+    ++town_.acted;
+    ++key.calls;
+    const auto effort = std::make_shared<Effort>();
+    effort->key = &key;
+    effort->call.begin = town_.agenda.now();
+    effort->order.table = table;
+    effort->order.item.key = key.name;
+    effort->order.timeout = seconds(2);
+    return effort;
+}
+
+/// A key whose last write may be unfinished is left alone but for reads, each of which another leader may serve.
+void SerialClients::watch(Key& key, std::uint32_t reads) {
+    town_.agenda.in(up_to(seconds(3)), [this, &key, reads] {
+        if (town_.closed || key.calls + 1 >= SerialHistory::calls_max) return;
+        const Shared effort = begin(key);
+        effort->home = random_.below(town_.machines.size());
+        effort->goes_on = false;
+        attempt(effort);
+        if (reads > 1) watch(key, reads - 1);
+    });
 }
 
 void SerialClients::act(std::size_t home) {
     if (town_.closed) return;
-    ++town_.acted;
-    const auto effort = std::make_shared<Effort>();
+    const Shared effort = begin(pick_key());
     effort->home = home;
-    effort->key = &pick_key();
-    effort->call.begin = town_.agenda.now();
-    effort->order.table = table;
-    effort->order.item.key = effort->key->name;
-    effort->order.timeout = random_.one_in(10) ? up_to(milliseconds(20)) : seconds(2);
+    effort->order.timeout = random_.one_in(20) ? up_to(milliseconds(20)) : seconds(2);
     if (random_.below(100) < gets_) return attempt(effort);
+    // With time to spare the nodes finish what a leader has begun.
+    if (random_.below(100) < in_haste_) effort->order.timeout = up_to(milliseconds(40));
     draw_write(*effort);
     writes_.push_back(effort);
     if (random_.below(100) >= held_up_) return attempt(effort);
@@ -116,10 +137,10 @@ void SerialClients::attempt(const Shared& effort) {
     const std::uint32_t number = ++effort->tries;
     town_.trace.note(town_.agenda.now(), "seats: ", order.item.key, " call ", static_cast<int>(order.call), " value ",
                      effort->call.value, " expects ", effort->call.expected, " try ", number, " at n", place);
-    town_.machines[place]->send(order, [this, effort, number, place](const OwnedAnswer& answer) {
+    town_.machines[place]->send(order, [this, effort, number](const OwnedAnswer& answer) {
         if (effort->is_over || effort->tries != number) return;
         take(effort, answer);
-        if (answer.kind == OwnedAnswer::Kind::reply) after_answer_(place);
+        if (answer.kind == OwnedAnswer::Kind::reply) after_answer_();
     });
     town_.agenda.in(patience_, [this, effort, number] {
         if (effort->is_over || effort->tries != number) return;
@@ -131,7 +152,10 @@ void SerialClients::attempt(const Shared& effort) {
 void SerialClients::try_again(const Shared& effort) {
     if (!effort->is_in_doubt) return end(effort, false);
     if (effort->tries >= 40 || random_.below(100) < abandons_) {
-        ++effort->key->abandoned;
+        if (++effort->key->abandoned < abandoned_max && random_.one_in(2)) {
+            effort->key->abandoned = abandoned_max;
+            watch(*effort->key, 8);
+        }
         return end(effort, true);
     }
     effort->settles = effort->settles || random_.one_in(4);
@@ -198,7 +222,7 @@ void SerialClients::take_stored(Effort& effort, const OwnedAnswer& answer) {
 void SerialClients::end(const Shared& effort, bool counts) {
     effort->is_over = true;
     if (counts) effort->key->history.add(effort->call);
-    rest(effort->home);
+    if (effort->goes_on) rest(effort->home);
 }
 
 void SerialClients::judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask) {

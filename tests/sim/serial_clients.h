@@ -15,8 +15,8 @@ class SerialClients {
 public:
     static constexpr const char* table = "seats";
 
-    /// `after_answer` gets the machine that has just answered: the worst moment for a fault.
-    SerialClients(Town& town, std::uint64_t seed, std::function<void(std::size_t)> after_answer);
+    /// `after_answer` is called at the worst moment for a fault.
+    SerialClients(Town& town, std::uint64_t seed, std::function<void()> after_answer);
     /// The table is there.
     void live();
     /// Reads each key a last time, by `ask`, and judges all histories.
@@ -44,10 +44,13 @@ private:
         bool is_in_doubt = false;  ///< a try may have been made, or may yet
         bool settles = false;
         bool is_over = false;
+        bool goes_on = true;  ///< its client makes another call then
     };
     using Shared = std::shared_ptr<Effort>;
 
     Key& pick_key();
+    Shared begin(Key& key);
+    void watch(Key& key, std::uint32_t reads);
     void rest(std::size_t home);
     void act(std::size_t home);
     void draw_write(Effort& effort);
@@ -61,14 +64,14 @@ private:
 
     Town& town_;
     SeededRandom random_;
-    std::function<void(std::size_t)> after_answer_;
+    std::function<void()> after_answer_;
     std::deque<Key> keys_;
     std::vector<Key*> hot_, cold_;
     std::vector<Shared> writes_;
     std::uint64_t values_ = 0, acked_ = 0;
     // Drawn for the seed; of 100.
     Duration think_, patience_;
-    std::uint64_t gets_, removes_, with_ttl_, held_up_, abandons_;
+    std::uint64_t gets_, removes_, with_ttl_, held_up_, abandons_, in_haste_;
 };
 
 }  // namespace ashlar::sim
