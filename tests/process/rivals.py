@@ -1,0 +1,213 @@
+"""Clients that compete for a few keys of a serial table through all nodes, and note what they asked and were told."""
+
+import collections
+import itertools
+import logging
+import os
+import random
+import re
+import threading
+import time
+
+from client import *  # noqa: F403
+from harness import wait_until
+from linearizable import READ, REFUSED, WRITE, WRITE_IF, Call, why_wrong
+from thrift.transport.TTransport import TTransportException
+
+# What may be answered while nodes are away or full.
+PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED,
+           constants.ERROR_NO_SPACE)
+# A key remembers only its last writes, and refuses older ids.
+TOO_OLD = re.compile("has forgotten|older than what the key remembers")
+# Short, so that clients give up on a node that hangs, and what they have sent it arrives late.
+TIMEOUT_MS = 1000
+# How often a client asks what became of a write, before it leaves that unknown.
+INQUIRIES = 8
+
+logging.getLogger("thrift").setLevel(logging.CRITICAL)  # it tells of each node that is away
+
+
+def new_id():
+    """It begins with the time, as serial tables need."""
+    return (time.time_ns() // 1_000_000).to_bytes(6, "big") + os.urandom(10)
+
+
+class NoAnswer(Exception):
+    def __init__(self, may_have_landed):
+        super().__init__()
+        self.may_have_landed = may_have_landed
+
+
+class Rival:
+    """One of them. It changes the node now and then, and after each failure."""
+
+    def __init__(self, rivals, number):
+        self.rivals = rivals
+        self.chance = random.Random(number)
+        self.values = (b"%d-%d" % (number, count) for count in itertools.count())
+        self.known = {}  # of a key: the value that it saw last, and its context
+        self.store = None
+
+    def run(self):
+        try:
+            while not self.rivals.stop.wait(self.chance.uniform(0, 0.03)):
+                key = self.chance.choice(self.rivals.keys)
+                self.chance.choices((self.get, self.put_if, self.put, self.remove), (4, 4, 2, 1))[0](key)
+                if self.chance.random() < 0.1:
+                    self.hang_up()
+        except Exception as why:
+            self.rivals.surprises.append(repr(why))
+        self.hang_up()
+
+    def hang_up(self):
+        if self.store:
+            self.store.transport.close()
+        self.store = None
+
+    def ask(self, call, request, waits=True):
+        """The answer; None for ERROR_CONFLICT."""
+        sent = False
+        try:
+            self.store = self.store or Store(self.chance.choice(self.rivals.daemons).client_port, timeout_ms=TIMEOUT_MS + 300)
+            sent = True
+            if not waits:
+                getattr(self.store, "send_" + call)(request)
+                self.hang_up()
+                raise NoAnswer(True)
+            return getattr(self.store, call)(request)
+        except StoreError as failure:
+            if failure.error_code == constants.ERROR_CONFLICT and getattr(request, "context", None):
+                return None
+            if failure.error_code not in PASSING and not TOO_OLD.search(failure.detail):
+                raise
+            self.rivals.failures.append((failure.error_code, failure.detail))
+            # Its word is taken: a write that it denies is in no history, so whoever reads its value fails the check.
+            may_have_landed = failure.may_have_landed is not False
+        except (TTransportException, OSError):
+            may_have_landed = sent
+            if sent and call in ("put", "put_if", "remove"):
+                self.rivals.unanswered.append(request)
+        self.hang_up()
+        time.sleep(0.05)
+        raise NoAnswer(may_have_landed)
+
+    def get(self, key):
+        """Whether it was answered."""
+        begin = time.monotonic()
+        try:
+            found = self.ask("get", GetRequest(table=self.rivals.table, key=key, options=RequestOptions(timeout_ms=TIMEOUT_MS)))
+        except NoAnswer:
+            return False
+        assert len(found.values) <= 1, "siblings: %r" % found
+        value, token = (found.values[0].value, found.values[0].written_us) if found.values else (None, None)
+        self.rivals.calls[key].append(Call(READ, begin, time.monotonic(), value, token=token))
+        self.known[key] = value, found.context
+        return True
+
+    def put_if(self, key):
+        if self.chance.random() < 0.6:  # else what it knows is mostly stale
+            self.get(key)
+        expected, context = self.known.get(key, (None, b""))
+        self.write("put_if", PutIfRequest(key=key, value=next(self.values), expected=context), WRITE_IF, expected)
+
+    def put(self, key):
+        self.write_with_context_or_none("put", PutRequest(key=key, value=next(self.values)))
+
+    def remove(self, key):
+        self.write_with_context_or_none("remove", RemoveRequest(key=key))
+
+    def write_with_context_or_none(self, call, request):
+        expected, context = self.known.get(request.key, (None, None))
+        if expected is None or self.chance.random() < 0.5:
+            self.write(call, request, WRITE, None)
+        else:
+            request.context = context
+            self.write(call, request, WRITE_IF, expected)
+
+    def write(self, call, request, kind, expected):
+        request.table, request.options = self.rivals.table, RequestOptions(timeout_ms=TIMEOUT_MS, request_id=new_id())
+        key, value, begin = request.key, getattr(request, "value", None), time.monotonic()
+        try:
+            answer = self.outcome(call, request)
+        except NoAnswer as lost:
+            if lost.may_have_landed:
+                self.rivals.calls[key].append(Call(kind, begin, value=value, expected=expected))
+            return
+        if answer is not None and getattr(answer, "stored", True):
+            token = getattr(answer, "written_us", None) if value else None
+            self.rivals.calls[key].append(Call(kind, begin, time.monotonic(), value, expected, token))
+            self.known[key] = value, answer.context if value else b""
+        elif not isinstance(answer, SettleResponse):  # which says only that it was not made, not why
+            self.rivals.calls[key].append(Call(REFUSED, begin, time.monotonic(), value, expected))
+            self.get(key)
+
+    def outcome(self, call, request):
+        """An answer that is lost is asked for in both ways that there are: by the same write again, or by its id.
+
+        Some are not waited for, so that the question races with the first try."""
+        try:
+            return self.ask(call, request, waits=self.chance.random() > 0.15)
+        except NoAnswer as lost:
+            if not lost.may_have_landed:
+                raise
+        request.options.repeated = True
+        if self.chance.random() < 0.5:
+            call, request = "settle", SettleRequest(table=request.table, key=request.key, request_id=request.options.request_id,
+                                                    options=RequestOptions(timeout_ms=TIMEOUT_MS))
+        for _ in range(INQUIRIES):
+            try:
+                return self.ask(call, request)
+            except NoAnswer:
+                pass
+        raise NoAnswer(True)
+
+
+class Rivals:
+    """They ask `daemons`, a list that may change, until judge() or the end of the case."""
+
+    def __init__(self, case, daemons, table, name=b"seat", keys=6, count=8):
+        self.daemons, self.table = list(daemons), table
+        self.keys = [b"%s-%d" % (name, number) for number in range(keys)]
+        self.calls = {key: [] for key in self.keys}
+        self.unanswered = []  # writes that a node was sent, and did not answer
+        self.failures = []    # that may happen: code and words
+        self.surprises = []   # what must not; each ends its client
+        self.stop = threading.Event()
+        self.threads = [threading.Thread(target=Rival(self, number).run, daemon=True) for number in range(count)]
+        case.addCleanup(self.join)
+        for thread in self.threads:
+            thread.start()
+
+    def join(self):
+        self.stop.set()
+        for thread in self.threads:
+            thread.join()
+
+    def wait(self, what, condition):
+        try:
+            wait_until(what, lambda: self.surprises or condition())
+        except AssertionError as vain:
+            raise AssertionError("%s; the last failures: %s" % (vain, collections.Counter(self.failures[-50:]).most_common(5))) from None
+        assert not self.surprises, self.surprises
+
+    def wait_served(self, when):
+        """Until each key has been changed and read, by calls that begin from now on."""
+        now, known = time.monotonic(), {key: len(calls) for key, calls in self.calls.items()}
+
+        def served(key):
+            kinds = [call.kind for call in self.calls[key][known[key]:] if now < call.begin and call.end <= time.monotonic()]
+            return WRITE_IF in kinds and READ in kinds
+
+        self.wait("answers for all keys " + when, lambda: all(map(served, self.keys)))
+
+    def judge(self):
+        """Ends them, reads each key a last time, and fails unless one order explains all that they were told."""
+        self.wait("a client that loses", lambda: any(call.kind == REFUSED for calls in self.calls.values() for call in calls))
+        self.join()
+        last = Rival(self, len(self.threads))
+        for key in self.keys:
+            self.wait("a last read of %r" % key, lambda key=key: last.get(key))
+        last.hang_up()
+        for key, calls in self.calls.items():
+            wrong = why_wrong(calls)
+            assert wrong is None, "%r: %s" % (key, wrong)
