@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import unittest
 
+import seats
 from cases_crdt import increment
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
 from client import *  # noqa: F403
@@ -385,6 +386,24 @@ class Repeats(Mixed):
         first.launch()
         wait_until("an end", lambda: not first.alive())
         self.assertRegex(first.log(), "has format 700, .*: use Ashlar 0.7.0 or later")
+
+
+class Serial(Mixed):
+    def test_such_a_table_is_refused_until_the_last_node_is_upgraded(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        for daemon in cluster.daemons:
+            done = Cli(daemon)("table", "create", "seats", "--resolver", "serial")
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertRegex(done.stderr.decode(), "serial" if daemon.name == "n3" else r"n3\. Start them with 0\.8\.0 or later")
+        self.assertFalse(any(cluster.knows(number, "seats") for number in range(3)))
+        self.assertEqual(cluster.terminate(2), 0)
+        cluster.daemons[2].run_by(NEW)
+        cluster.restart(2)
+        cluster.wait_settled()
+        wait_until("all to know of it", lambda: Cli(cluster.daemons[0])("table", "create", "seats", "--resolver", "serial").returncode == 0)
+        cluster.wait_table("seats")
+        table = seats.Seats(cluster, "seats")
+        self.assertEqual([table.put_if(b"12A", b"%d" % at, at=at).stored for at in (2, 1, 0)], [True, False, False])
 
 
 class Latest(Mixed):
