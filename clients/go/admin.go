@@ -18,7 +18,7 @@ const (
 
 // NewTable says how CreateTable makes a table.
 type NewTable struct {
-	Resolver string // "crdt": values that merge. Else that of the nodes
+	Resolver string // "crdt": values that merge; "serial": one winner. Else that of the nodes
 	GroupBy  string // "/": what stands before it places a key
 	Replicas int
 	TTL      TTL    // of its values; 0: for ever

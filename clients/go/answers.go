@@ -15,11 +15,13 @@ type found struct {
 	versions []version
 	context  []byte
 	epoch    int64
-	yes      bool     // put_if: stored; remove: there was a value
+	yes      bool     // put_if, settle: stored; remove: there was a value
 	failure  *failure // of an item of a batch
 	items    []found  // of a batch or a page
 	page     []byte
 	wins     bool   // the latest write, in this table
+	serial   bool   // this table
+	written  int64  // put_if in a serial table: when, in microseconds since 1970
 	sum      *int64 // of a counter, where the node tells it
 }
 
@@ -76,13 +78,14 @@ func (r *reader) items(read func() found) (all []found) {
 }
 
 // layout tells at which numbers a response has its fields; 0: nowhere.
-type layout struct{ versions, context, epoch, yes, items, page, wins, sum int }
+type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written int }
 
 var layouts = map[string]layout{
-	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins},
+	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins, serial: getResponseSerial},
 	"put":       {context: putResponseContext, epoch: putResponseAchieved, sum: putResponseSum},
 	"remove":    {context: removeResponseContext, epoch: removeResponseAchieved, yes: removeResponseFound},
-	"put_if":    {yes: putIfResponseStored, context: putIfResponseContext, epoch: putIfResponseAchieved},
+	"put_if":    {yes: putIfResponseStored, context: putIfResponseContext, epoch: putIfResponseAchieved, written: putIfResponseWrittenUs},
+	"settle":    {yes: settleResponseStored},
 	"multi_get": {items: multiGetResponseItems},
 	"multi_put": {items: multiPutResponseItems},
 	"scan":      {items: scanResponseEntries, page: scanResponsePage, epoch: scanResponseAchieved},
@@ -113,6 +116,10 @@ func (r *reader) response(call string) (f found) {
 			f.page = r.bytes()
 		case at.wins:
 			f.wins = r.flag()
+		case at.serial:
+			f.serial = r.flag()
+		case at.written:
+			f.written = r.i64()
 		case at.sum:
 			sum := r.i64()
 			f.sum = &sum

@@ -52,6 +52,7 @@ const (
 	getResponseContext    = 3
 	getResponseAchieved   = 4
 	getResponseLatestWins = 5
+	getResponseSerial     = 6
 
 	helloRequestClient     = 1
 	helloRequestApiVersion = 2
@@ -89,15 +90,17 @@ const (
 
 	multiPutResponseItems = 2
 
-	putIfRequestValue     = 3
-	putIfRequestExpected  = 4
-	putIfRequestTtlS      = 5
-	putIfRequestOptions   = 6
-	putIfRequestExpiresUs = 7
+	putIfRequestValue      = 3
+	putIfRequestExpected   = 4
+	putIfRequestTtlS       = 5
+	putIfRequestOptions    = 6
+	putIfRequestExpiresUs  = 7
+	putIfRequestOnlySerial = 8
 
-	putIfResponseStored   = 2
-	putIfResponseContext  = 3
-	putIfResponseAchieved = 4
+	putIfResponseStored    = 2
+	putIfResponseContext   = 3
+	putIfResponseAchieved  = 4
+	putIfResponseWrittenUs = 5
 
 	putItemKey       = 1
 	putItemValue     = 2
@@ -128,6 +131,7 @@ const (
 	requestOptionsTimeoutMs   = 2
 	requestOptionsRequestId   = 4
 	requestOptionsTraceparent = 5
+	requestOptionsRepeated    = 6
 
 	ringClaimFirst = 1
 	ringClaimOwner = 2
@@ -148,6 +152,7 @@ const (
 
 	ringTableName    = 1
 	ringTableGroupBy = 2
+	ringTableSerial  = 3
 
 	scanEntryKey     = 1
 	scanEntryValues  = 2
@@ -170,6 +175,11 @@ const (
 	setTableRequestSettings  = 2
 	setTableRequestCreate    = 3
 	setTableRequestTimeoutMs = 5
+
+	settleRequestRequestId = 3
+	settleRequestOptions   = 4
+
+	settleResponseStored = 2
 
 	storeErrorErrorCode     = 1
 	storeErrorDetail        = 2

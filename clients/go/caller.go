@@ -3,6 +3,7 @@ package ashlar
 import (
 	"context"
 	"crypto/rand"
+	"encoding/binary"
 	"errors"
 	"net"
 	"sync"
@@ -38,6 +39,7 @@ type request struct {
 	operation   bool   // on a value that merges: only the node that may have taken it knows it again
 	overwrites  bool   // whatever is there: a repeat could replace what others wrote since the first try
 	id          []byte // by which nodes know a write again; none: one is made
+	repeated    bool   // a try with that id may have been made
 }
 
 // put writes all fields of the request.
@@ -65,6 +67,9 @@ func (q *request) put(w *writer, h *hello, until time.Time, trace string) {
 	}
 	if trace != "" {
 		w.text(requestOptionsTraceparent, trace)
+	}
+	if q.repeated {
+		w.flag(requestOptionsRepeated)
 	}
 	w.stop()
 	if q.after != nil {
@@ -98,6 +103,7 @@ type caller struct {
 	close   context.CancelFunc
 	told    sync.Map // address: when something was logged about it
 	wins    sync.Map // table: whether the latest write wins there, as its gets tell
+	serial  sync.Map // tables that are, as their gets and the ring tell
 	unread  sync.Map // table that this program may not read: until when its writes do not try
 	made    sync.Map // table that this program has made: until when a node may not have heard of it
 }
@@ -147,10 +153,30 @@ func (c *caller) limit(ctx context.Context) (*limit, error) {
 	return &limit{ctx: ctx, end: end, share: c.share(end.Sub(now))}, nil
 }
 
+// newID begins with the time, by which a serial table knows whether it can still remember the write.
 func newID() ([]byte, error) {
 	id := make([]byte, 16)
-	_, err := rand.Read(id)
+	binary.BigEndian.PutUint64(id, uint64(time.Now().UnixMilli())<<16)
+	_, err := rand.Read(id[6:])
 	return id, err
+}
+
+// isSerial tells it as far as is known: a get finds out.
+func (c *caller) isSerial(table string) bool {
+	_, is := c.serial.Load(table)
+	return is
+}
+
+// unsafe says why a write that may have been made is not sent again; empty if it is.
+func (c *caller) unsafe(q *request) string {
+	switch {
+	case c.isSerial(q.table): // nothing is written twice there
+	case c.latestWins(q.table):
+		return "the latest write wins in this table, so a repeat could replace a newer value"
+	case q.overwrites:
+		return "without the right to read, a repeat could replace a newer value"
+	}
+	return ""
 }
 
 func (c *caller) latestWins(table string) bool {
@@ -268,7 +294,7 @@ func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
 		return false
 	}
 	if place, known := ring.placeOf(q); known {
-		if owner := ring.walk(place, fit); owner != nil {
+		if owner := ring.walk(place, c.isSerial(q.table), fit); owner != nil {
 			return owner
 		}
 	}

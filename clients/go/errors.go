@@ -1,6 +1,7 @@
 package ashlar
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,9 +13,13 @@ var (
 	ErrRejected = errors.New("rejected")
 	// ErrNotAuthorized: the program's user lacks a right or a certificate, and the text says which. It is ErrRejected, too.
 	ErrNotAuthorized = errors.New("not authorized")
+	// ErrKeyTaken: the key of a Create has a value, or somebody else holds a lock. It is ErrRejected, too.
+	ErrKeyTaken = errors.New("the key is taken")
+	// ErrLockLost: a lock has ended before it was released. Somebody else may have held it meanwhile.
+	ErrLockLost = errors.New("the lock was lost")
 	// ErrUnavailable: nothing was written; it may succeed later.
 	ErrUnavailable = errors.New("unavailable")
-	// ErrOutcomeUnknown: the write may be there, or come yet. Read the key, or put it again.
+	// ErrOutcomeUnknown: the write may be there, or come yet. Read the key, or put it again. In a serial table Settle tells.
 	ErrOutcomeUnknown = errors.New("the write may be there, or come yet")
 	// ErrSiblings: several values were written at the same time, and the table has no function to merge them. The entry that
 	// comes with the error has them: set its Value and save it.
@@ -55,9 +60,10 @@ type Error struct {
 	// Failed has the keys of GetMany and PutMany that failed, and why.
 	Failed map[string]error
 
-	kind  error // one of those above
-	why   string
-	cause error // context.Canceled or context.DeadlineExceeded
+	kind   error // one of those above
+	why    string
+	cause  error                               // context.Canceled or context.DeadlineExceeded
+	settle func(context.Context) (bool, error) // of the write of one key in a serial table
 }
 
 func (e *Error) Error() string {
@@ -85,7 +91,8 @@ func (e *Error) Error() string {
 
 // Is tells what the error means: see ErrRejected and the others.
 func (e *Error) Is(target error) bool {
-	return target == e.kind || target == ErrNotAuthorized && e.kind == ErrRejected && e.Code == CodeNotAuthorized
+	return target == e.kind || target == ErrRejected && e.kind == ErrKeyTaken ||
+		target == ErrNotAuthorized && e.kind == ErrRejected && e.Code == CodeNotAuthorized
 }
 
 // Unwrap gives context.Canceled or context.DeadlineExceeded if that ended the call, nil otherwise.

@@ -183,3 +183,42 @@ func ExampleTable_Page() {
 	// 2 <nil>
 	// 3 <nil>
 }
+
+func ExampleTable_Create() {
+	ctx := context.Background()
+	store, _ := ashlar.Open("memory://create")
+	store.CreateTable(ctx, "seats", ashlar.NewTable{Resolver: "serial"})
+	seats := ashlar.Text(store.Table("seats"))
+
+	book := func(seat, name string) (bool, error) {
+		_, err := seats.Create(ctx, seat, name)
+		switch {
+		case errors.Is(err, ashlar.ErrKeyTaken):
+			return false, nil
+		case errors.Is(err, ashlar.ErrOutcomeUnknown):
+			return ashlar.Settle(ctx, err) // it was made, or never will be
+		}
+		return err == nil, err
+	}
+	fmt.Println(book("12A", "ann"))
+	fmt.Println(book("12A", "bob"))
+	// Output:
+	// true <nil>
+	// false <nil>
+}
+
+func ExampleTable_Lock() {
+	ctx := context.Background()
+	store, _ := ashlar.Open("memory://lock")
+	store.CreateTable(ctx, "locks", ashlar.NewTable{Resolver: "serial"})
+
+	lock, err := store.Table("locks").Lock(ctx, "invoice-7", 30*time.Second, 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(lock.Held(), lock.Token > 0)
+	fmt.Println(lock.Release(ctx))
+	// Output:
+	// true true
+	// <nil>
+}

@@ -151,6 +151,16 @@ func (c *caller) take(now ring, teller string) bool {
 			one.close(false)
 		}
 	}
+	for name, table := range before.tables { // a get may know of a table that is newer than the ring
+		if table.serial && !now.tables[name].serial {
+			c.serial.Delete(name)
+		}
+	}
+	for name, table := range now.tables {
+		if table.serial {
+			c.serial.Store(name, true)
+		}
+	}
 	c.ring.Store(&now)
 	if now.epoch != before.epoch {
 		c.print("the ring has epoch %d and %d nodes", now.epoch, len(now.members))

@@ -87,7 +87,10 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			}
 			write(w, sent)
 		}
-		answer, _, err := t.caller.send(l, q)
+		for _, place := range open {
+			q.repeated = q.repeated || unsure[place]
+		}
+		answer, lost, err := t.caller.send(l, q)
 		if known, is := err.(*Error); is && answered {
 			// Others of this part are stored: the error must name those that are not.
 			for _, place := range open {
@@ -115,9 +118,9 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 				continue
 			}
 			bad := *one.failure
-			unsure[place] = unsure[place] || q.write && bad.landed
+			unsure[place] = unsure[place] || lost || q.write && bad.landed
 			failed[items[place].key] = &Error{Code: bad.code, kind: kindOf(bad.code, unsure[place]), why: bad.detail}
-			if bad.code.passing() && !(unsure[place] && (q.overwrites || t.caller.latestWins(t.name))) {
+			if bad.code.passing() && !(unsure[place] && t.caller.unsafe(q) != "") {
 				again = append(again, place)
 				if told := time.Duration(bad.afterMs) * time.Millisecond; told > wait {
 					wait = told
@@ -254,11 +257,12 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 	return summary(failed, len(items))
 }
 
-// prepared gives the items with the contexts of what is there, and why others have none. Without the right to read they overwrite.
+// prepared gives the items with the contexts of what is there, and why others have none. Without the right to read they overwrite,
+// and in a serial table, where a context would be a condition.
 func (t *Table[T]) prepared(ctx context.Context, items []item) (ready []item, unread map[string]error, err error) {
-	if len(items) > 0 && !t.caller.mayNotRead(t.name) {
+	if len(items) > 0 && !t.caller.mayNotRead(t.name) && !t.isSerial() {
 		ready, unread, err = t.withContexts(ctx, items)
-		if !t.caller.refusesReads(t.name, err) {
+		if !t.caller.refusesReads(t.name, err) && !t.isSerial() {
 			return ready, unread, err
 		}
 	}
@@ -273,7 +277,7 @@ func (t *Table[T]) withContexts(ctx context.Context, items []item) (ready []item
 	if err == nil {
 		err = t.ready(l, items[0].key)
 	}
-	if err != nil {
+	if err != nil || t.isSerial() {
 		return nil, nil, err
 	}
 	before, unread, err := t.all(ctx, "multi_get", items, writeKeys)

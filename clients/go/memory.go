@@ -15,6 +15,7 @@ const (
 	entryMax      = 4 << 20 // bytes of a key with its value: the most that nodes can be set to take
 	latestWins    = "last_write_wins"
 	crdt          = "crdt"
+	serial        = "serial"
 )
 
 type memoryVersion struct {
@@ -95,8 +96,15 @@ func (t *memoryTable) cell(key string) *memoryCell {
 	return t.cells[key]
 }
 
+func (t *memoryTable) hasSiblings() bool { return t.resolver != latestWins && t.resolver != serial }
+
+// hasChanged since the read of a context. In a serial table the end of a life is a change, too.
+func (t *memoryTable) hasChanged(cell *memoryCell, context []byte) bool {
+	return !bytes.Equal(context, cell.context(0)) || t.resolver == serial && len(cell.alive()) == 0
+}
+
 func (t *memoryTable) touch(cell *memoryCell, life int64) error {
-	if t.resolver == crdt {
+	if t.resolver == crdt || t.resolver == serial {
 		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a table with the resolver " + t.resolver + " takes no touch"}
 	}
 	now := time.Now().UnixMicro()
@@ -137,7 +145,7 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	m.Lock()
 	defer m.Unlock()
 	switch how.Resolver {
-	case "", "dotted_version_vector", "vector_clock", latestWins, crdt:
+	case "", "dotted_version_vector", "vector_clock", latestWins, crdt, serial:
 	default:
 		return false, rejected("there is no resolver %s", how.Resolver)
 	}
@@ -261,7 +269,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 			err = t.touch(cell, seconds*1e6)
 		}
 		out.versions = cell.found(wanted[getRequestWithoutValues] == true)
-		out.context, out.wins = cell.context(0), t.resolver == latestWins
+		out.context, out.wins, out.serial = cell.context(0), t.resolver == latestWins, t.resolver == serial
 	case "put":
 		if t.resolver == crdt && bytes.HasPrefix(value, []byte("\xcdcrdt\x01")) {
 			return m.operate(cell, value[6:])
@@ -272,14 +280,18 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		out.context, err = m.write(t, cell, value, context, wanted[putRequestTtlS], wanted[putRequestExpiresUs])
 	case "put_if":
 		expected, _ := wanted[putIfRequestExpected].([]byte)
-		if out.yes = bytes.Equal(expected, cell.context(0)); len(expected) == 0 {
+		if out.yes = !t.hasChanged(cell, expected); len(expected) == 0 {
 			out.yes = len(cell.alive()) == 0
 		}
 		if out.context = cell.context(0); out.yes {
 			out.context, err = m.write(t, cell, value, out.context, wanted[putIfRequestTtlS], wanted[putIfRequestExpiresUs])
+			out.written = m.written
 		}
 	case "remove":
 		context, _ := wanted[removeRequestContext].([]byte)
+		if t.resolver == serial && context != nil && t.hasChanged(cell, context) {
+			return out, &Error{Code: CodeConflict, kind: ErrRejected, why: "the key has changed since it was read"}
+		}
 		out.yes = len(cell.alive()) > 0
 		cell.keep(func(one memoryVersion) bool {
 			for name, leaf := range one.leaves { // what was added since then stays
@@ -287,7 +299,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 					delete(one.leaves, name)
 				}
 			}
-			return len(one.leaves) > 0 || one.leaves == nil && t.resolver != latestWins && !hasSeen(context, one.number)
+			return len(one.leaves) > 0 || one.leaves == nil && t.hasSiblings() && !hasSeen(context, one.number)
 		})
 		cell.last++
 		out.context = cell.context(0)
@@ -318,7 +330,7 @@ func (m *memory) write(t *memoryTable, cell *memoryCell, value, context []byte, 
 			end = now + seconds*1e6
 		}
 	}
-	cell.keep(func(one memoryVersion) bool { return t.resolver != latestWins && !hasSeen(context, one.number) })
+	cell.keep(func(one memoryVersion) bool { return t.hasSiblings() && !hasSeen(context, one.number) })
 	cell.last++
 	cell.versions = append(cell.versions, memoryVersion{version: version{value: value, written: m.now(), expires: end}, number: cell.last})
 	return cell.context(cell.last), nil

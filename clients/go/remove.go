@@ -25,7 +25,7 @@ func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
 	return was, err
 }
 
-// RemoveEntry removes exactly what was read.
+// RemoveEntry removes exactly what was read. In a serial table it is false if the key has changed since.
 func (t *Table[T]) RemoveEntry(ctx context.Context, e *Entry[T]) (was bool, err error) {
 	defer t.caller.begin(&ctx, "RemoveEntry", t.name).end(&err)
 	if err := e.of(t); err != nil {
@@ -36,7 +36,7 @@ func (t *Table[T]) RemoveEntry(ctx context.Context, e *Entry[T]) (was bool, err 
 		return false, err
 	}
 	context, was, err := t.remove(l, e.Key, e.context)
-	if err == nil {
+	if err == nil && (was || !t.isSerial()) {
 		*e = Entry[T]{Key: e.key, key: e.key, store: e.store, table: e.table, context: context}
 	}
 	return was, err
@@ -49,5 +49,12 @@ func (t *Table[T]) remove(l *limit, key string, context []byte) ([]byte, bool, e
 	q := t.request("remove", key, removeRequestOptions, func(w *writer) { w.bytes(removeRequestContext, context) })
 	q.write = true
 	out, unsure, err := t.caller.send(l, q)
-	return out.context, err == nil && (out.yes || unsure), err
+	if t.isConflict(err) { // what was read is not there any more: perhaps by a try whose answer was lost
+		if !unsure {
+			return nil, false, nil
+		}
+		was, err := Settle(l.ctx, err)
+		return nil, was, err
+	}
+	return out.context, err == nil && (out.yes || unsure && !t.isSerial()), err
 }

@@ -114,6 +114,7 @@ type member struct {
 
 type ringTable struct {
 	separator string // of its groups; empty: it has none
+	serial    bool
 }
 
 // ring reads a RingResponse.
@@ -150,6 +151,8 @@ func (r *reader) table() (name string, t ringTable) {
 			name = r.text()
 		case ringTableGroupBy:
 			t.separator = r.text()
+		case ringTableSerial:
+			t.serial = r.flag()
 		default:
 			r.skip()
 		}
@@ -246,12 +249,12 @@ func (r *ring) place(key string) (int, bool) {
 }
 
 // walk calls ask for the owners of a claim and then for all other nodes, those of the own data centre first, until it is true.
-// A node may come several times.
-func (r *ring) walk(place int, ask func(*node) bool) *node {
+// A node may come several times. In a serial table the first owner leads, however far away it is.
+func (r *ring) walk(place int, serial bool, ask func(*node) bool) *node {
 	for _, near := range [2]bool{true, false} {
 		for at := range r.claims {
 			owner := &r.members[r.claims[(place+at)%len(r.claims)].owner]
-			if (owner.datacentre == r.datacentre) == near && ask(owner.node) {
+			if (serial || owner.datacentre == r.datacentre) == near && ask(owner.node) {
 				return owner.node
 			}
 		}

@@ -61,6 +61,11 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 		if why != "" {
 			return found{}, s.unsure, s.failure(why, bad)
 		}
+		if q.repeated = q.repeated || s.unsure; s.settles() && !s.unsure { // a busy key may have forgotten requests as old as this one by now
+			if q.id, err = newID(); err != nil {
+				return found{}, false, err
+			}
+		}
 	}
 }
 
@@ -102,6 +107,9 @@ func (s *sending) ask(out *found) (*node, *setback) {
 
 // isBound tells that one node may have taken the change of a value that merges: no other knows it again.
 func (s *sending) isBound() bool { return s.q.operation && s.unsure }
+
+// settles tells that it is the write of one key in a serial table.
+func (s *sending) settles() bool { return s.q.write && s.q.routed && s.isSerial(s.q.table) }
 
 // setback is nil after a good answer. It notes whether the try may have written.
 func (s *sending) setback(said *failure, fault *lost) *setback {
@@ -165,11 +173,8 @@ func (s *sending) hopeless(bad *setback) string {
 			return "no node is sure to know the change again"
 		}
 	}
-	if s.unsure && s.latestWins(s.q.table) {
-		return "the latest write wins in this table, so a repeat could replace a newer value"
-	}
-	if s.unsure && s.q.overwrites {
-		return "without the right to read, a repeat could replace a newer value"
+	if s.unsure {
+		return s.unsafe(s.q)
 	}
 	return ""
 }
@@ -243,5 +248,9 @@ func (s *sending) failure(why string, last *setback) error {
 	if cause == nil && s.l.left() <= last.wait {
 		cause = context.DeadlineExceeded
 	}
-	return &Error{Code: last.code, Tries: s.tries, kind: kindOf(last.code, s.unsure), why: why, cause: cause}
+	out := &Error{Code: last.code, Tries: s.tries, kind: kindOf(last.code, s.unsure), why: why, cause: cause}
+	if s.unsure && s.settles() {
+		out.settle = s.settler(s.q)
+	}
+	return out
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"math"
 	"time"
 )
@@ -117,12 +118,13 @@ func (t *Table[T]) glance(l *limit, key string) (found, error) {
 	return t.find(l, q)
 }
 
-// before is the glance of a put or a remove. blind: the program may not read, so the node must do that.
+// before is the glance of a put or a remove. blind: the node shall replace whatever is there. That is for a program that may not
+// read, and for serial tables, where it is safe to repeat and a context would be a condition.
 func (t *Table[T]) before(l *limit, key string) (out found, blind bool, err error) {
-	if t.caller.mayNotRead(t.name) {
+	if t.isSerial() || t.caller.mayNotRead(t.name) {
 		return out, true, nil
 	}
-	if out, err = t.glance(l, key); t.caller.refusesReads(t.name, err) {
+	if out, err = t.glance(l, key); t.caller.refusesReads(t.name, err) || err == nil && out.serial {
 		return out, true, nil
 	}
 	return out, false, err
@@ -132,6 +134,13 @@ func (t *Table[T]) find(l *limit, q *request) (found, error) {
 	out, _, err := t.caller.send(l, q)
 	if _, known := t.caller.wins.Load(t.name); err == nil && (out.wins || !known) {
 		t.caller.wins.Store(t.name, out.wins)
+	}
+	if err == nil && out.serial != t.isSerial() {
+		if out.serial {
+			t.caller.serial.Store(t.name, true)
+		} else {
+			t.caller.serial.Delete(t.name)
+		}
 	}
 	return out, err
 }
@@ -247,7 +256,8 @@ func (t *Table[T]) dataOf(e *Entry[T]) ([]byte, error) {
 	return data, err
 }
 
-// Save replaces exactly what was read. What came between stays beside it as a sibling. The entry can then be saved again.
+// Save replaces exactly what was read. What came between stays beside it as a sibling; in a serial table the error is
+// ErrRejected then, with CodeConflict. The entry can be saved again.
 func (t *Table[T]) Save(ctx context.Context, e *Entry[T], ttl ...TTL) (err error) {
 	defer t.caller.begin(&ctx, "Save", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
@@ -266,6 +276,16 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	if err != nil {
 		return err
 	}
+	if err := t.ready(l, e.Key); err != nil {
+		return err
+	}
+	if t.isSerial() { // a put with the context of nothing would replace whatever has come since
+		stored, err := t.replaceIfUnchanged(l, e, data, life, false)
+		if err == nil && !stored {
+			return &Error{Code: CodeConflict, kind: ErrRejected, why: "the key has changed since the entry was read, and nothing was written: Update reads it again"}
+		}
+		return err
+	}
 	context, err := t.write(l, e.Key, data, e.context, life)
 	if life.isOver(err) {
 		life = lastSecond
@@ -278,64 +298,32 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 }
 
 // Update reads, changes and saves: what to use by default. change gets the zero value where nothing is. Of several values without a
-// function to merge them it gets the one written last.
+// function to merge them it gets the one written last. In a serial table it is called again whenever somebody else was faster.
 func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, error), ttl ...TTL) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Update", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before, err := t.read(l, key)
-	if err != nil {
-		return nil, err
-	}
 	if t.merge == nil {
 		t = t.Latest()
 	}
-	if e, err = t.entry(key, before); err != nil {
-		return e, err
+	for again := (overtaken{}); ; {
+		before, err := t.read(l, key)
+		if err != nil {
+			return nil, err
+		}
+		if e, err = t.entry(key, before); err != nil {
+			return e, err
+		}
+		if e.Value, err = change(e.Value); err != nil {
+			return nil, err
+		}
+		if err = t.save(l, e, ttl); !t.isConflict(err) || !errors.Is(err, ErrRejected) {
+			return e, err
+		}
+		if err = again.await(t.caller, l); err != nil {
+			return nil, err
+		}
 	}
-	if e.Value, err = change(e.Value); err != nil {
-		return nil, err
-	}
-	return e, t.save(l, e, ttl)
-}
-
-// SaveIfUnchanged is false, and writes nothing, if the key has changed since the entry was read. It is no lock: of two at the same
-// time both may win.
-func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL) (saved bool, err error) {
-	defer t.caller.begin(&ctx, "SaveIfUnchanged", t.name).end(&err)
-	data, err := t.dataOf(e)
-	if err != nil {
-		return false, err
-	}
-	life, err := lifeOf(e.end, ttl)
-	if err != nil {
-		return false, err
-	}
-	l, err := t.caller.limit(ctx)
-	if err != nil {
-		return false, err
-	}
-	return t.replaceIfUnchanged(l, e, data, life)
-}
-
-func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life span) (bool, error) {
-	if err := t.ready(l, e.Key); err != nil {
-		return false, err
-	}
-	out, unsure, err := t.caller.send(l, t.replacing(&putIfCall, e.Key, data, e.context, life))
-	if life.isOver(err) {
-		life = lastSecond
-		out, unsure, err = t.caller.send(l, t.replacing(&putIfCall, e.Key, data, e.context, life))
-	}
-	switch {
-	case err != nil:
-		return false, err
-	case out.yes:
-		e.wrote(out.context, life)
-	case unsure:
-		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the answer to the first try was lost, and the key has changed since"}
-	}
-	return out.yes, nil
 }

@@ -49,7 +49,7 @@ func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e
 				return nil, err
 			}
 		}
-		stored, err := t.replaceIfUnchanged(l, e, data, span{seconds: int64(math.Ceil(spare * float64(seconds)))})
+		stored, err := t.replaceIfUnchanged(l, e, data, span{seconds: int64(math.Ceil(spare * float64(seconds)))}, false)
 		if errors.Is(err, ErrRejected) || errors.Is(err, context.Canceled) {
 			return nil, err
 		} else if stored || err != nil || try == touches {

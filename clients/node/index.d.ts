@@ -87,11 +87,14 @@ export interface Table<T, In = T> {
   get(key: Key, options?: CallOptions): Promise<Entry<T>>
   /** Replaces what is there now. */
   put(key: Key, value: In, options?: WriteOptions): Promise<void>
-  /** Replaces exactly what was read. What came between stays beside it, for `merge`. The entry can be saved again. */
+  /** Replaces exactly what was read. What came between stays beside it, for `merge`; in a serial table it is `Rejected` then. The entry can be saved again. */
   save(entry: Entry<T>, options?: WriteOptions): Promise<void>
-  /** Reads, changes and saves. `change` gets undefined where nothing is, and without a `merge` the latest of several values. */
+  /**
+   * Reads, changes and saves. `change` gets undefined where nothing is, and without a `merge` the latest of several values. In a serial
+   * table it is called again whenever somebody else was faster.
+   */
   update(key: Key, change: (value: T | undefined) => In | Promise<In>, options?: WriteOptions): Promise<Entry<T>>
-  /** False, and nothing written, if the key has changed since the entry was read. No lock: of two at the same time both may win. */
+  /** False, and nothing written, if the key has changed since the entry was read. Of two at the same time both may win, except in a serial table. */
   saveIfUnchanged(entry: Entry<T>, options?: WriteOptions): Promise<boolean>
   /** Removes what is there, or what was read. False: there was nothing. */
   remove(what: Key | Entry<T>, options?: CallOptions): Promise<boolean>
@@ -123,6 +126,34 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
   removeAll(options: RangeOptions): Promise<number>
   /** Removes what is there, and gives under how many keys something was. The timeout is for each key. */
   removeMany(keys: Iterable<Key>, options?: CallOptions): Promise<number>
+  /** In a serial table: stores it where nothing is. Of any number of clients one succeeds, and the others get `KeyTaken`. */
+  create(key: Key, value: In, options?: WriteOptions): Promise<StoreEntry<T>>
+  /** In a serial table. `KeyTaken` if somebody else still holds it after `waitMs`. */
+  lock(key: Key, options: LockOptions): Promise<Lock>
+}
+
+/** `ttlMs`, in whole seconds, or `ttl` in seconds: so long after its holder has died the lock is free. */
+export type LockOptions = ({ ttlMs: number } | { ttl: number }) & {
+  /** Default: twice the ttl. 0: one try. */
+  waitMs?: number | undefined
+  /** Milliseconds for each call to the nodes. */
+  timeout?: number | undefined
+  /** Ends the waiting. */
+  signal?: AbortSignal | undefined
+}
+
+/** A lock that is held. It is renewed until it is released. */
+export interface Lock {
+  /** Higher than that of every earlier holder: let what the lock protects refuse lower ones. */
+  readonly token: number
+  /** False from the moment in which somebody else could have it. */
+  readonly held: boolean
+  /** Aborted, with a `LockLost`, when the lock has ended without a release. */
+  readonly signal: AbortSignal
+  /** Throws `LockLost` if it was not held all the time. */
+  release(): Promise<void>
+  /** `await using lock = await table.lock(...)`. */
+  [Symbol.asyncDispose](): Promise<void>
 }
 
 export interface Merging<Self> {
@@ -224,7 +255,7 @@ export interface Store {
 }
 
 export interface NewTableOptions {
-  /** `'crdt'`: values that merge. Default: that of the nodes. */
+  /** `'crdt'`: values that merge; `'serial'`: one winner. Default: that of the nodes. */
   resolver?: string | undefined
   /** `'/'`: what stands before it places a key. */
   groupBy?: string | undefined
@@ -280,11 +311,23 @@ export class NotAuthorized extends Rejected {
   readonly code: 5
 }
 
+/** The key of a `create` has a value, or somebody else holds a lock. */
+export class KeyTaken extends Rejected {}
+
+/** A lock has ended before it was released: somebody else may have held it meanwhile. */
+export class LockLost extends AshlarError {}
+
 /** Nothing was written; it may succeed later. */
 export class Unavailable extends AshlarError {}
 
 /** The write may be there, or come yet: read the key, or put it again. */
-export class OutcomeUnknown extends AshlarError {}
+export class OutcomeUnknown extends AshlarError {
+  /**
+   * For the write of one key in a serial table. True: it was made. False: it was not, and never will be. Where that cannot be found
+   * out, it throws another `OutcomeUnknown`.
+   */
+  settle(options?: { timeout?: number | undefined, signal?: AbortSignal | undefined }): Promise<boolean>
+}
 
 /** Several values were written at the same time, and the table has no `merge`. Set the value of `entry`, and save it. */
 export class SiblingsError<T = unknown> extends AshlarError {

@@ -2,4 +2,4 @@
 import './lib/bundled.mjs'
 import ashlar from './index.js'
 
-export const { AshlarError, CODES, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable, connect } = ashlar
+export const { AshlarError, CODES, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable, connect } = ashlar

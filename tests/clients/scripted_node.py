@@ -140,6 +140,7 @@ class Node:
             "multi_put": lambda: {"status": 1, "items": [{"status": 1, "key": item["key"], "context": context, "achieved": achieved}
                                                          for item in request["items"]]},
             "create_table": lambda: {"status": 1, "table": {"name": request["name"], "id": 7, "replicas": 3, "per_datacentre": [], "ttl_s": 0}},
+            "settle": lambda: {"status": 1, "stored": True, "context": context, "achieved": achieved},
             "set_table": lambda: answers["create_table"](),
             "scan": lambda: {"status": 1, "entries": [{"key": "cup", **found}], "achieved": achieved},
         }

@@ -63,7 +63,7 @@ class Program:
     """A library's test program, which runs until end() or stop()."""
 
     def __init__(self, command: list[str], may_skip: bool = False) -> None:
-        self.command, self.may_skip = command, may_skip
+        self.command, self.may_skip, self.patience = command, may_skip, PATIENCE
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True, encoding="utf-8")
         self.lines: queue.Queue[str] = queue.Queue()
@@ -99,9 +99,9 @@ class Program:
         try:
             self.process.stdin.write(json.dumps(command) + "\n")
             self.process.stdin.flush()
-            line = self.lines.get(timeout=PATIENCE)
+            line = self.lines.get(timeout=self.patience)
         except queue.Empty:
-            raise Failed(f"no answer to {str(command)[:200]} within {PATIENCE} s") from None
+            raise Failed(f"no answer to {str(command)[:200]} within {self.patience} s") from None
         except OSError:
             line = ""
         if not line:

@@ -104,7 +104,7 @@ function createTable(caller, name, facts) {
           if (!answer) continue
           const bad = answer.good ? undefined : refusalOf(answer)
           if (!bad || bad.code === CODES.CONFLICT) {
-            caller.newTables.set(name, performance.now() + HEARD_MS)
+            caller.tables.made.set(name, performance.now() + HEARD_MS)
             return !bad || landed
           }
           if (!PASSING.has(bad.code)) throw new (rejectionOf(bad.code))(bad.why, bad.code, tries)

@@ -5,7 +5,7 @@ const { PAUSE_MOST_MS } = require('./caller.js')
 const { AshlarError, CODES, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
 const { PASSING } = require('./failure.js')
-const { crypto } = require('./system.js')
+const { newId } = require('./ids.js')
 
 const ITEM_BYTES = 1024 // what the protocol adds to an item, at most
 const FIRST_PAUSE_MS = 20
@@ -119,14 +119,16 @@ class Batches {
     for (let pause = FIRST_PAUSE_MS; ;) {
       /** @type {Fields} */
       let good
+      let lost = false // the answer to an earlier try of this call
       try {
-        ({ good } = await this.caller.call({
+        ({ good, unsure: lost } = await this.caller.call({
           call,
           table: this.kind.name,
           group: ring => ring.groupOfAll(this.kind.name, count ? part : items),
           consistency: this.options.consistency,
           write: writes,
           id,
+          repeated: part.some(item => failed.get(item)?.unsure),
           overwrites,
           size: 1 << 12,
           fields: (writer, request, hello) => {
@@ -152,10 +154,10 @@ class Batches {
           return false
         }
         const unsure = writes &&
-          (failed.get(item)?.unsure || (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe]))
+          (lost || failed.get(item)?.unsure || (answer[api.MultiPutItem.may_have_landed] ?? !answer[api.MultiPutItem.retry_safe]))
         failed.set(item, { item, code: answer[code], why: String(answer[how.detail]), unsure })
         wait = Math.max(wait, answer[how.after] ?? 0)
-        return PASSING.has(answer[code]) && !(unsure && (overwrites || this.caller.latestWins.get(this.kind.name)))
+        return PASSING.has(answer[code]) && !(unsure && this.caller.tables.unsafe(this.kind.name, overwrites))
       })
       if (again.length < part.length) {
         // The answer was full: the rest fits into the next ones, however many there are, and has the whole time, too.
@@ -258,8 +260,9 @@ class Batches {
   /** @param {Item[]} items @param {() => Promise<void>} first what else is read before them */
   async put(items, first) {
     const { ttl } = this.options
-    const read = await this.caller.before(this.kind.name, () => first().then(() => this.#withContexts(items)))
-    const how = { ...PUT, id: crypto.randomBytes(16), overwrites: !read }
+    const { tables } = this.caller
+    const read = await tables.before(this.kind.name, () => first().then(() => tables.serial.has(this.kind.name) ? undefined : this.#withContexts(items)))
+    const how = { ...PUT, id: newId(), overwrites: !read }
     const { failed } = await this.#all(read?.ready ?? items, how, (writer, part) => writer.structs(api.MultiPutRequest.items, part, item => {
       writer.bytes(api.PutItem.key, item.key)
       writer.bytes(api.PutItem.value, item.data)

@@ -2,8 +2,9 @@
 
 const api = require('./api.js')
 const { Lost } = require('./connection.js')
-const { CODES, NotAuthorized, Rejected } = require('./errors.js')
+const { CODES, Rejected } = require('./errors.js')
 const { ELSEWHERE, failure, LATER } = require('./failure.js')
+const { newId, settler } = require('./ids.js')
 const { Learner } = require('./learner.js')
 const { Limit, Over } = require('./limit.js')
 const { log } = require('./log.js')
@@ -11,15 +12,14 @@ const { Names } = require('./names.js')
 const { LEAST_TRY_MS, Node } = require('./node.js')
 const { LEVELS } = require('./options.js')
 const { Ring } = require('./ring.js')
+const { Tables } = require('./tables.js')
 const { refusalOf, Writer } = require('./wire.js')
-const { crypto } = require('./system.js')
 
 const BUDGET = 1000 // repeats of the whole store, so that a killed node with as many calls under way costs no error
 const BUDGET_BACK = 0.1 // for each success
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
-const UNREAD_MS = 60_000 // until a write tries again to read a table that it may not
 
 /** @typedef {import('./wire.js').Fields} Fields */
 /** @typedef {import('./wire.js').Answer} Answer */
@@ -40,6 +40,7 @@ const UNREAD_MS = 60_000 // until a write tries again to read a table that it ma
  * @property {boolean} [write]
  * @property {boolean} [overwrites] whatever is there: a repeat could replace what others wrote since the first try
  * @property {Buffer} [id] by which nodes know the write again, if it is part of one with other calls
+ * @property {boolean} [repeated] an earlier call with that id may have made a part of it
  * @property {boolean} [operation] on a value that merges: only the node that may have taken it knows it again
  */
 
@@ -69,21 +70,7 @@ class Caller {
   /** @type {Map<string, Node>} */
   #nodes = new Map()
   #budget = BUDGET
-  /**
-   * Of each table, as its gets tell: whether the latest write wins.
-   * @type {Map<string, boolean>}
-   */
-  latestWins = new Map()
-  /**
-   * Tables that this program has made, and until when a node may not have heard of them.
-   * @type {Map<string, number>}
-   */
-  newTables = new Map()
-  /**
-   * Tables that this program may not read, and until when its writes do not try.
-   * @type {Map<string, number>}
-   */
-  #unread = new Map()
+  tables = new Tables()
   /** @type {Set<Limit>} */
   #open = new Set()
   #learner
@@ -108,7 +95,7 @@ class Caller {
   constructor(options) {
     this.options = { ...options, patience: this.#tryMs(options.timeout) }
     this.ring = new Ring(options.nodes, options.datacentre, options.addresses)
-    this.#learner = new Learner(this.ring, this.options.patience)
+    this.#learner = new Learner(this.ring, this.tables.serial, this.options.patience)
     this.names = new Names(options.nodes)
   }
 
@@ -140,30 +127,14 @@ class Caller {
   }
 
   /**
-   * What the read before a put or a remove gives; undefined: the program may not read, so the node must do that.
-   * @template T
-   * @param {string} table
-   * @param {() => Promise<T>} read
-   */
-  async before(table, read) {
-    if ((this.#unread.get(table) ?? 0) > performance.now()) return undefined
-    try {
-      return await read()
-    } catch (why) {
-      if (!(why instanceof NotAuthorized)) throw why
-      this.#unread.set(table, performance.now() + UNREAD_MS)
-      return undefined
-    }
-  }
-
-  /**
    * @param {Request} request
    * @param {Limit} limit
    * @returns {Promise<{ good: Fields, unsure: boolean }>} unsure: an earlier try may have written, too
    */
   async call(request, limit) {
     const { write = false, operation = false } = request
-    const id = write ? request.id ?? crypto.randomBytes(16) : undefined
+    let id = write ? request.id ?? newId() : undefined
+    const settles = () => id && request.key && this.tables.serial.has(request.table) ? settler(this, request.table, request.key, id) : undefined
     const traceparent = this.options.trace?.()
     /** @type {Try[]} */
     const tries = []
@@ -181,7 +152,7 @@ class Caller {
     let code = /** @type {number} */ (CODES.UNAVAILABLE)
 
     /** @param {string} what */
-    const fail = what => failure(what, { code, tries, unsure, limit })
+    const fail = what => failure(what, { code, tries, unsure, limit, settle: settles() })
 
     attempts: for (;;) {
       /** @type {Node} */
@@ -234,6 +205,7 @@ class Caller {
             writer.i32(api.RequestOptions.timeout_ms, ms)
             writer.bytes(api.RequestOptions.request_id, id)
             if (traceparent) writer.bytes(api.RequestOptions.traceparent, Buffer.from(traceparent))
+            writer.flag(api.RequestOptions.repeated, unsure || request.repeated || undefined)
             writer.stop()
           }, hello)
           connection.send(writer, tryMs, resolve, reject)
@@ -265,14 +237,14 @@ class Caller {
       }
       if (bad) {
         code = bad.code
-        if (code === CODES.NOT_FOUND && (this.newTables.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
+        if (code === CODES.NOT_FOUND && (this.tables.made.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
         tries.push({ node: node.address, why: bad.why })
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
         if (ELSEWHERE.has(code)) this.#rest(node, bad.why)
         else if (LATER.has(code)) wait = Math.max(bad.afterMs, 1)
         else {
-          if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.#unread.delete(request.table) // it has no right at all, and may get both
+          if (request.overwrites && code === CODES.NOT_AUTHORIZED) this.tables.unread.delete(request.table) // it has no right at all, and may get both
           throw fail('')
         }
         told = code === CODES.OVERLOADED && bad.afterMs > 0 && sent > 0
@@ -282,10 +254,8 @@ class Caller {
         if (!this.#owners(request)) throw fail('no node is sure to know the change again')
         only = node
       }
-      if (unsure && this.latestWins.get(request.table)) {
-        throw fail('the latest write wins in this table, so a repeat could replace a newer value')
-      }
-      if (unsure && request.overwrites) throw fail('without the right to read, a repeat could replace a newer value')
+      const unsafe = unsure && this.tables.unsafe(request.table, request.overwrites)
+      if (unsafe) throw fail(unsafe)
       moved = false
       // A table's limit is the same at the others: it stays for a quarter of its time.
       if (told && performance.now() < (stayUntil ||= performance.now() + limit.left / 4)) again = node
@@ -305,6 +275,7 @@ class Caller {
         await limit.pause(ms).catch(why => { throw fail(why.message) })
       }
       if (limit.left <= 0) throw fail('no time is left')
+      if (!unsure && settles()) id = newId() // a busy key may have forgotten requests as old as this one by now
       if (told) continue // else one table at its limit would use up the repeats of all
       if (this.#budget < 1) throw fail('nothing is repeated for now, since too many calls fail')
       this.#budget -= 1
@@ -359,7 +330,7 @@ class Caller {
   /** @param {Request} request */
   #owners({ table, key, group }) {
     const placing = key ? this.ring.groupOf(table, key) : group?.(this.ring)
-    return placing && this.ring.walk(placing)
+    return placing && this.ring.walk(placing, this.tables.serial.has(table))
   }
 
   /**

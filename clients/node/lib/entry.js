@@ -156,13 +156,14 @@ function encoded(entry) {
  * @param {Uint8Array} data
  * @param {Buffer} context
  * @param {bigint | undefined} expires
+ * @param {bigint} [time] where the node tells it
  */
-function written(entry, data, context, expires) {
+function written(entry, data, context, expires, time = BigInt(Date.now()) * 1000n) {
   Object.assign(inside(entry), {
     context: Buffer.from(context),
     found: [Buffer.from(data)],
     last: 0,
-    written: BigInt(Date.now()) * 1000n,
+    written: time,
     expires,
     siblings: undefined
   })

@@ -50,6 +50,8 @@ class NotAuthorized extends Rejected {
   }
 }
 
+class KeyTaken extends Rejected {}
+
 /**
  * For a code that stands.
  * @param {number} code
@@ -58,7 +60,25 @@ const rejectionOf = code => code === CODES.NOT_AUTHORIZED ? NotAuthorized : Reje
 
 class Unavailable extends AshlarError {}
 
-class OutcomeUnknown extends AshlarError {}
+/** @typedef {(options?: { timeout?: number, signal?: AbortSignal }) => Promise<boolean>} Settle */
+
+class OutcomeUnknown extends AshlarError {
+  #settle
+
+  /** @param {string} message @param {number} code @param {Try[]} [tries] @param {Settle} [settle] */
+  constructor(message, code, tries, settle) {
+    super(message, code, tries)
+    this.#settle = settle
+  }
+
+  /** @param {Parameters<Settle>[0]} [options] */
+  async settle(options) {
+    if (!this.#settle) throw new Rejected('only the write of one key in a serial table can be settled: read the key to know', CODES.UNSUPPORTED)
+    return this.#settle(options)
+  }
+}
+
+class LockLost extends AshlarError {}
 
 class SiblingsError extends AshlarError {
   /** @param {string} message @param {import('./entry.js').Entry} entry */
@@ -69,4 +89,4 @@ class SiblingsError extends AshlarError {
   }
 }
 
-module.exports = { CODES, AshlarError, Rejected, NotAuthorized, Unavailable, OutcomeUnknown, SiblingsError, rejectionOf }
+module.exports = { CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, LockLost, Unavailable, OutcomeUnknown, SiblingsError, rejectionOf }

@@ -11,8 +11,8 @@ const ELSEWHERE = new Set(/** @type {number[]} */ ([CODES.IO, CODES.CORRUPT, COD
 const LATER = new Set(/** @type {number[]} */ ([CODES.UNAVAILABLE, CODES.TIMED_OUT, CODES.OVERLOADED]))
 const PASSING = new Set([...ELSEWHERE, ...LATER])
 
-/** @param {string} what @param {{ code: number, tries: Try[], unsure: boolean, limit: Limit }} call */
-function failure(what, { code, tries, unsure, limit }) {
+/** @param {string} what @param {{ code: number, tries: Try[], unsure: boolean, limit: Limit, settle?: import('./errors.js').Settle }} call */
+function failure(what, { code, tries, unsure, limit, settle }) {
   /** @type {Map<string, number>} */
   const times = new Map()
   for (const { node, why } of tries) times.set(`${node}: ${why}`, (times.get(`${node}: ${why}`) ?? 0) + 1)
@@ -20,10 +20,19 @@ function failure(what, { code, tries, unsure, limit }) {
   const why = [what, ...said].filter(Boolean).join('; ')
   /** @type {Error} */
   let error
-  if (unsure) error = new OutcomeUnknown(`the write may be there, or come yet: read the key to know: ${why}`, code, tries)
+  if (unsure) error = new OutcomeUnknown(`the write may be there, or come yet: read the key to know: ${why}`, code, tries, settle)
   else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries)
   else error = new (rejectionOf(code))(why, code, tries)
   return limit.signal?.aborted ? cancelled(limit.signal, unsure ? error : undefined) : error
+}
+
+/**
+ * Between two tries of which none has written.
+ * @param {Limit} limit
+ * @param {number} ms
+ */
+async function pause(limit, ms) {
+  await limit.pause(ms).catch(why => { throw failure(why.message, { code: CODES.UNAVAILABLE, tries: [], unsure: false, limit }) })
 }
 
 /**
@@ -38,4 +47,4 @@ function cancelled(signal, cause) {
   return error
 }
 
-module.exports = { ELSEWHERE, LATER, PASSING, cancelled, failure }
+module.exports = { ELSEWHERE, LATER, PASSING, cancelled, failure, pause }

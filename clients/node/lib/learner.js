@@ -19,9 +19,14 @@ class Learner {
   /** @type {Promise<void> | undefined} */
   #learning
 
-  /** @param {import('./ring.js').Ring} ring @param {number} patience milliseconds for an answer */
-  constructor(ring, patience) {
+  /**
+   * @param {import('./ring.js').Ring} ring
+   * @param {Set<string>} serial tables: gets add to them, too
+   * @param {number} patience milliseconds for an answer
+   */
+  constructor(ring, serial, patience) {
     this.ring = ring
+    this.serial = serial
     this.patience = patience
   }
 
@@ -69,7 +74,9 @@ class Learner {
       })
       if (!good || good[api.RingResponse.epoch] < this.ring.epoch) return
       const before = this.ring.epoch
+      for (const table of this.ring.serial) this.serial.delete(table)
       this.ring.learn(good, String(connection.hello?.[api.HelloResponse.node]))
+      for (const table of this.ring.serial) this.serial.add(table)
       if (this.ring.whole) this.#laterMs = LATER_MS
       else { // the node has not heard of all others yet
         this.#askAgain = performance.now() + this.#laterMs

@@ -11,7 +11,8 @@ const { changed, kindOf, shown, stepsOf } = require('./memory-merging.js')
 const { Reader, Writer } = require('./wire.js')
 
 const ADDRESS = 'memory://'
-const RESOLVERS = ['dotted_version_vector', 'vector_clock', 'last_write_wins', 'crdt']
+const RESOLVERS = ['dotted_version_vector', 'vector_clock', 'last_write_wins', 'crdt', 'serial']
+const ONE_VALUE = ['last_write_wins', 'serial']
 const ENTRY_MAX = 4 << 20 // bytes of a key with its value: the most that nodes can be set to take
 const MAGIC = Buffer.from('cd6372647401', 'hex')
 const HELLO = { [api.HelloResponse.batch_max]: 1000, [api.HelloResponse.frame_bytes_max]: 4 << 20 }
@@ -91,9 +92,18 @@ class Kept {
     return ofA !== ofB ? (ofA < ofB ? 1 : -1) : a < b ? -1 : Number(a > b)
   }
 
+  /**
+   * Since the read of a context. In a serial table the end of a life is a change, too.
+   * @param {Cell} cell
+   * @param {Buffer} context
+   */
+  hasChanged(cell, context) {
+    return !cell.context().equals(context) || (this.resolver === 'serial' && !cell.alive().length)
+  }
+
   /** @param {Cell} cell @param {bigint} seconds */
   touch(cell, seconds) {
-    if (this.resolver === 'crdt') throw refused(`a table with the resolver ${this.resolver} takes no touch`, CODES.UNSUPPORTED)
+    if (['crdt', 'serial'].includes(this.resolver)) throw refused(`a table with the resolver ${this.resolver} takes no touch`, CODES.UNSUPPORTED)
     for (const one of cell.alive()) {
       if (one.expires && one.expires < now() + seconds * 1_000_000n) one.expires = now() + seconds * BigInt(SPARE * 1_000_000)
     }
@@ -163,7 +173,8 @@ class Place {
     return {
       [api.GetResponse.values]: cell.alive().map(one => fieldsOf(one, wanted[api.GetRequest.without_values])),
       [api.GetResponse.context]: cell.context(),
-      [api.GetResponse.latest_wins]: table.resolver === 'last_write_wins'
+      [api.GetResponse.latest_wins]: table.resolver === 'last_write_wins',
+      [api.GetResponse.serial]: table.resolver === 'serial'
     }
   }
 
@@ -172,7 +183,7 @@ class Place {
     const cell = table.cell(key)
     const known = seen(context)
     const made = { number: ++cell.last, value: Buffer.from(value), written: this.now(), expires }
-    cell.versions = [...cell.alive().filter(one => table.resolver !== 'last_write_wins' && !known(one.number)), made]
+    cell.versions = [...cell.alive().filter(one => !ONE_VALUE.includes(table.resolver) && !known(one.number)), made]
     return cell.context(made)
   }
 
@@ -206,19 +217,22 @@ class Place {
     const table = this.entry(wanted, value)
     const cell = table.cell(wanted[KEY])
     const expires = table.end(wanted[api.PutIfRequest.ttl_s], wanted[api.PutIfRequest.expires_us])
-    const same = expected?.length ? cell.context().equals(expected) : !cell.alive().length
+    const same = expected?.length ? !table.hasChanged(cell, expected) : !cell.alive().length
     const context = same ? this.write(table, wanted[KEY], value, cell.context(), expires) : cell.context()
-    return { [api.PutIfResponse.stored]: same, [api.PutIfResponse.context]: context }
+    const written = same && table.resolver === 'serial' ? this.written : undefined
+    return { [api.PutIfResponse.stored]: same, [api.PutIfResponse.context]: context, [api.PutIfResponse.written_us]: written }
   }
 
   /** @param {Fields} wanted @returns {Fields} */
   remove(wanted) {
     const table = this.entry(wanted)
     const cell = table.cell(wanted[KEY])
-    const known = seen(wanted[api.RemoveRequest.context])
+    const context = wanted[api.RemoveRequest.context]
+    if (table.resolver === 'serial' && context && table.hasChanged(cell, context)) throw refused('the key has changed since it was read', CODES.CONFLICT)
+    const known = seen(context)
     const was = cell.alive().length > 0
     cell.versions = cell.versions.flatMap(one => {
-      if (!one.leaves) return known(one.number) || table.resolver === 'last_write_wins' ? [] : [one]
+      if (!one.leaves) return known(one.number) || ONE_VALUE.includes(table.resolver) ? [] : [one]
       const leaves = new Map([...one.leaves].filter(([, leaf]) => !known(leaf.number))) // what was added since then stays
       return leaves.size ? [{ ...one, leaves }] : []
     })

@@ -25,6 +25,8 @@ const OPTIONS = {
   range: OF_A_RANGE,
   scan: [...OF_A_RANGE, 'reverse', 'limit'],
   page: [...OF_A_RANGE, 'reverse', 'limit', 'after'],
+  lock: ['timeout', 'signal', 'ttl', 'ttlMs', 'waitMs'],
+  settle: ['timeout', 'signal'],
   ping: ['timeout', 'signal'],
   createTable: ['resolver', 'groupBy', 'replicas', 'ttl', 'ttlMs', 'admin', 'timeout', 'signal']
 }
@@ -39,6 +41,7 @@ const WRONG = {
   ttl: value => !(Number.isSafeInteger(value) && value >= 0) && 'is in whole seconds, or 0 for never',
   ttlMs: value => !(value >= 0 && Number.isSafeInteger(Math.ceil(value))) && 'is in milliseconds, or 0 for never',
   touchMs: value => !(value > 0 && Number.isSafeInteger(Math.ceil(value))) && 'is in milliseconds, more than 0',
+  waitMs: value => !(value >= 0) && 'is in milliseconds, or 0 for one try',
   limit: value => !(Number.isInteger(value) && value > 0) && 'is a number of entries, more than 0',
   merge: value => !(value === null || typeof value === 'function' || value === 'latest') && "is a function that makes one value of all, or 'latest'"
 }

@@ -11,6 +11,7 @@ const { valuesOf } = require('./values.js')
 /** @typedef {import('./table.js').CallOptions} CallOptions */
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
 
+const NOTHING = Buffer.alloc(0)
 const TOUCHES = 3 // tries at a node that does not touch, while others write the key
 
 // The calls that put a value in the place of another, and the numbers of their fields.
@@ -46,6 +47,11 @@ class Requests {
     this.nameBytes = Buffer.from(name)
     /** @type {import('./entry.js').Kind} */
     this.kind = { store: caller, name, values: valuesOf(options.values), merge: options.merge }
+  }
+
+  /** As far as is known: ready() finds out. */
+  get serial() {
+    return this.caller.tables.serial.has(this.name)
   }
 
   /**
@@ -142,7 +148,9 @@ class Requests {
         writer.i64(api.GetRequest.touch_s, touch)
       }
     })
-    const { latestWins } = this.caller
+    const { latestWins, serial } = this.caller.tables
+    if (good[api.GetResponse.serial]) serial.add(this.name)
+    else serial.delete(this.name)
     const wins = Boolean(good[api.GetResponse.latest_wins])
     if (wins || !latestWins.has(this.name)) latestWins.set(this.name, wins)
     return good
@@ -155,7 +163,7 @@ class Requests {
    * @param {Limit} limit
    */
   async ready(key, options, limit) {
-    if (!this.caller.latestWins.has(this.name)) await this.find(key, options, limit, true)
+    if (!this.caller.tables.latestWins.has(this.name)) await this.find(key, options, limit, true)
   }
 
   /**
@@ -194,13 +202,13 @@ class Requests {
   }
 
   /**
-   * What a put or a remove replaces; undefined: the program may not read.
+   * What a put or a remove replaces; undefined: whatever is there.
    * @param {Buffer} key
    * @param {CallOptions | undefined} options
    * @param {Limit} limit
    */
   before(key, options, limit) {
-    return this.caller.before(this.name, () => this.read(key, options, limit, true))
+    return this.caller.tables.before(this.name, () => this.read(key, options, limit, true))
   }
 
   /** @param {Buffer} key @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
@@ -233,7 +241,8 @@ class Requests {
       return await replace(options)
     } catch (why) {
       if (options?.ttl !== undefined || !expires || !(why instanceof Rejected) || why.code !== CODES.INVALID_REQUEST) throw why
-      return replace({ ...options, ttl: 1 })
+      // In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
+      return replace({ ...options, ttl: this.serial ? Number(lifetime(expires).ttl) : 1 })
     }
   }
 
@@ -249,9 +258,11 @@ class Requests {
    * @param {Uint8Array} data
    * @param {WriteOptions | undefined} options
    * @param {Limit} limit
+   * @param {true} [onlySerial]
    */
-  async #send(at, entry, data, options, limit) {
-    const { key, context, expires: kept } = inside(entry)
+  async send(at, entry, data, options, limit, onlySerial) {
+    const { key, expires: kept } = inside(entry)
+    const context = this.serial && !entry.exists ? NOTHING : inside(entry).context
     const expires = expiry(options?.ttl, kept)
     await this.ready(key, options, limit)
     const { good, unsure } = await this.call(at.call, key, options, limit, {
@@ -265,6 +276,7 @@ class Requests {
         writer.i64(at.ttl, options?.ttl ?? life.ttl)
         request(at.options)
         writer.i64(at.expires, options?.ttl === undefined ? life.expires : undefined)
+        writer.flag(api.PutIfRequest.only_serial, onlySerial)
       }
     })
     return { good, unsure, expires }
@@ -272,16 +284,28 @@ class Requests {
 
   /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit */
   async #replace(entry, data, options, limit) {
-    const { good, expires } = await this.#send(PUT, entry, data, options, limit)
+    await this.ready(entry.keyBytes, options, limit)
+    if (this.serial) { // a put with the context of nothing would replace whatever has come since
+      if (await this.replaceIfUnchanged(entry, data, options, limit)) return
+      throw new Rejected('the key has changed since the entry was read, and nothing was written: update() reads it again', CODES.CONFLICT)
+    }
+    const { good, expires } = await this.send(PUT, entry, data, options, limit)
     written(entry, data, good[api.PutResponse.context], expires)
   }
 
-  /** @param {Entry} entry @param {Uint8Array} data @param {WriteOptions | undefined} options @param {Limit} limit @returns {Promise<boolean>} */
-  async replaceIfUnchanged(entry, data, options, limit) {
-    const { good, unsure, expires } = await this.#send(PUT_IF, entry, data, options, limit)
+  /**
+   * @param {Entry} entry
+   * @param {Uint8Array} data
+   * @param {WriteOptions | undefined} options
+   * @param {Limit} limit
+   * @param {true} [onlySerial]
+   * @returns {Promise<boolean>}
+   */
+  async replaceIfUnchanged(entry, data, options, limit, onlySerial) {
+    const { good, unsure, expires } = await this.send(PUT_IF, entry, data, options, limit, onlySerial)
     const stored = good[api.PutIfResponse.stored]
-    if (stored) written(entry, data, good[api.PutIfResponse.context], expires)
-    else if (unsure) {
+    if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
+    else if (unsure && !this.serial) { // there a repeat is answered as the first try was
       throw new OutcomeUnknown('the value may be there: the answer to the first try was lost, and the key has changed since. ' +
         'Read it to know', CODES.CONFLICT)
     }
@@ -315,7 +339,7 @@ class Requests {
   async removeRead(key, entry, options, limit) {
     if (entry) await this.ready(key, options, limit)
     const context = entry && inside(entry).context
-    const { good, unsure } = await this.call('remove', key, options, limit, {
+    const call = this.call('remove', key, options, limit, {
       write: true,
       overwrites: !entry,
       achieved: api.RemoveResponse.achieved,
@@ -325,8 +349,36 @@ class Requests {
         request(api.RemoveRequest.options)
       }
     })
-    if (entry) removed(entry, good[api.RemoveResponse.context])
-    return good[api.RemoveResponse.found] || unsure
+    try {
+      const { good, unsure } = await call
+      if (entry) removed(entry, good[api.RemoveResponse.context])
+      return good[api.RemoveResponse.found] || (unsure && !this.serial)
+    } catch (why) {
+      if (!(why instanceof Rejected || why instanceof OutcomeUnknown) || why.code !== CODES.CONFLICT || !this.serial) throw why
+      // What was read is not there any more: perhaps by a try whose answer was lost.
+      const mine = why instanceof OutcomeUnknown && await why.settle({ timeout: Math.max(limit.left, 1), signal: limit.signal })
+      if (mine && entry) removed(entry, NOTHING)
+      return mine
+    }
+  }
+
+  /**
+   * Before anything is written: an older node would not refuse it, and let two clients win.
+   * @param {string} call
+   * @param {Buffer} key
+   * @param {CallOptions | undefined} options
+   * @param {Limit} limit
+   */
+  async onlySerial(call, key, options, limit) {
+    if (!this.serial) await this.find(key, options, limit, true)
+    if (this.serial) return
+    throw new Rejected(`${call} needs a serial table, and ${this.name} is none: \`ashlar table create NAME --resolver serial\` makes one, ` +
+      'once no node is of release 0.6 or older', CODES.UNSUPPORTED)
+  }
+
+  /** @param {Buffer} key */
+  nothing(key) {
+    return new Entry(this.kind, key, [], NOTHING)
   }
 }
 

@@ -44,6 +44,11 @@ class Ring {
   #token = xxh3
   #longest = HASHED_BYTES_MAX
 
+  /**
+   * Tables.
+   * @type {string[]}
+   */
+  serial = []
   epoch = 0n
   /** Stands for the addresses of the members. */
   addresses = 0n
@@ -92,6 +97,7 @@ class Ring {
     const tables = ring[api.RingResponse.tables] ?? []
     this.#separators = new Map(tables.filter(one => one[api.RingTable.group_by]?.length)
       .map(one => [String(one[api.RingTable.name]), one[api.RingTable.group_by][0]]))
+    this.serial = tables.filter(one => one[api.RingTable.serial]).map(one => String(one[api.RingTable.name]))
     this.seed(this.seeds)
   }
 
@@ -140,9 +146,10 @@ class Ring {
   /**
    * The nodes to ask, the owners of the key first; undefined: any of `all`.
    * @param {Buffer} key
+   * @param {boolean} serial the first owner leads, however far away it is
    * @returns {string[] | undefined}
    */
-  walk(key) {
+  walk(key, serial) {
     if (!this.#firsts.length || key.length > this.#longest) return undefined
     const token = this.#token(key)
     let low = 0
@@ -151,22 +158,23 @@ class Ring {
       if (this.#firsts[half] <= token) low = half
       else high = half
     }
-    let walk = this.#walks.get(low)
-    if (!walk) this.#walks.set(low, walk = this.#around(low))
+    let walk = this.#walks.get(serial ? ~low : low)
+    if (!walk) this.#walks.set(serial ? ~low : low, walk = this.#around(low, !serial))
     return walk
   }
 
   /**
-   * Each member once, from this claim on around the circle, those of the own data centre first.
+   * Each member once, from this claim on around the circle.
    * @param {number} claim
+   * @param {boolean} nearFirst those of the own data centre
    */
-  #around(claim) {
+  #around(claim, nearFirst) {
     /** @type {Set<Member>} */
     const met = new Set()
     for (let i = 0; i < this.#owners.length && met.size < this.#members.length; ++i) {
       met.add(this.#members[this.#owners[(claim + i) % this.#owners.length]])
     }
-    const far = (/** @type {Member} */ one) => Number(one.datacentre !== this.datacentre)
+    const far = (/** @type {Member} */ one) => Number(nearFirst && one.datacentre !== this.datacentre)
     return [...new Set([...[...met].sort((a, b) => far(a) - far(b)).map(one => one.address), ...this.all])]
   }
 }

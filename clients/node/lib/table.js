@@ -2,10 +2,12 @@
 
 const api = require('./api.js')
 const { Batches } = require('./batch.js')
-const { CODES, Rejected } = require('./errors.js')
+const { CODES, KeyTaken, Rejected, Unavailable } = require('./errors.js')
 const { encoded, Entry, inside, settled } = require('./entry.js')
 const { OF_THE_TABLE } = require('./expiry.js')
+const { pause } = require('./failure.js')
 const { Cursor } = require('./lists.js')
+const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
 const { check, inSeconds } = require('./options.js')
 const { PUT, Requests } = require('./requests.js')
@@ -15,6 +17,10 @@ const { keyBytes } = require('./values.js')
 /** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number }} CallOptions */
 /** @typedef {CallOptions & { ttl?: number, ttlMs?: number }} WriteOptions */
 /** @typedef {import('./lists.js').ListOptions} ListOptions */
+
+const FIRST_PAUSE_MS = 5 // at most, after an update that another one has overtaken; then twice as long
+const PAUSE_MOST_MS = 250
+const TRY_LEAST_MS = 50 // for one more try: with less its outcome would be unknown
 
 class Table {
   #requests
@@ -65,13 +71,42 @@ class Table {
     const options = inSeconds(given)
     const bytes = keyBytes(key)
     return this.#requests.within('update', 'write', options, async limit => {
-      const entry = await this.#requests.read(bytes, options, limit)
-      const value = await change(settled(entry, true))
-      if (value === undefined) throw new Rejected('the function that update() was given returned nothing: it must return the new value')
-      entry.value = value
-      await this.#requests.write(entry, encoded(entry), options, limit)
-      return entry
+      for (let tries = 1, longest = FIRST_PAUSE_MS; ; ++tries, longest = Math.min(2 * longest, PAUSE_MOST_MS)) {
+        const entry = await this.#requests.read(bytes, options, limit)
+        const value = await change(settled(entry, true))
+        if (value === undefined) throw new Rejected('the function that update() was given returned nothing: it must return the new value')
+        entry.value = value
+        try {
+          await this.#requests.write(entry, encoded(entry), options, limit)
+          return entry
+        } catch (why) {
+          if (!(why instanceof Rejected && why.code === CODES.CONFLICT && this.#requests.serial)) throw why
+        }
+        const ms = Math.random() * longest
+        if (ms + TRY_LEAST_MS > limit.left) {
+          throw new Unavailable(`others changed the key first, ${tries} times, and nothing was written: try later, or with a longer timeout`, CODES.CONFLICT)
+        }
+        await pause(limit, ms)
+      }
     })
+  }
+
+  /** @param {string | Uint8Array} key @param {any} value @param {WriteOptions} [given] */
+  async create(key, value, given) {
+    const options = inSeconds(given)
+    const entry = this.#requests.nothing(keyBytes(key))
+    const data = this.#requests.kind.values.encode(value)
+    return this.#requests.within('create', 'write', options, async limit => {
+      await this.#requests.onlySerial('create', entry.keyBytes, options, limit)
+      if (await this.#requests.replaceIfUnchanged(entry, data, options, limit, true)) return entry
+      throw new KeyTaken('the key has a value, and nothing was written', CODES.CONFLICT)
+    })
+  }
+
+  /** @param {string | Uint8Array} key @param {import('./lock.js').LockOptions} options */
+  async lock(key, options) {
+    check(options, 'lock')
+    return this.#requests.told('lock', () => Lock.take(this.#requests, keyBytes(key), inSeconds(options) ?? {}))
   }
 
   /** @param {Entry} entry @param {WriteOptions} [given] @returns {Promise<boolean>} */

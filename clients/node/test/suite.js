@@ -1,10 +1,13 @@
 #!/usr/bin/env -S NODE_DEBUG=ashlar node
 // The test program for tests/clients/run.py, whose README.md has the commands: one a line in, an answer a line out.
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
 import { createInterface } from 'node:readline'
-import { connect, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable } from '../index.js'
+import { connect, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable } from '../index.js'
 
 const ERRORS = new Map([
-  [Rejected, 'rejected'], [Unavailable, 'unavailable'], [OutcomeUnknown, 'outcome_unknown'], [SiblingsError, 'siblings']
+  [Rejected, 'rejected'], [Unavailable, 'unavailable'], [OutcomeUnknown, 'outcome_unknown'], [SiblingsError, 'siblings'],
+  [KeyTaken, 'key_taken'], [LockLost, 'lock_lost']
 ])
 const kindOf = why => [...ERRORS].find(([kind]) => why instanceof kind && why.name === kind.name)?.[1] ?? 'unexpected'
 class Own extends Error {}
@@ -30,6 +33,8 @@ const lines = []
 const written = process.stderr.write.bind(process.stderr)
 process.stderr.write = (line, ...more) => { lines.push(String(line)); return written(line, ...more) }
 
+const locks = new Map()
+let unknown // the last write whose outcome is
 let store
 let tableOptions = {}
 
@@ -88,6 +93,32 @@ const work = {
     }, options)
   },
   remove: (c, table, options) => table.remove(c.entry ? entries.get(c.key) : bytes(c.key), options),
+  async create(c, table, options) {
+    entries.set(c.key, await table.create(bytes(c.key), value(c.value), options))
+  },
+  settle: (c, table, options) => unknown.settle(options),
+  async lock(c, table, options) {
+    const lock = await table.lock(bytes(c.key), { ...options, waitMs: c.wait_ms })
+    locks.set(c.name, lock)
+    return lock.token
+  },
+  async fenced(c, table, options) {
+    const lock = await table.lock(bytes(c.key), { ...options, waitMs: c.wait_ms })
+    const plug = createConnection(c.port, '127.0.0.1')
+    const lines = createInterface({ input: plug })[Symbol.asyncIterator]()
+    plug.write(`${lock.token}\n`)
+    plug.write(`${Number((await lines.next()).value) + 1}\n`)
+    const verdict = (await lines.next()).value
+    plug.end()
+    return [verdict, await lock.release().then(() => false, why => why instanceof LockLost)]
+  },
+  held: c => locks.get(c.name).held,
+  async lost(c) {
+    const { signal } = locks.get(c.name)
+    if (!signal.aborted) await once(signal, 'abort')
+    return signal.reason instanceof LockLost
+  },
+  release: c => locks.get(c.name).release(),
   get_many: async (c, table, options) => (await table.getMany(c.keys.map(bytes), options)).map(shown),
   put_many: (c, table, options) => table.putMany(c.items.map(([key, one]) => [bytes(key), value(one)]), options),
   async scan(c, table, options) {
@@ -153,6 +184,7 @@ async function answer(c) {
     if (c.busy_ms) for (const end = Date.now() + c.busy_ms; Date.now() < end;);
     return { ok: await call ?? null }
   } catch (why) {
+    unknown = [why, why.cause, unknown].find(one => one instanceof OutcomeUnknown)
     const error = why instanceof Own ? 'own' : why.name === 'TimeoutError' ? 'cancelled' : kindOf(why)
     return {
       error,

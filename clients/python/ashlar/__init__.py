@@ -9,10 +9,11 @@
 """
 from ._entry import Entry
 from ._lists import Page
+from ._locks import Lock
 from ._rules import Call, Event
 from ._version import VERSION as __version__
 from .blocking import Counter, Map, Register, Set, Store, Table, connect
-from .errors import AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import AshlarError, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
-__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "Map", "NotAuthorized", "OutcomeUnknown", "Page", "Register", "Rejected",
-           "Set", "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]
+__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "KeyTaken", "Lock", "LockLost", "Map", "NotAuthorized", "OutcomeUnknown", "Page",
+           "Register", "Rejected", "Set", "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]

@@ -4,10 +4,10 @@ from __future__ import annotations
 from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
-from ._calls import Calls, new_id, reading
+from ._calls import Calls, reading
 from ._codec import Fields, flag, i64, text
 from ._entry import Entry, Ttl, key_text, ttl_seconds
-from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try
+from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
 from ._values import Consistency, Key, key_bytes
 from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, rejection
 
@@ -63,8 +63,10 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
             part.append(place)
         at += len(part)
         wanted = codec.listed(batch.wanted, codec.STRUCT if kind else codec.BYTES, [items[place][1] for place in part])
+        request = Try(batch.call, calls.table, calls._name + wanted, batch.options, kind, rid)
+        request.repeated = any(isinstance(failed.get(place), OutcomeUnknown) for place in part)
         try:
-            good = yield from calls.core.call(Try(batch.call, calls.table, calls._name + wanted, batch.options, kind, rid), group, limits)
+            good = yield from calls.core.call(request, group, limits)
         except AshlarError as why:
             refused = isinstance(why, NotAuthorized)  # the right is one for the whole table
             if not failed and (len(part) == len(items) or refused and not found):
@@ -73,13 +75,14 @@ def parts(calls: Calls[V], batch: Batch, items: Sequence[Tuple[bytes, bytes]], l
             failed.update({place: why if refused else Unavailable("not sent") for place in left[at:] if place not in failed})
             break
         again, pause = [], 0.0
+        safe = calls.serial or not (kind == OVERWRITE or calls.core.latest_wins.get(calls.table))  # to repeat what may have been made
         for place, item in zip(part, good[batch.items]):
             if item.get(batch.status) == api.STATUS_OK:
                 found[place] = item
                 failed.pop(place, None)
                 continue
-            passing, failed[place] = item_error(item, batch, place in failed and isinstance(failed[place], OutcomeUnknown))
-            if passing and not (isinstance(failed[place], OutcomeUnknown) and (kind == OVERWRITE or calls.core.latest_wins.get(calls.table))):
+            passing, failed[place] = item_error(item, batch, bool(request.landed) or isinstance(failed.get(place), OutcomeUnknown))
+            if passing and (safe or not isinstance(failed[place], OutcomeUnknown)):
                 again.append(place)
                 pause = max(pause, (item.get(batch.after) or 0) / 1000)
         if again:
@@ -102,10 +105,13 @@ def get_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], con
             for place, (key, _) in enumerate(wanted)]
 
 
-def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]:
-    """By the places of the keys: the field of a PutItem with the context of what is there, or why there is none."""
+def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limits) -> Steps[Optional[Tuple[Dict[int, bytes], Dict[int, AshlarError]]]]:
+    """By the places of the keys: the field of a PutItem with the context of what is there, or why there is none. None: in a serial table
+    a context would be a condition."""
     if keys:
         yield from calls.ready(keys[0][0], limits)
+    if calls.serial:
+        return None
     read, unread = yield from parts(calls, MULTI_GET, keys, limits)
     return {place: text(api.PUT_ITEM_CONTEXT, one.get(api.MULTI_GET_ITEM_CONTEXT, b"")) for place, one in read.items()}, unread
 

@@ -22,6 +22,10 @@ TOUCHES = 5             # tries while others write the key
 CLEARED_AT_ONCE = 1000  # keys
 
 
+class NoNumber(Exception):
+    """Ends an update of a key that has no value."""
+
+
 def packed(value: Any) -> bytes:
     data = pickle.dumps(value, PROTOCOL)
     return data if len(data) < COMPRESSED_FROM else min(data, zlib.compress(data), key=len)
@@ -87,15 +91,15 @@ class Cache:
             return [key for key, value in values.items() if (not why.failed or self.prefix + key in why.failed) and not self.set(key, value, life)]
 
     def add(self, key: str, value: Any, life: Life) -> bool:
-        """Stores it where nothing is. Of two at the same moment both may hear True."""
+        """Stores it where nothing is. Of two at the same moment both may hear True, except in a serial table."""
         data, entry = packed(value), self.table.get(self.prefix + key)
         if entry.exists or is_over(life):
             return not entry.exists
         entry.value = data
         try:
             return self.table.save_if_unchanged(entry, ttl=life or 0)
-        except OutcomeUnknown:  # as when its node was killed
-            return data in self.table.get(self.prefix + key).siblings
+        except OutcomeUnknown as why:  # as when its node was killed
+            return bool(why.settle()) if self.table._calls.serial else data in self.table.get(self.prefix + key).siblings
         except Rejected as why:
             self.not_stored(why)
             return False
@@ -114,13 +118,16 @@ class Cache:
         return False
 
     def increase(self, key: str, amount: int) -> Optional[int]:
-        """Gives the sum, which lives as long as the number did; None: there is none. Of two at the same moment one may be lost."""
-        entry = self.table.get(self.prefix + key)
-        if entry.value is None:
+        """Gives the sum, which lives as long as the number did; None: there is none. Of two at the same moment one may be lost, except in
+        a serial table."""
+        def change(data: Optional[bytes]) -> bytes:
+            if data is None:
+                raise NoNumber
+            return packed(unpacked(data) + amount)
+        try:
+            total: int = unpacked(self.table.update(self.prefix + key, change).value_or(b""))
+        except NoNumber:
             return None
-        total: int = unpacked(entry.value) + amount
-        entry.value = packed(total)
-        self.table.save(entry)
         return total
 
     def delete(self, key: str) -> bool:

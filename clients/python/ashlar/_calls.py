@@ -2,18 +2,17 @@
 from __future__ import annotations
 
 import math
-import os
+import random
 import time
-from datetime import timedelta
 from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, Sequence, TypeVar, Union
 
 from . import _api as api
-from ._codec import flag, i64, text
-from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, ttl_seconds
+from ._codec import Fields, flag, i64, text
+from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, seconds_of, ttl_seconds
 from ._nodes import PATIENCE
-from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try
+from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
 from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, both_ways, key_bytes, level, merged, nothing, step, varint
-from .errors import INVALID_REQUEST, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import CONFLICT, INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
 V = TypeVar("V")
 R = TypeVar("R")
@@ -22,6 +21,8 @@ LIMIT_MAX = 60.0
 UNREAD = 60.0  # seconds until a write tries again to read a table that it may not
 SPARE = 1.25  # times the life that a touch asks for, as nodes give it
 TOUCHES = 3  # tries at a node that does not touch, while others write the key
+PAUSE_MIN, PAUSE_MAX = 0.005, 0.25  # seconds, at most, after the first and the last update that another one has overtaken
+TIME_MIN = 0.05  # seconds for one more try: with less its outcome would be unknown
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # as in every request
 
@@ -44,10 +45,6 @@ PUT_IF = Replacing(b"put_if", api.PUT_IF_REQUEST_KEY, api.PUT_IF_REQUEST_VALUE, 
                    api.PUT_IF_REQUEST_OPTIONS, api.PUT_IF_REQUEST_EXPIRES_US)
 
 
-def new_id() -> bytes:
-    return text(api.REQUEST_OPTIONS_REQUEST_ID, os.urandom(16))
-
-
 class Calls(Generic[V]):
     def __init__(self, core: Core, table: str, values: Any, merge: Union[ANY_MERGE, Literal["latest"], None], timeout: Optional[float],
                  consistency: Optional[Consistency]) -> None:
@@ -64,6 +61,11 @@ class Calls(Generic[V]):
         if timeout is None:
             return Limits(self.core.clock() + self._timeout, self._share, asked)
         return Limits(self.core.clock() + checked(timeout), max(timeout / 4, PATIENCE), asked)
+
+    @property
+    def serial(self) -> bool:
+        """As far as is known: ready() finds out."""
+        return self.table in self.core.serial
 
     # One key.
 
@@ -90,6 +92,8 @@ class Calls(Generic[V]):
         wins = good.get(api.GET_RESPONSE_LATEST_WINS)
         if wins or self.table not in self.core.latest_wins:
             self.core.latest_wins[self.table] = bool(wins)
+        if bool(good.get(api.GET_RESPONSE_SERIAL)) != self.serial:
+            (self.core.serial.add if good.get(api.GET_RESPONSE_SERIAL) else self.core.serial.discard)(self.table)
         return Entry(self, key, good.get(api.GET_RESPONSE_VALUES) or [], good.get(api.GET_RESPONSE_CONTEXT, b""))
 
     def glance(self, key: bytes, limits: Limits) -> Steps[Entry[V]]:
@@ -110,6 +114,32 @@ class Calls(Generic[V]):
         except NotAuthorized:
             self.core.unread[self.table] = self.core.clock() + UNREAD
             return None
+
+    def to_replace(self, key: bytes, limits: Limits) -> Steps[Optional[Entry[V]]]:
+        """What a put or a remove replaces; None: whatever is there. In a serial table that is safe to repeat, and a context would be a condition."""
+        entry = None if self.serial else (yield from self.before(self.glance(key, limits)))
+        return None if self.serial else entry
+
+    def send(self, request: Try, key: bytes, limits: Limits) -> Steps[Fields]:
+        """The write of one key."""
+        if self.serial:
+            request.settle = lambda timeout: self.core.run(self.settle(key, request.rid, self.limits(timeout, None)))
+        try:
+            return (yield from self.core.call(request, key, limits))
+        except OutcomeUnknown as why:
+            why._settle = request.settle
+            raise
+
+    def settle(self, key: bytes, rid: bytes, limits: Limits) -> Steps[bool]:
+        """Whether the write with this id was made."""
+        before = self._name + text(api.SETTLE_REQUEST_KEY, key) + text(api.SETTLE_REQUEST_REQUEST_ID, rid[-16:])
+        try:
+            good = yield from self.core.call(Try(b"settle", self.table, before, api.SETTLE_REQUEST_OPTIONS), key, limits)
+        except AshlarError as why:
+            unknown = OutcomeUnknown(f"the write may be there, and cannot be settled: {why.args[0]}", why.code, why.tries)
+            unknown._settle = lambda timeout: self.core.run(self.settle(key, rid, self.limits(timeout, None)))
+            raise unknown from None
+        return bool(good.get(api.SETTLE_RESPONSE_STORED))
 
     def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         raw, limits = key_bytes(key), self.limits(timeout, consistency)
@@ -140,7 +170,8 @@ class Calls(Generic[V]):
         except Rejected as why:
             if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:
                 raise
-            return (yield from write(1))
+            # In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
+            return (yield from write(entry._life(None)[0] if self.serial else 1))
 
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
         yield from self.within_life(entry, ttl, lambda life: self.replace(entry, data, life, limits))
@@ -149,23 +180,28 @@ class Calls(Generic[V]):
         """Puts a value in the place of what the entry has read."""
         seconds, end = entry._life(ttl)
         left = b"" if seconds is None else i64(at.ttl, seconds)
-        before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, entry._context), left))
+        context = b"" if self.serial and not entry._versions else entry._context
+        before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, context), left))
         return Try(at.call, self.table, before, at.options, WRITE, new_id(), i64(at.expires, end) if end else b"")
 
     def replace(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
         request = self.replacing(PUT, entry, data, ttl)
         yield from self.ready(entry.key_bytes, limits)
-        good = yield from self.core.call(request, entry.key_bytes, limits)
+        if self.serial:  # a put with the context of nothing would replace whatever has come since
+            if not (yield from self.replace_if_unchanged(entry, data, ttl, limits)):
+                raise Rejected("the key has changed since the entry was read, and nothing was written: update() reads it again", CONFLICT)
+            return
+        good = yield from self.send(request, entry.key_bytes, limits)
         entry._saved(data, good.get(api.PUT_RESPONSE_CONTEXT, b""), ttl)
 
     def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         data, limits = self.dump(value), self.limits(timeout, consistency)
         life = b"" if ttl is None else i64(PUT.ttl, ttl_seconds(ttl))
         raw = key_bytes(key)
-        entry = yield from self.before(self.glance(raw, limits))
+        entry = yield from self.to_replace(raw, limits)
         kind, replaces = (OVERWRITE, flag(api.PUT_REQUEST_OVERWRITE, True)) if entry is None else (WRITE, text(PUT.context, entry._context))
         before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), replaces, life))
-        yield from self.core.call(Try(b"put", self.table, before, PUT.options, kind, new_id()), raw, limits)
+        yield from self.send(Try(b"put", self.table, before, PUT.options, kind, new_id()), raw, limits)
 
     def mine(self, entry: Entry[V]) -> None:
         if not isinstance(entry, Entry):
@@ -183,26 +219,53 @@ class Calls(Generic[V]):
         data, limits = entry._data(), self.limits(timeout, consistency)
         return (yield from self.within_life(entry, ttl, lambda life: self.replace_if_unchanged(entry, data, life, limits)))
 
-    def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[bool]:
+    def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits, only_serial: bool = False) -> Steps[bool]:
         request = self.replacing(PUT_IF, entry, data, ttl)
+        if only_serial:
+            request.after += flag(api.PUT_IF_REQUEST_ONLY_SERIAL, True)
         yield from self.ready(entry.key_bytes, limits)
-        good = yield from self.core.call(request, entry.key_bytes, limits)
+        good = yield from self.send(request, entry.key_bytes, limits)
         stored = bool(good.get(api.PUT_IF_RESPONSE_STORED))
         if stored:
-            entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl)
-        elif request.landed:
+            entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl, good.get(api.PUT_IF_RESPONSE_WRITTEN_US))
+        elif request.landed and not self.serial:  # there a repeat is answered as the first try was
             raise OutcomeUnknown("the value may be there: the answer to the first try was lost, and the key has changed since")
         return stored
 
     def update(self, key: Key, change: Change, ttl: Optional[Ttl], timeout: Optional[float],
                consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         limits = self.limits(timeout, consistency)
-        entry = yield from self.read(key_bytes(key), limits)
-        value = change(self.settled(entry, latest=True))
-        if value is None:
-            raise Rejected("the function that update() was given returned None: it must return the new value")
-        entry.value = value
-        yield from self.write(entry, self.dump(value), ttl, limits)
+        pause, tries = PAUSE_MIN, 0
+        while True:
+            entry = yield from self.read(key_bytes(key), limits)
+            value = change(self.settled(entry, latest=True))
+            if value is None:
+                raise Rejected("the function that update() was given returned None: it must return the new value")
+            entry.value = value
+            try:
+                yield from self.write(entry, self.dump(value), ttl, limits)
+                return entry
+            except Rejected as why:
+                if why.code != CONFLICT or not self.serial:
+                    raise
+            wait, pause, tries = random.uniform(0, pause), min(2 * pause, PAUSE_MAX), tries + 1
+            if self.core.clock() + wait + TIME_MIN > limits.end:
+                raise Unavailable(f"others changed the key first, {tries} times, and nothing was written: try later, or with a longer timeout", CONFLICT)
+            yield wait
+
+    def only_serial(self, call: str, key: bytes, limits: Limits) -> Steps[None]:
+        """Before anything is written: an older node would not refuse it, and let two clients win."""
+        if not self.serial:
+            yield from self.glance(key, limits)
+        if not self.serial:
+            raise Rejected(f"{call} needs a serial table, and {self.table!r} is none: `ashlar table create NAME --resolver serial` makes one, "
+                           "once no node is of release 0.6 or older", UNSUPPORTED)
+
+    def create(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
+        data, limits, entry = self.dump(value), self.limits(timeout, consistency), Entry(self, key_bytes(key), [], b"")
+        yield from self.only_serial("create", entry.key_bytes, limits)
+        if not (yield from self.replace_if_unchanged(entry, data, ttl, limits, only_serial=True)):
+            raise KeyTaken("the key has a value, and nothing was written", CONFLICT)
         return entry
 
     def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[bool]:
@@ -211,7 +274,7 @@ class Calls(Generic[V]):
             self.mine(what)
             entry = what
         else:
-            found = yield from self.before(self.glance(key_bytes(what), limits))
+            found = yield from self.to_replace(key_bytes(what), limits)
             if found is None:
                 return (yield from self.remove_unread(key_bytes(what), limits))
             entry = found
@@ -223,13 +286,21 @@ class Calls(Generic[V]):
         yield from self.ready(entry.key_bytes, limits)
         before = b"".join((self._name, text(api.REMOVE_REQUEST_KEY, entry.key_bytes), text(api.REMOVE_REQUEST_CONTEXT, entry._context)))
         request = Try(b"remove", self.table, before, api.REMOVE_REQUEST_OPTIONS, WRITE, new_id())
-        good = yield from self.core.call(request, entry.key_bytes, limits)
+        try:
+            good = yield from self.send(request, entry.key_bytes, limits)
+        except (Rejected, OutcomeUnknown) as why:
+            if why.code != CONFLICT or not self.serial:
+                raise
+            # What was read is not there any more: perhaps by a try whose answer was lost.
+            if not (request.landed and (yield from self.settle(entry.key_bytes, request.rid, limits))):
+                return False
+            good = {api.REMOVE_RESPONSE_FOUND: True}
         entry._versions, entry._value, entry._context = [], NOT_YET, good.get(api.REMOVE_RESPONSE_CONTEXT, b"")
-        return bool(good.get(api.REMOVE_RESPONSE_FOUND)) or bool(request.landed)
+        return bool(good.get(api.REMOVE_RESPONSE_FOUND)) or bool(request.landed) and not self.serial
 
     def remove_unread(self, key: bytes, limits: Limits) -> Steps[bool]:
         request = Try(b"remove", self.table, self._name + text(api.REMOVE_REQUEST_KEY, key), api.REMOVE_REQUEST_OPTIONS, OVERWRITE, new_id())
-        return bool((yield from self.core.call(request, key, limits)).get(api.REMOVE_RESPONSE_FOUND))
+        return bool((yield from self.send(request, key, limits)).get(api.REMOVE_RESPONSE_FOUND))
 
     # Values that merge.
 
@@ -280,7 +351,7 @@ def reading(limits: Limits) -> Limits:
 
 def whole_seconds(name: str, given: Ttl) -> int:
     """Of a time that cannot be for ever."""
-    seconds = given.total_seconds() if isinstance(given, timedelta) else given
+    seconds = seconds_of(given)
     if not 0 < seconds < 1 << 40:
         raise Rejected(f"{name} is {given}: give seconds from now, more than 0")
     return math.ceil(seconds)

@@ -25,8 +25,12 @@ def key_text(key: bytes) -> str:
     return key.decode("utf-8", "surrogateescape")
 
 
+def seconds_of(given: Ttl) -> float:
+    return given.total_seconds() if isinstance(given, timedelta) else given
+
+
 def ttl_seconds(ttl: Ttl) -> int:
-    seconds = math.ceil(ttl.total_seconds() if isinstance(ttl, timedelta) else ttl)
+    seconds = math.ceil(seconds_of(ttl))
     if seconds < 0:
         raise Rejected(f"ttl is {ttl}: give seconds from now, or 0 for a value that never expires")
     return seconds
@@ -114,11 +118,13 @@ class Entry(Generic[V]):
         end = self._end()
         return (max(math.ceil(end / 1e6 - time.time()), 1), end) if end else (end, 0)
 
-    def _saved(self, data: bytes, context: bytes, ttl: Optional[Ttl]) -> None:
+    def _saved(self, data: bytes, context: bytes, ttl: Optional[Ttl], written: Optional[int] = None) -> None:
         end = self._end()
         if ttl is not None:
             end = int((time.time() + ttl_seconds(ttl)) * 1e6) if ttl_seconds(ttl) else 0
         self._context, self._versions = context, [{VALUE: data, EXPIRES: end}]
+        if written:
+            self._versions[0][WRITTEN] = written
 
     def __repr__(self) -> str:
         found = len(self._versions)

@@ -21,7 +21,8 @@ from ._values import MARK
 from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED
 
 ADDRESS = "memory://"
-RESOLVERS = ("", "dotted_version_vector", "vector_clock", "last_write_wins", "crdt")
+RESOLVERS = ("", "dotted_version_vector", "vector_clock", "last_write_wins", "crdt", "serial")
+ONE_VALUE = ("last_write_wins", "serial")
 
 
 ENTRY_MAX = 4 << 20  # bytes of a key with its value: the most that nodes can be set to take
@@ -80,6 +81,10 @@ class Table:
 
     def cell(self, key: bytes) -> Cell:
         return self.cells.get(key) or self.cells.setdefault(key, Cell())
+
+    def has_changed(self, cell: Cell, context: Optional[bytes]) -> bool:
+        """Since the read of a context, if there is one. In a serial table the end of a life is a change, too."""
+        return bool(context) and (context != cell.context() or self.resolver == "serial" and not cell.alive())
 
     def order(self, key: bytes) -> Tuple[int, bytes]:
         """As on nodes it means something within a group alone."""
@@ -154,10 +159,11 @@ class Place:
         if api.GET_REQUEST_TOUCH_S in wanted:
             self.touch(table, cell, wanted[api.GET_REQUEST_TOUCH_S] * 1_000_000)
         return {api.GET_RESPONSE_VALUES: [one.fields(not wanted.get(api.GET_REQUEST_WITHOUT_VALUES)) for one in cell.alive()],
-                api.GET_RESPONSE_CONTEXT: cell.context(), api.GET_RESPONSE_LATEST_WINS: table.resolver == "last_write_wins"}
+                api.GET_RESPONSE_CONTEXT: cell.context(), api.GET_RESPONSE_LATEST_WINS: table.resolver == "last_write_wins",
+                api.GET_RESPONSE_SERIAL: table.resolver == "serial"}
 
     def touch(self, table: Table, cell: Cell, life: int) -> None:
-        if table.resolver == "crdt":
+        if table.resolver in ("crdt", "serial"):
             raise Refused(UNSUPPORTED, f"a table with the resolver {table.resolver} takes no touch")
         now = int(time.time() * 1e6)
         for one in cell.alive():
@@ -177,7 +183,7 @@ class Place:
         cell, known = table.cell(key), seen(context)
         cell.last += 1
         made = Version(cell.last, value, self.now(), end)
-        cell.versions = [one for one in cell.alive() if table.resolver != "last_write_wins" and not known(one.number)] + [made]
+        cell.versions = [one for one in cell.alive() if table.resolver not in ONE_VALUE and not known(one.number)] + [made]
         return cell.context(made)
 
     def put(self, wanted: Fields) -> Fields:
@@ -206,20 +212,23 @@ class Place:
         table, key = self.entry(wanted, api.PUT_IF_REQUEST_KEY, value)
         cell = table.cell(key)
         end = self.end(table, wanted.get(api.PUT_IF_REQUEST_TTL_S), wanted.get(api.PUT_IF_REQUEST_EXPIRES_US))
-        if cell.alive() and expected != cell.context() or expected and expected != cell.context():
+        if cell.alive() and expected != cell.context() or expected and table.has_changed(cell, expected):
             return {api.PUT_IF_RESPONSE_STORED: False, api.PUT_IF_RESPONSE_CONTEXT: cell.context()}
-        return {api.PUT_IF_RESPONSE_STORED: True, api.PUT_IF_RESPONSE_CONTEXT: self.write(table, key, value, cell.context(), end)}
+        return {api.PUT_IF_RESPONSE_STORED: True, api.PUT_IF_RESPONSE_CONTEXT: self.write(table, key, value, cell.context(), end),
+                api.PUT_IF_RESPONSE_WRITTEN_US: self.written if table.resolver == "serial" else None}
 
     def remove(self, wanted: Fields) -> Fields:
         table, key = self.entry(wanted, api.REMOVE_REQUEST_KEY)
         cell, known = table.cell(key), seen(wanted.get(api.REMOVE_REQUEST_CONTEXT, b""))
+        if table.resolver == "serial" and table.has_changed(cell, wanted.get(api.REMOVE_REQUEST_CONTEXT)):
+            raise Refused(CONFLICT, "the key has changed since it was read")
         was = bool(cell.alive())
         left = []
         for one in cell.versions:
             if one.leaves:  # what was added since then stays
                 one.leaves = {path: leaf for path, leaf in one.leaves.items() if not known(leaf[0])}
                 left += [one] if one.leaves else []
-            elif not known(one.number) and table.resolver != "last_write_wins":
+            elif not known(one.number) and table.resolver not in ONE_VALUE:
                 left.append(one)
         cell.last += 1
         cell.versions = left

@@ -68,9 +68,9 @@ class Nodes:
 
     # Failures.
 
-    def walk(self, key: Optional[bytes]) -> List[str]:
+    def walk(self, key: Optional[bytes], serial: bool) -> List[str]:
         """Whom to ask for a key, one after the other."""
-        walk = self.ring.walk(key)
+        walk = self.ring.walk(key, serial)
         return self.well_first(walk) if self.resting else walk
 
     def well_first(self, walk: List[str]) -> List[str]:

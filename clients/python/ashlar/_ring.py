@@ -4,7 +4,7 @@ from __future__ import annotations
 import bisect
 import copy
 import random
-from typing import Dict, Iterable, List, Mapping, Optional, Sequence
+from typing import Dict, Iterable, List, Mapping, Optional, Sequence, Tuple
 
 from . import _api as api
 from ._codec import Fields
@@ -59,12 +59,13 @@ class Ring:
             self._owners = self.nodes
         tables = {text(one.get(api.RING_TABLE_NAME)): one for one in answer.get(api.RING_RESPONSE_TABLES) or []}
         self.separators: Dict[str, bytes] = {name: one[api.RING_TABLE_GROUP_BY] for name, one in tables.items() if one.get(api.RING_TABLE_GROUP_BY)}
+        self.serial = {name for name, one in tables.items() if one.get(api.RING_TABLE_SERIAL)}
         self.found(seeds)
 
     def found(self, seeds: Sequence[str]) -> None:
         # Those that the program named come last: they find a cluster that has moved as a whole.
         self.seeds = [one for one in seeds if one not in self.nodes]
-        self._of_claim: Dict[int, List[str]] = {}
+        self._of_claim: Dict[Tuple[int, bool], List[str]] = {}
         self._of_key: Dict[bytes, List[str]] = {}
 
     def with_seeds(self, seeds: Sequence[str]) -> Ring:
@@ -86,9 +87,11 @@ class Ring:
         groups = {self.group_of(table, key) for key in keys} if table in self.separators else set()
         return groups.pop() if len(groups) == 1 else None
 
-    def walk(self, key: Optional[bytes]) -> List[str]:
-        """The owners of the key first, those of the own data centre before others; without a key any node."""
-        if key is not None:
+    def walk(self, key: Optional[bytes], serial: bool = False) -> List[str]:
+        """The owners of the key first, those of the own data centre before others; without a key any node. In a `serial` table the first
+        owner leads, however far away it is."""
+        near_first = not (serial and self._near)
+        if key is not None and near_first:
             known = self._of_key.get(key)
             if known:
                 return known
@@ -98,7 +101,9 @@ class Ring:
         if len(self._of_key) >= REMEMBERED:
             self._of_key = {}
         assert key is not None
-        found = self._of_key[key] = self._from(bisect.bisect_right(self._firsts, place) - 1)
+        found = self._from(bisect.bisect_right(self._firsts, place) - 1, near_first)
+        if near_first:
+            self._of_key[key] = found
         return found
 
     def place(self, key: bytes) -> Optional[int]:
@@ -107,13 +112,13 @@ class Ring:
             return None
         return int.from_bytes(key[:8].ljust(8, b"\0"), "big") if self.partitioner == "ordered" else token(key)
 
-    def _from(self, claim: int) -> List[str]:
-        known = self._of_claim.get(claim)
+    def _from(self, claim: int, near_first: bool = True) -> List[str]:
+        known = self._of_claim.get((claim, near_first))
         if not known:
             members = list(dict.fromkeys(self._owners[claim:] + self._owners[:claim] + self.nodes))
-            if self._near:
+            if self._near and near_first:
                 members.sort(key=lambda member: member not in self._near)
-            known = self._of_claim[claim] = members + self.seeds
+            known = self._of_claim[claim, near_first] = members + self.seeds
         return known
 
 

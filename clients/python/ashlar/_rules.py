@@ -5,6 +5,7 @@ A call is a generator. It yields a Try, and gets back what the node answered or 
 from __future__ import annotations
 
 import itertools
+import os
 import random
 import threading
 import time
@@ -28,6 +29,7 @@ LATER_MIN, LATER_MAX = 1.0, 60.0  # seconds until a ring that is not whole is as
 TOO_LATE = "its time was over before it could be sent"
 TAIL = 0.1            # seconds that an answer may take to travel, beyond what the node was told
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
+REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
             b"put": api.PUT_RESPONSE_ACHIEVED, b"remove": api.REMOVE_RESPONSE_ACHIEVED}  # the field of the answer that has the ring's epoch
 
@@ -70,7 +72,13 @@ class Elsewhere(Lost):
 def given_up(request: Optional[Try], why: BaseException) -> None:
     """The program ended the call itself. Of a write that was sent, the cause of its exception says so."""
     if request and request.kind and why.__cause__ is None:
-        why.__cause__ = OutcomeUnknown("the write may be there, or come yet: the call was given up")
+        unknown = why.__cause__ = OutcomeUnknown("the write may be there, or come yet: the call was given up")
+        unknown._settle = request.settle
+
+
+def new_id() -> bytes:
+    """The field. It begins with the time, by which a serial table knows whether it can still remember the write."""
+    return codec.text(api.REQUEST_OPTIONS_REQUEST_ID, (time.time_ns() // 10**6).to_bytes(6, "big") + os.urandom(10))
 
 
 class Limits(NamedTuple):
@@ -85,12 +93,14 @@ class Try:
     """A call on its way, changed for each try."""
 
     __slots__ = ("name", "table", "before", "place", "level", "rid", "after", "kind", "node", "number", "began", "span", "whole", "end", "opening", "trace",
-                 "landed", "sent", "received")
+                 "landed", "repeated", "settle", "sent", "received")
 
     def __init__(self, name: bytes, table: str, before: bytes, place: int, kind: int = READ, rid: bytes = b"", after: bytes = b"") -> None:
         self.name, self.table, self.before, self.place = name, table, before, place
         self.kind, self.rid, self.after, self.trace = kind, rid, after, b""
         self.landed = ""  # the first node where a write may have been made without an answer that says so
+        self.repeated = False  # an earlier call with its id may have made a part of it
+        self.settle: Optional[Callable[[Optional[float]], Any]] = None  # of the write of one key in a serial table
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
         self.opening = NEVER  # seconds that it waits for a connection at most
 
@@ -100,7 +110,7 @@ class Try:
             return codec.frame(self.name, self.number, self.before)
         left = codec.i32(api.REQUEST_OPTIONS_TIMEOUT_MS, int(max(span - TAIL, 0.8 * span) * 1000) or 1)
         return codec.frame(self.name, self.number, self.before, b"\x0c\0", bytes((self.place,)), self.level, left, self.rid, self.trace,
-                           b"\0", self.after)
+                           REPEATED if self.repeated or self.landed and self.rid else b"", b"\0", self.after)
 
 
 Step = Union[Try, float]
@@ -125,6 +135,8 @@ class Core(Nodes):
         self.left: Callable[[Set[str]], None] = lambda nodes: None  # told of nodes that are not in the ring any more
         self.batch_max, self.frame_max, self.first = 1000, 1 << 20, b""
         self.latest_wins: Dict[str, bool] = {}  # tables, as their gets tell
+        self.serial: Set[str] = set()  # tables, as their gets and the ring tell
+        self.run: Callable[[Steps[Any]], Any]  # as the program makes its calls
         self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
         self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
 
@@ -168,7 +180,8 @@ class Core(Nodes):
             request.trace = self.traced()
         if key and self.ring.separators:
             key = self.ring.group_of(request.table, key)
-        walk = self.walk(key)
+        serial = request.table in self.serial
+        walk = self.walk(key, serial)
         tries: List[Tuple[str, str]] = []
         turn, pause, stay = 0, 0.02, 0.0
         whole = request.whole = share + TAIL
@@ -194,7 +207,7 @@ class Core(Nodes):
                 if request.kind and lost.sent:
                     request.landed = request.landed or node
                 if type(lost) is Elsewhere:
-                    walk, turn = self.walk(key), 0
+                    walk, turn = self.walk(key, serial), 0
                     continue
                 took = self.clock() - request.began  # waiting for a connection has moved that
                 if lost.busy or code == NOT_AUTHORIZED:
@@ -247,6 +260,8 @@ class Core(Nodes):
                 yield wait
                 if self.closed:
                     raise self.failure("the store was closed meanwhile", code, request.landed, tries) from None
+            if request.settle and not request.landed:  # a busy key may have forgotten requests as old as this one by now
+                request.rid = new_id()
 
     def over(self, code: int, left: float, request: Try, key: Optional[bytes]) -> str:
         """Why there is no other try; empty if there is one."""
@@ -254,9 +269,10 @@ class Core(Nodes):
             return "the node refused"
         if request.landed and request.kind == OPERATION and (key is None or self.ring.place(key) is None):
             return "the answer was lost, and no node would know the operation again"
-        if request.landed and request.kind == WRITE and self.latest_wins.get(request.table):
+        unsafe = request.landed and request.table not in self.serial  # there nothing is written twice
+        if unsafe and request.kind == WRITE and self.latest_wins.get(request.table):
             return "the latest write wins in this table, so a repeat could replace a newer value"
-        if request.landed and request.kind == OVERWRITE:
+        if unsafe and request.kind == OVERWRITE:
             return "without the right to read, a repeat could replace a newer value"
         if self.closed:
             return "the store was closed meanwhile"
@@ -334,6 +350,7 @@ class Core(Nodes):
             if not self.centre:
                 self.centre = next((text(one.get(api.RING_MEMBER_DATACENTRE)) for one in members if one.get(api.RING_MEMBER_NODE) == self.first), "")
             before, self.ring = self.ring, Ring(self.seeds, answer, self.centre, self.reached)
+            self.serial = self.serial - before.serial | self.ring.serial  # a get may know of a table that is newer than the ring
             self.left(set(before.nodes) - set(self.ring.nodes))
             if before.epoch and before.epoch != self.ring.epoch:
                 log.info("the ring has epoch %d and %d nodes", self.ring.epoch, len(self.ring.nodes))

@@ -134,7 +134,7 @@ class Pool:
     def __init__(self, core: Core, tls: Callable[[], Optional[ssl.SSLContext]], most: int) -> None:
         self.core, self.tls, self.most, self.closed = core, tls, most, threading.Event()
         self.peers: Dict[str, Peer] = {}
-        core.left, core.rests = self.left, self.rests
+        core.left, core.rests, core.run = self.left, self.rests, self.run
         POOLS.add(self)
         weakref.finalize(self, close_all, self.peers)  # also at the end of the program, which need not close() the store
 

@@ -194,6 +194,7 @@ class Streams:
         self.core, self.tls, self.most = core, tls, most
         self.loops: Dict[asyncio.AbstractEventLoop, Loop] = {}
         core.left, core.rests = self.left, self.rests
+        core.run = self.run
 
     def alive(self) -> List[Loop]:
         """Without loops that have ended, and those of the parent process."""

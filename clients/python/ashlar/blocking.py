@@ -11,6 +11,7 @@ from ._connect import Nodes, Tls
 from ._entry import Entry, Ttl
 from ._around import Around, within
 from ._lists import Cursor, Page, range_of
+from ._locks import Lease, Lock
 from ._rules import Event, Limits
 from ._sockets import Pool
 from ._values import Consistency, Data, Key, Module, key_bytes, step
@@ -131,17 +132,30 @@ class Table(Generic[V]):
         self._run(self._calls.put(key, value, ttl, timeout, consistency))
 
     def save(self, entry: Entry[V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> None:
-        """Writes `entry.value`. It replaces exactly what was read: what others wrote since then stays beside it, to be merged."""
+        """Writes `entry.value`. It replaces exactly what was read: what others wrote since then stays beside it, to be merged.
+        In a serial table it is Rejected then."""
         self._run(self._calls.save(entry, ttl, timeout, consistency))
 
     def update(self, key: Key, change: Callable[[Optional[V]], V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None,
                consistency: Level = None) -> Entry[V]:
-        """Reads, changes and saves: `change` gets the value, or None, and returns the new one."""
+        """Reads, changes and saves: `change` gets the value, or None, and returns the new one. In a serial table it is called
+        again whenever somebody else was faster."""
         return self._run(self._calls.update(key, change, ttl, timeout, consistency))
 
     def save_if_unchanged(self, entry: Entry[V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> bool:
-        """Saves if nobody wrote since the entry was read, and says whether. This is no lock: of two at the same time, both may win."""
+        """Saves if nobody wrote since the entry was read, and says whether. Of two at the same time both may win, except in a serial table."""
         return self._run(self._calls.save_if_unchanged(entry, ttl, timeout, consistency))
+
+    def create(self, key: Key, value: V, *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
+        """In a serial table: stores it where nothing is. Of any number of clients one succeeds, and the others get KeyTaken."""
+        return self._run(self._calls.create(key, value, ttl, timeout, consistency))
+
+    def lock(self, key: Key, ttl: Ttl, *, wait: Optional[Ttl] = None, timeout: Seconds = None) -> Lock:
+        """In a serial table: `with table.lock("invoice-7", ttl=30) as lock:`. It is renewed until it is released, and free `ttl` seconds
+        after its holder has died. KeyTaken if somebody else still holds it after `wait` seconds, by default twice the ttl."""
+        lease = Lease(self._calls, key, ttl, timeout)
+        self._run(lease.lock(wait))
+        return Lock(lease, self._run)
 
     def remove(self, what: Union[Key, Entry[V]], *, timeout: Seconds = None, consistency: Level = None) -> bool:
         """Of a key removes what is there now, of an entry exactly what was read. Says whether something was there."""
@@ -257,8 +271,8 @@ class Store:
 
     def create_table(self, name: str, *, resolver: str = "", replicas: int = 0, ttl: Optional[Ttl] = None, admin: Nodes = None,
                      timeout: float = 10.0, group_by: str = "") -> bool:
-        """Makes a table unless it is there. False: it was, and stays as it is. `resolver`: "crdt" for values that merge.
-        `group_by`: "/" lets what stands before it place a key.
+        """Makes a table unless it is there. False: it was, and stays as it is. `resolver`: "crdt" for values that merge,
+        "serial" for one winner. `group_by`: "/" lets what stands before it place a key.
 
         `admin`: the nodes' ports for operators ("n1:7312,n2:7312"). Else ASHLAR_ADMIN, else port 7312 of the nodes."""
         return _admin.create_table(self._pool, name, resolver, replicas, ttl, admin, timeout, group_by)
@@ -294,4 +308,4 @@ def connect(nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = N
                  on_call=on_call, trace=trace, around=around, addresses=addresses)
 
 
-__all__ = ["Counter", "Map", "Register", "Set", "Store", "Table", "connect"]
+__all__ = ["Counter", "Lock", "Map", "Register", "Set", "Store", "Table", "connect"]

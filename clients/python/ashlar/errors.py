@@ -1,7 +1,7 @@
 """The errors, by what a program does next. None of them tells a key or a value."""
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Dict, List, Sequence, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from . import _api as api
 
@@ -53,6 +53,10 @@ class NotAuthorized(Rejected):
     """The program's user lacks a right or a certificate: the sentence says which, and the command that helps."""
 
 
+class KeyTaken(Rejected):
+    """The key of a `create` has a value, or somebody else holds a lock."""
+
+
 def rejection(why: str, code: int, tries: Sequence[Tuple[str, str]] = ()) -> Rejected:
     """For a node's code that stands."""
     return (NotAuthorized if code == NOT_AUTHORIZED else Rejected)(why, code, tries)
@@ -63,7 +67,25 @@ class Unavailable(AshlarError):
 
 
 class OutcomeUnknown(AshlarError):
-    """The write may be there, or come yet: read the key, or put it again."""
+    """The write may be there, or come yet: read the key, or put it again. In a serial table settle() tells."""
+
+    _settle: Optional[Callable[[Optional[float]], Any]] = None
+
+    def settle(self, *, timeout: Optional[float] = None) -> Any:
+        """True: the write was made. False: it was not, and never will be. With asyncio, await it.
+
+        Where that cannot be found out, the error is another OutcomeUnknown."""
+        if not self._settle:
+            raise Rejected("only the write of one key in a serial table can be settled: read the key to know", UNSUPPORTED)
+        return self._settle(timeout)
+
+    def __reduce__(self) -> Any:
+        """Queues of tasks pickle errors. The store stays in its process."""
+        return type(self), self.args, {name: one for name, one in vars(self).items() if name != "_settle"}
+
+
+class LockLost(AshlarError):
+    """A lock has ended before it was released: somebody else may have held it meanwhile."""
 
 
 class SiblingsError(AshlarError):

@@ -57,10 +57,13 @@ class Cache(BaseCache):  # type: ignore
 
     def inc(self, key: str, delta: int = 1) -> Optional[int]:
         """From 0 where nothing is."""
-        total = self._cache.increase(key, delta)
-        if total is None and self.set(key, delta):
-            return delta
-        return total
+        for _ in range(_cache.TOUCHES):  # of several that find nothing, one adds it
+            total = self._cache.increase(key, delta)
+            if total is not None:
+                return total
+            if self.add(key, delta):
+                return delta
+        return None
 
     def dec(self, key: str, delta: int = 1) -> Optional[int]:
         return self.inc(key, -delta)

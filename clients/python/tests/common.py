@@ -23,6 +23,7 @@ logging.getLogger("ashlar").setLevel(logging.DEBUG)
 
 
 whole_calls = []
+unknown = []  # the last write whose outcome is
 
 
 @contextlib.contextmanager
@@ -55,6 +56,10 @@ def listed(c):
     """Which keys, of a command that lists some."""
     out = {name: c[name].encode("latin-1") for name in ("prefix", "from_key", "to_key") if name in c}
     return {**out, **{name: c[name] for name in ("reverse", "limit", "after") if name in c}}
+
+
+def lock_of(c):
+    return {"key": key_of(c), "ttl": c["ttl_s"], **({"wait": c["wait_ms"] / 1000} if "wait_ms" in c else {})}
 
 
 def pair(entry):
@@ -114,9 +119,11 @@ def field_changed(fields, verb, argument, path):
 
 
 def error_answer(failure):
-    names = {ashlar.Rejected: "rejected", ashlar.Unavailable: "unavailable", ashlar.OutcomeUnknown: "outcome_unknown",
-             ashlar.SiblingsError: "siblings", Own: "own"}
-    name, = (name for kind, name in names.items() if isinstance(failure, kind))
+    names = {ashlar.KeyTaken: "key_taken", ashlar.LockLost: "lock_lost", ashlar.Rejected: "rejected", ashlar.Unavailable: "unavailable",
+             ashlar.OutcomeUnknown: "outcome_unknown", ashlar.SiblingsError: "siblings", Own: "own"}
+    if isinstance(failure, ashlar.OutcomeUnknown):
+        unknown[:] = [failure]
+    name = next(name for kind, name in names.items() if isinstance(failure, kind))
     out = {"error": name, "detail": str(failure), "code": getattr(failure, "code", 0)}
     if isinstance(failure, ashlar.NotAuthorized):
         out["not_authorized"] = True
@@ -125,3 +132,9 @@ def error_answer(failure):
     if getattr(failure, "failed", None):
         out["failed"] = list(failure.failed)
     return out
+
+
+def cancelled_answer(why):
+    if isinstance(why.__cause__, ashlar.OutcomeUnknown):
+        unknown[:] = [why.__cause__]
+    return {"error": "cancelled", "detail": str(why.__cause__ or "")}

@@ -3,6 +3,7 @@ import json
 import os
 import pathlib
 import signal
+import socket
 import sys
 import threading
 import time
@@ -11,8 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, changed, field_changed  # noqa: E402
+from common import cancelled_answer, lock_of, unknown  # noqa: E402
 
 kept = {}
+locks = {}
 events = []
 given_up = []  # a program may keep its exceptions, and with them all that their frames hold
 
@@ -57,6 +60,29 @@ def do(c):
         return None
     if what == "remove":
         return table.remove(kept[key] if c.get("entry") else key, **how)
+    if what == "create":
+        kept[key] = table.create(key, raw(store.made, c["value"]), **ttl, **how)
+        return None
+    if what == "settle":
+        return unknown[0].settle(**how)
+    if what == "lock":
+        lock = locks[c.get("name")] = table.lock(**lock_of(c), **how)
+        return lock.token
+    if what == "fenced":
+        try:
+            with table.lock(**lock_of(c)) as lock, socket.create_connection(("127.0.0.1", c["port"])) as plug, plug.makefile() as lines:
+                plug.sendall(b"%d\n" % lock.token)
+                plug.sendall(b"%d\n" % (int(lines.readline()) + 1))
+                verdict = lines.readline().strip()
+        except ashlar.LockLost:
+            return [verdict, True]
+        return [verdict, False]
+    if what == "held":
+        return locks[c.get("name")].held
+    if what == "lost":
+        return locks[c.get("name")].lost.wait()
+    if what == "release":
+        return locks[c.get("name")].release()
     if what == "get_many":
         return [entry_answer(one) for one in table.get_many([key_of({"key": one}) for one in c["keys"]], **how)]
     if what == "put_many":
@@ -129,7 +155,7 @@ def answer(c):
                 signal.setitimer(signal.ITIMER_REAL, 0)
     except GivenUp as why:
         given_up.append(why)
-        return {"error": "cancelled", "detail": str(why.__cause__ or "")}
+        return cancelled_answer(why)
 
 
 def give_up(*_):

@@ -9,8 +9,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 import ashlar.aio  # noqa: E402
 from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, said, changed, field_changed  # noqa: E402
+from common import cancelled_answer, lock_of, unknown  # noqa: E402
 
 kept = {}
+locks = {}
 events = []
 given_up = []  # a program may keep its exceptions, and with them all that their frames hold
 
@@ -52,6 +54,31 @@ async def do(c):
         return None
     if what == "remove":
         return await table.remove(kept[key] if c.get("entry") else key, **how)
+    if what == "create":
+        kept[key] = await table.create(key, raw(store.made, c["value"]), **ttl, **how)
+        return None
+    if what == "settle":
+        return await unknown[0].settle(**how)
+    if what == "lock":
+        lock = locks[c.get("name")] = await table.lock(**lock_of(c), **how)
+        return lock.token
+    if what == "fenced":
+        try:
+            async with table.lock(**lock_of(c)) as lock:
+                lines, plug = await asyncio.open_connection("127.0.0.1", c["port"])
+                plug.write(b"%d\n" % lock.token)
+                plug.write(b"%d\n" % (int(await lines.readline()) + 1))
+                verdict = (await lines.readline()).decode().strip()
+                plug.close()
+        except ashlar.LockLost:
+            return [verdict, True]
+        return [verdict, False]
+    if what == "held":
+        return locks[c.get("name")].held
+    if what == "lost":
+        return await locks[c.get("name")].lost.wait()
+    if what == "release":
+        return await locks[c.get("name")].release()
     if what == "get_many":
         return [entry_answer(one) for one in await table.get_many([key_of({"key": one}) for one in c["keys"]], **how)]
     if what == "put_many":
@@ -112,7 +139,7 @@ async def answer(c):
         return found if isinstance(found, dict) and "skipped" in found else {"ok": found}
     except asyncio.CancelledError as why:
         given_up.append(why)
-        return {"error": "cancelled", "detail": str(why.__cause__ or "")}
+        return cancelled_answer(why)
     except (ashlar.AshlarError, Own) as failure:
         return error_answer(failure)
 

@@ -26,7 +26,8 @@ type command struct {
 	ToKey                                                        string `json:"to_key"`
 	GroupBy                                                      string `json:"group_by"`
 	Reverse                                                      bool
-	Limit                                                        int
+	Limit, Port                                                  int
+	WaitMs                                                       *int `json:"wait_ms"`
 	Touch                                                        *int `json:"touch_s"`
 	Default                                                      *string
 	Addresses                                                    map[string]string
@@ -260,6 +261,8 @@ func work(ctx context.Context, c command) (any, error) {
 		return nil, t.PutMany(ctx, values, ttl...)
 	case "scan", "keys", "page", "count", "remove_all":
 		return list(ctx, t, c)
+	case "create", "settle", "lock", "held", "lost", "release", "fenced":
+		return serial(ctx, t, c, ttl)
 	case "operate":
 		return operate(ctx, t, key, c)
 	case "merged":
@@ -323,11 +326,17 @@ func told(out any, err error) answer {
 	if err == errFork || err == errTyped || err == errRace || err == errBusy {
 		return answer{"skipped": err.Error()}
 	}
+	if errors.Is(err, ashlar.ErrOutcomeUnknown) {
+		mutex.Lock()
+		unknown = err
+		mutex.Unlock()
+	}
 	name := "unexpected"
 	for _, one := range []struct {
 		err  error
 		name string
-	}{{errOwn, "own"}, {context.Canceled, "cancelled"}, {ashlar.ErrRejected, "rejected"}, {ashlar.ErrUnavailable, "unavailable"},
+	}{{errOwn, "own"}, {context.Canceled, "cancelled"}, {ashlar.ErrKeyTaken, "key_taken"}, {ashlar.ErrLockLost, "lock_lost"},
+		{ashlar.ErrRejected, "rejected"}, {ashlar.ErrUnavailable, "unavailable"},
 		{ashlar.ErrOutcomeUnknown, "outcome_unknown"}, {ashlar.ErrSiblings, "siblings"}} {
 		if errors.Is(err, one.err) {
 			name = one.name

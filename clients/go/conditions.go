@@ -1,0 +1,171 @@
+package ashlar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+)
+
+// Writes that are made only if the key is as it was read, and what serial tables make of them: one winner.
+
+const (
+	overtakenPauseMin = 5 * time.Millisecond // at most, after an update that another one has overtaken; then twice as long
+	overtakenPauseMax = 250 * time.Millisecond
+	overtakenTryMin   = 50 * time.Millisecond // for one more try: with less its outcome would be unknown
+)
+
+func (t *Table[T]) isSerial() bool { return t.caller.isSerial(t.name) }
+
+// isConflict tells that a serial table has refused a context.
+func (t *Table[T]) isConflict(err error) bool {
+	known, is := err.(*Error)
+	return is && known.Code == CodeConflict && t.isSerial()
+}
+
+// SaveIfUnchanged is false, and writes nothing, if the key has changed since the entry was read. Of two at the same time both may
+// win, except in a serial table.
+func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL) (saved bool, err error) {
+	defer t.caller.begin(&ctx, "SaveIfUnchanged", t.name).end(&err)
+	data, err := t.dataOf(e)
+	if err != nil {
+		return false, err
+	}
+	life, err := lifeOf(e.end, ttl)
+	if err != nil {
+		return false, err
+	}
+	l, err := t.caller.limit(ctx)
+	if err != nil {
+		return false, err
+	}
+	return t.replaceIfUnchanged(l, e, data, life, false)
+}
+
+func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life span, onlySerial bool) (bool, error) {
+	if err := t.ready(l, e.Key); err != nil {
+		return false, err
+	}
+	expected := e.context
+	if t.isSerial() && !e.Exists {
+		expected = nil
+	}
+	send := func() (found, bool, error) {
+		q := t.replacing(&putIfCall, e.Key, data, expected, life)
+		if before := q.after; onlySerial {
+			q.after = func(w *writer) {
+				before(w)
+				w.flag(putIfRequestOnlySerial)
+			}
+		}
+		return t.caller.send(l, q)
+	}
+	out, unsure, err := send()
+	if life.isOver(err) {
+		// In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
+		left := int64(math.Ceil(time.Until(life.end.time()).Seconds()))
+		if life = lastSecond; t.isSerial() && left > 1 {
+			life = span{seconds: left}
+		}
+		out, unsure, err = send()
+	}
+	switch {
+	case err != nil:
+		return false, err
+	case out.yes:
+		if e.wrote(out.context, life); out.written != 0 {
+			e.Written = time.UnixMicro(out.written)
+		}
+	case unsure && !t.isSerial(): // there a repeat is answered as the first try was
+		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the answer to the first try was lost, and the key has changed since"}
+	}
+	return out.yes, nil
+}
+
+// onlySerial comes before anything is written: an older node would not refuse it, and let two clients win.
+func (t *Table[T]) onlySerial(l *limit, call, key string) error {
+	if t.isSerial() {
+		return nil
+	}
+	if out, err := t.glance(l, key); err != nil || out.serial {
+		return err
+	}
+	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: call + " needs a serial table, and " + t.name +
+		" is none: `ashlar table create NAME --resolver serial` makes one, once no node is of release 0.6 or older"}
+}
+
+// Create stores a value where nothing is, in a serial table. Of any number of clients one succeeds, and the others get ErrKeyTaken.
+func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) (e *Entry[T], err error) {
+	defer t.caller.begin(&ctx, "Create", t.name).end(&err)
+	data, err := t.bytesOf(value)
+	if err != nil {
+		return nil, err
+	}
+	life, err := lifeOf(ofTheTable, ttl)
+	if err != nil {
+		return nil, err
+	}
+	l, err := t.caller.limit(ctx)
+	if err == nil {
+		err = t.onlySerial(l, "Create", key)
+	}
+	if err != nil {
+		return nil, err
+	}
+	e = &Entry[T]{Key: key, Value: value, key: key, store: t.caller, table: t.name}
+	if stored, err := t.replaceIfUnchanged(l, e, data, life, true); err != nil {
+		return nil, err
+	} else if !stored {
+		return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "the key has a value, and nothing was written"}
+	}
+	return e, nil
+}
+
+// overtaken counts the tries of an update, and spreads those of many clients.
+type overtaken struct {
+	tries   int
+	longest time.Duration
+}
+
+func (o *overtaken) await(c *caller, l *limit) error {
+	if o.tries, o.longest = o.tries+1, 2*o.longest; o.longest == 0 {
+		o.longest = overtakenPauseMin
+	} else if o.longest > overtakenPauseMax {
+		o.longest = overtakenPauseMax
+	}
+	wait := time.Duration(random(int64(o.longest)))
+	cause := context.DeadlineExceeded
+	if wait+overtakenTryMin <= l.left() {
+		if cause = c.pause(l, wait); cause == nil {
+			return nil
+		}
+	}
+	return &Error{Code: CodeConflict, kind: ErrUnavailable, cause: cause,
+		why: fmt.Sprintf("others changed the key first, %d times, and nothing was written: try later, or with more time", o.tries)}
+}
+
+// Settle takes an ErrOutcomeUnknown of the write of one key in a serial table. True: the write was made. False: it was not, and never
+// will be. Where that cannot be found out, the error is another ErrOutcomeUnknown.
+func Settle(ctx context.Context, unknown error) (made bool, err error) {
+	var known *Error
+	if !errors.As(unknown, &known) || known.settle == nil {
+		return false, &Error{Code: CodeUnsupported, kind: ErrRejected, why: "only the write of one key in a serial table can be settled: read the key to know"}
+	}
+	return known.settle(ctx)
+}
+
+func (c *caller) settler(write *request) func(context.Context) (bool, error) {
+	return func(ctx context.Context) (bool, error) {
+		var out found
+		l, err := c.limit(ctx)
+		if err == nil {
+			out, _, err = c.send(l, &request{call: "settle", table: write.table, key: write.key, routed: true, options: settleRequestOptions,
+				fields: func(w *writer, _ *hello) { w.bytes(settleRequestRequestId, write.id) }})
+		}
+		if known, is := err.(*Error); is {
+			known.kind, known.why, known.settle = ErrOutcomeUnknown, "it cannot be settled: "+known.why, c.settler(write)
+		}
+		return out.yes, err
+	}
+}

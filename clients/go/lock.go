@@ -1,0 +1,249 @@
+package ashlar
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// A lock is a value with a time to live in a serial table, which its holder renews and removes. The value names the holder. So after
+// a write whose outcome is unknown, a read tells whose the lock is.
+
+const (
+	lockPauseMax = 500 * time.Millisecond // between two looks at a lock that somebody holds
+	releases     = 3                      // tries while renewals that were under way arrive
+	lockGone     = "it was removed, or has expired at the nodes"
+)
+
+// Lock is one that is held. A goroutine renews it until Release.
+type Lock struct {
+	// Token is higher than that of every earlier holder: let what the lock protects refuse lower ones.
+	Token int64
+
+	table       *Table[[]byte]
+	key, holder string
+	ttl         time.Duration
+	lost, over  chan struct{}
+	losing      sync.Once
+
+	mutex    sync.Mutex
+	context  []byte
+	until    time.Time // counted from before the write was sent, so never later than at the nodes
+	why      string    // the last renewal failed
+	released bool
+}
+
+// Lock takes a lock in a serial table. It is free ttl after its holder has died, in whole seconds. The error is ErrKeyTaken if
+// somebody else still holds it after wait; 0 is one try. The context ends the waiting, not the lock.
+func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration) (lock *Lock, err error) {
+	defer t.caller.begin(&ctx, "Lock", t.name).end(&err)
+	seconds, err := wholeSeconds("the ttl of a lock", ttl)
+	if err != nil {
+		return nil, err
+	}
+	var name [16]byte
+	if _, err := rand.Read(name[:]); err != nil {
+		return nil, err
+	}
+	// The holder is text and JSON, whatever values the table has.
+	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%x"`, name), ttl: time.Duration(seconds) * time.Second,
+		lost: make(chan struct{}), over: make(chan struct{})}
+	end := time.Now().Add(wait)
+	for longest := firstPause; ; longest = shorter(2*longest, lockPauseMax) {
+		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, longest > firstPause) })
+		known, is := err.(*Error)
+		switch {
+		case err == nil:
+			go k.keep()
+			return k, nil
+		case !is || known.kind == ErrRejected:
+			return nil, err
+		}
+		left := time.Until(end)
+		stopped := t.caller.pause(&limit{ctx: ctx}, shorter(time.Duration(random(int64(longest)))+1, left))
+		if left > 0 && stopped == nil {
+			continue
+		}
+		if known.kind != ErrKeyTaken {
+			known.kind, known.settle = ErrUnavailable, nil
+		}
+		known.why, known.cause = fmt.Sprintf("the lock was not taken within %v: %s", wait, known.why), ctx.Err()
+		return nil, known
+	}
+}
+
+func shorter(a, b time.Duration) time.Duration {
+	if a < b {
+		return a
+	}
+	return b
+}
+
+// within gives the work the time of the store at most: a long deadline must not make it wait for a node that hangs.
+func (k *Lock) within(ctx context.Context, most time.Duration, work func(*limit) error) error {
+	ctx, done := context.WithTimeout(ctx, shorter(most, k.table.caller.options.Timeout))
+	defer done()
+	l, err := k.table.caller.limit(ctx)
+	if err != nil {
+		return err
+	}
+	return work(l)
+}
+
+// try looks first where the lock is likely held, which is cheaper.
+func (k *Lock) try(l *limit, looks bool) error {
+	err := k.table.onlySerial(l, "Lock", k.key)
+	var there found
+	if err == nil && looks {
+		there, err = k.table.read(l, k.key)
+	}
+	if err != nil {
+		return err
+	}
+	if len(there.versions) == 0 || k.isMine(there) {
+		e, until, err := k.claim(l, there.context, k.isMine(there))
+		if err != nil {
+			return err
+		} else if e != nil && !time.Now().Before(until) {
+			return &Error{Code: CodeTimedOut, kind: ErrUnavailable, why: fmt.Sprintf("the answer took longer than the ttl of %v", k.ttl)}
+		} else if e != nil {
+			k.Token, k.context, k.until = e.Written.UnixMicro(), e.context, until
+			return nil
+		}
+	}
+	return &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "somebody else holds it: try later, or with a longer wait"}
+}
+
+func (k *Lock) isMine(there found) bool {
+	return len(there.versions) > 0 && string(there.versions[0].value) == k.holder
+}
+
+// claim gives what it has written, and until when that is held; nil: the key has changed.
+func (k *Lock) claim(l *limit, context []byte, exists bool) (*Entry[[]byte], time.Time, error) {
+	e, until := &Entry[[]byte]{Key: k.key, Exists: exists, context: context}, time.Now().Add(k.ttl)
+	stored, err := k.table.replaceIfUnchanged(l, e, []byte(k.holder), span{seconds: int64(k.ttl / time.Second)}, true)
+	if !stored {
+		e = nil
+	}
+	return e, until, err
+}
+
+// Held is false from the moment in which somebody else could have the lock.
+func (k *Lock) Held() bool {
+	k.mutex.Lock()
+	defer k.mutex.Unlock()
+	return k.held()
+}
+
+func (k *Lock) held() bool { return !k.released && time.Now().Before(k.until) }
+
+// Lost is closed when the lock has ended without a release.
+func (k *Lock) Lost() <-chan struct{} { return k.lost }
+
+func (k *Lock) lose() { k.losing.Do(func() { close(k.lost) }) }
+
+// keep renews the lock after a third of the ttl, or soon if that has failed. It alone changes until and context.
+func (k *Lock) keep() {
+	for failed := false; ; {
+		due := time.Until(k.until) - 2*k.ttl/3
+		if failed {
+			due = shorter(shorter(k.ttl/20, lockPauseMax), time.Until(k.until))
+		}
+		timer := time.NewTimer(due)
+		select {
+		case <-k.over:
+			timer.Stop()
+			return
+		case <-timer.C:
+		}
+		if !time.Now().Before(k.until) {
+			select {
+			case <-k.over:
+			default:
+				k.lose()
+			}
+			return
+		}
+		err := k.renewal()
+		k.mutex.Lock()
+		if k.why, failed = "", err != nil; failed {
+			k.why = err.Error()
+		}
+		k.mutex.Unlock()
+	}
+}
+
+func (k *Lock) renewal() (err error) {
+	ctx := context.Background()
+	defer k.table.caller.begin(&ctx, "Renew", k.table.name).end(&err)
+	return k.within(ctx, time.Until(k.until), func(l *limit) error {
+		e, until, err := k.claim(l, k.context, true)
+		var there found
+		if err == nil && e == nil {
+			there, err = k.table.read(l, k.key)
+		}
+		k.mutex.Lock()
+		defer k.mutex.Unlock()
+		switch {
+		case err != nil:
+			return err
+		case e != nil:
+			if k.context = e.context; k.held() { // who has seen it lost must not see it held again
+				k.until = until
+			}
+			return nil
+		case k.isMine(there):
+			k.context = there.context
+			return errors.New("the answer to a renewal was lost")
+		}
+		k.until = time.Time{}
+		return errors.New(lockGone)
+	})
+}
+
+// Release gives ErrLockLost if the lock was not held all the time. One that cannot be removed ends by its ttl: that is no error.
+func (k *Lock) Release(ctx context.Context) (err error) {
+	k.mutex.Lock()
+	held, again, read, why := k.held(), k.released, k.context, k.why
+	k.released = true
+	k.mutex.Unlock()
+	if again {
+		return nil
+	}
+	close(k.over)
+	defer k.table.caller.begin(&ctx, "Release", k.table.name).end(&err)
+	removed := false
+	if err := k.within(ctx, callMax, func(l *limit) (err error) {
+		removed, err = k.remove(l, read)
+		return err
+	}); err != nil {
+		k.table.caller.print("a lock in table %s may be left, and ends within %v: %v", k.table.name, k.ttl, err)
+		removed = true
+	}
+	switch {
+	case held && removed:
+		return nil
+	case held:
+		why = lockGone
+	case why == "":
+		why = "the program did not run in time to renew it"
+	}
+	k.lose()
+	return &Error{kind: ErrLockLost, why: fmt.Sprintf("the lock with a ttl of %v was lost before its release, and somebody else may have held it: %s", k.ttl, why)}
+}
+
+func (k *Lock) remove(l *limit, read []byte) (bool, error) {
+	for try := 1; ; try++ {
+		if _, was, err := k.table.remove(l, k.key, read); was || err != nil || try == releases {
+			return was, err
+		}
+		there, err := k.table.read(l, k.key)
+		if err != nil || !k.isMine(there) {
+			return false, err
+		}
+		read = there.context
+	}
+}

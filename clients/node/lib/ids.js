@@ -1,0 +1,47 @@
+// The ids by which nodes know a write again, and what a serial table tells of one.
+
+const api = require('./api.js')
+const { AshlarError, OutcomeUnknown } = require('./errors.js')
+const { check } = require('./options.js')
+const { crypto } = require('./system.js')
+
+/** It begins with the time, by which a serial table knows whether it can still remember the write. */
+function newId() {
+  const id = crypto.randomBytes(16)
+  id.writeUIntBE(Date.now(), 0, 6)
+  return id
+}
+
+/**
+ * What finds out whether the write with this id was made.
+ * @param {import('./caller.js').Caller} caller
+ * @param {string} table
+ * @param {Buffer} key
+ * @param {Buffer} id
+ * @returns {import('./errors.js').Settle}
+ */
+function settler(caller, table, key, id) {
+  return async function settle(options) {
+    check(options, 'settle')
+    try {
+      const { good } = await caller.within(options, limit => caller.call({
+        call: 'settle',
+        table,
+        key,
+        size: 128 + key.length,
+        fields: (writer, request) => {
+          writer.bytes(api.SettleRequest.table, Buffer.from(table))
+          writer.bytes(api.SettleRequest.key, key)
+          writer.bytes(api.SettleRequest.request_id, id)
+          request(api.SettleRequest.options)
+        }
+      }, limit))
+      return Boolean(good[api.SettleResponse.stored])
+    } catch (why) {
+      if (!(why instanceof AshlarError)) throw why
+      throw new OutcomeUnknown(`the write may be there, and cannot be settled: ${why.message}`, why.code, why.tries, settle)
+    }
+  }
+}
+
+module.exports = { newId, settler }

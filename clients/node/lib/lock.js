@@ -1,0 +1,183 @@
+// Locks in a serial table: a value with a time to live, which its holder renews and removes.
+//
+// The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is.
+
+const api = require('./api.js')
+const { Entry, inside } = require('./entry.js')
+const { AshlarError, CODES, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
+const { pause } = require('./failure.js')
+const { log } = require('./log.js')
+const { crypto } = require('./system.js')
+
+const FIRST_PAUSE_MS = 20 // at most, between two looks at a lock that somebody holds; then twice as long
+const PAUSE_MOST_MS = 500
+const TIMER_MOST_MS = 2 ** 31 - 1 // a longer one runs at once
+const RELEASES = 3 // tries while renewals that were under way arrive
+const GONE = 'it was removed, or has expired at the nodes'
+
+/** @typedef {import('./limit.js').Limit} Limit */
+/** @typedef {import('./requests.js').Requests} Requests */
+/** @typedef {{ ttl?: number, ttlMs?: number, waitMs?: number, timeout?: number, signal?: AbortSignal }} LockOptions */
+
+class Lock {
+  #requests
+  #key
+  #ttl
+  #timeout
+  /** Text and JSON, whatever values the table has. */
+  #holder = Buffer.from(`"${crypto.randomBytes(16).toString('hex')}"`)
+  /** @type {Buffer} */
+  #context = Buffer.alloc(0)
+  /** Counted from before the write was sent, so never later than at the nodes. */
+  #until = 0
+  /** The last renewal failed. */
+  #why = ''
+  #released = false
+  #lost = new AbortController()
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer
+  token = 0
+
+  /** @param {Requests} requests @param {Buffer} key @param {number} ttl seconds @param {number | undefined} timeout */
+  constructor(requests, key, ttl, timeout) {
+    this.#requests = requests
+    this.#key = key
+    this.#ttl = ttl
+    this.#timeout = timeout ?? requests.options.timeout ?? requests.caller.options.timeout
+  }
+
+  /** @param {Requests} requests @param {Buffer} key @param {LockOptions} options */
+  static async take(requests, key, { ttl, waitMs, timeout, signal }) {
+    if (!ttl) throw new Rejected('lock needs the option ttlMs, more than 0: so long after its holder has died the lock is free')
+    const lock = new Lock(requests, key, ttl, timeout)
+    const ms = waitMs ?? 2000 * ttl
+    const end = performance.now() + ms
+    for (let longest = FIRST_PAUSE_MS; ; longest = Math.min(2 * longest, PAUSE_MOST_MS)) {
+      /** @type {AshlarError | undefined} */
+      let failure
+      try {
+        if (await requests.limited({ timeout, signal }, limit => lock.#try(longest > FIRST_PAUSE_MS, limit))) return lock
+      } catch (why) {
+        if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
+        failure = why
+      }
+      const left = end - performance.now()
+      if (left <= 0) {
+        throw failure ? new Unavailable(`the lock was not taken within ${ms} ms: ${failure.message}`, failure.code, failure.tries)
+          : new KeyTaken(`somebody else holds the lock, after ${ms} ms of waiting: try later, or with a longer waitMs`, CODES.CONFLICT)
+      }
+      await requests.limited({ timeout: 60_000, signal }, limit => pause(limit, Math.min(Math.random() * longest, left)))
+    }
+  }
+
+  /** @param {boolean} looks first, which is cheaper where it is likely held @param {Limit} limit */
+  async #try(looks, limit) {
+    await this.#requests.onlySerial('lock', this.#key, undefined, limit)
+    const entry = looks ? await this.#read(limit) : this.#requests.nothing(this.#key)
+    if (entry.exists && !this.#isMine(entry)) return false
+    this.#until = await this.#claim(entry, limit)
+    if (!this.#until) return false
+    if (!this.held) throw new Unavailable(`the answer took longer than the ttl of ${this.#ttl} s`, CODES.TIMED_OUT)
+    this.token = Number(inside(entry).written)
+    this.#keep()
+    return true
+  }
+
+  get held() {
+    return !this.#released && performance.now() < this.#until
+  }
+
+  get signal() {
+    return this.#lost.signal
+  }
+
+  /** Another one each time: a renewal and the release may be under way at once. */
+  #mine() {
+    return new Entry(this.#requests.kind, this.#key, [{ [api.VersionValue.value]: this.#holder }], this.#context)
+  }
+
+  /** @param {Entry} entry */
+  #isMine(entry) {
+    return entry.exists && inside(entry).found[0].equals(this.#holder)
+  }
+
+  /** @param {Limit} limit */
+  #read(limit) {
+    return this.#requests.read(this.#key, undefined, limit)
+  }
+
+  /**
+   * Gives until when it is held; 0: the key has changed.
+   * @param {Entry} entry
+   * @param {Limit} limit
+   */
+  async #claim(entry, limit) {
+    const began = performance.now()
+    if (!await this.#requests.replaceIfUnchanged(entry, this.#holder, { ttl: this.#ttl }, limit, true)) return 0
+    this.#context = inside(entry).context
+    return began + this.#ttl * 1000
+  }
+
+  /** Renews it after a third of the ttl, or soon if that has failed. The timer keeps no program running. */
+  #keep() {
+    if (this.#released) return
+    if (!this.held) return this.#lose()
+    const left = this.#until - performance.now()
+    const due = Math.max(left - 2000 * this.#ttl / 3, this.#why ? Math.min(this.#ttl * 50, left, PAUSE_MOST_MS) : 0)
+    this.#timer = setTimeout(async () => {
+      if (this.held) {
+        const timeout = Math.min(this.#timeout, this.#until - performance.now())
+        await this.#requests.told('renew', () => this.#requests.limited({ timeout }, limit => this.#renew(limit)))
+          .catch(why => { this.#why = why.message })
+      }
+      this.#keep()
+    }, Math.min(due, TIMER_MOST_MS)).unref()
+  }
+
+  /** @param {Limit} limit */
+  async #renew(limit) {
+    const until = await this.#claim(this.#mine(), limit)
+    if (until) {
+      if (this.held) [this.#until, this.#why] = [until, ''] // who has seen it lost must not see it held again
+      return
+    }
+    const entry = await this.#read(limit)
+    if (this.#isMine(entry)) [this.#context, this.#why] = [inside(entry).context, 'the answer to a renewal was lost']
+    else [this.#until, this.#why] = [0, GONE]
+  }
+
+  #lose() {
+    this.#lost.abort(new LockLost(`the lock with a ttl of ${this.#ttl} s was lost before its release, and somebody else may have held it: ` +
+      (this.#why || 'the program did not run in time to renew it'), 0))
+  }
+
+  /** @param {Limit} limit */
+  async #remove(limit) {
+    for (let tries = 1, entry = this.#mine(); ; ++tries) {
+      if (await this.#requests.removeRead(this.#key, entry, undefined, limit)) return true
+      if (tries === RELEASES || !this.#isMine(entry = await this.#read(limit))) return false
+    }
+  }
+
+  async release() {
+    if (this.#released) return
+    const { held } = this
+    this.#released = true
+    clearTimeout(this.#timer)
+    const removed = await this.#requests.told('release', () => this.#requests.limited({ timeout: this.#timeout }, limit => this.#remove(limit)))
+      .catch(why => { // the program's work is done, and it could do nothing about this
+        if (!(why instanceof AshlarError)) throw why
+        log(`table ${this.#requests.name}`, `may have a lock left, which ends within ${this.#ttl} s: ${why.message}`)
+        return true
+      })
+    if (held && removed) return
+    if (held) this.#why = GONE
+    this.#lose()
+    throw this.signal.reason
+  }
+}
+
+// `await using lock = await table.lock(...)`, where the language has it.
+if (Symbol.asyncDispose) Object.defineProperty(Lock.prototype, Symbol.asyncDispose, { value: Lock.prototype.release })
+
+module.exports = { Lock }

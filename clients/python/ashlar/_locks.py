@@ -1,0 +1,221 @@
+"""Locks in a serial table: a value with a time to live, which its holder renews and removes.
+
+The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is.
+"""
+from __future__ import annotations
+
+import asyncio
+import os
+import random
+import threading
+from typing import Any, Awaitable, Callable, Generator, Optional
+
+from ._around import Run, RunTask
+from ._calls import Calls, whole_seconds
+from ._entry import VALUE, WRITTEN, Entry, Ttl, seconds_of
+from ._nodes import log
+from ._rules import Limits, Steps
+from ._values import Key, key_bytes
+from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
+
+PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds, at most, between the first and the last looks at a lock that somebody holds
+RELEASES = 3  # tries while renewals that were under way arrive
+
+
+class Lease:
+    """The rules of a lock, as steps."""
+
+    def __init__(self, calls: Calls[Any], key: Key, ttl: Ttl, timeout: Optional[float]) -> None:
+        self.calls, self.key, self.ttl, self.clock = calls, key_bytes(key), whole_seconds("ttl", ttl), calls.core.clock
+        self.timeout = calls._timeout if timeout is None else timeout
+        self.holder = b'"%s"' % os.urandom(16).hex().encode()  # text and JSON, whatever values the table has
+        self.context, self.token, self.released = b"", 0, False
+        self.until = 0.0  # counted from before the write was sent, so never later than at the nodes
+        self.why = ""  # the last renewal failed
+
+    @property
+    def held(self) -> bool:
+        return not self.released and self.clock() < self.until
+
+    def limits(self, most: float = float("inf")) -> Limits:
+        return self.calls.limits(max(min(self.timeout, most), 0.001), None)
+
+    def mine(self) -> Entry[Any]:
+        """Another one each time: a renewal and the release may be under way at once."""
+        return Entry(self.calls, self.key, [{VALUE: self.holder}], self.context)
+
+    def is_mine(self, entry: Entry[Any]) -> bool:
+        return entry.exists and entry._versions[0][VALUE] == self.holder
+
+    def claim(self, entry: Entry[Any], limits: Limits) -> Steps[float]:
+        """Gives until when it is held; 0: the key has changed."""
+        began = self.clock()
+        if not (yield from self.calls.replace_if_unchanged(entry, self.holder, self.ttl, limits, only_serial=True)):
+            return 0.0
+        self.context = entry._context
+        return began + self.ttl
+
+    def lock(self, wait: Optional[Ttl]) -> Steps[None]:
+        seconds = 2 * self.ttl if wait is None else seconds_of(wait)
+        if not seconds >= 0:
+            raise Rejected(f"wait is {wait}: give seconds, or 0 for one try")
+        end, pause, looks = self.clock() + seconds, PAUSE_MIN, False
+        while True:
+            failure: Optional[AshlarError] = None
+            try:
+                limits = self.calls.limits(self.timeout, None)
+                yield from self.calls.only_serial("lock", self.key, limits)
+                entry = (yield from self.calls.read(self.key, limits)) if looks else Entry(self.calls, self.key, [], b"")
+                if not entry.exists or self.is_mine(entry):
+                    self.until = yield from self.claim(entry, limits)
+                    if self.held:
+                        self.token = entry._versions[0][WRITTEN]
+                        return
+                    if self.until:
+                        failure = Unavailable(f"the answer took longer than the ttl of {self.ttl} s")
+            except (Unavailable, OutcomeUnknown) as why:
+                failure = why
+            left = end - self.clock()
+            if left <= 0 and failure:
+                raise Unavailable(f"the lock was not taken within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries)
+            if left <= 0:
+                raise KeyTaken(f"somebody else holds the lock, after {seconds:g} s of waiting: try later, or with a longer wait", CONFLICT)
+            yield min(random.uniform(0, pause), left)
+            pause, looks = min(2 * pause, PAUSE_MAX), True
+
+    def due(self) -> float:
+        """Seconds until the next renewal: after a third of the ttl, or soon if one has failed."""
+        left = self.until - self.clock()
+        return max(left - 2 * self.ttl / 3, min(self.ttl / 20, left, PAUSE_MAX) if self.why else 0.0, 0.0)
+
+    def renew(self) -> Steps[None]:
+        try:
+            until = yield from self.claim(self.mine(), self.limits(self.until - self.clock()))
+            if not until:
+                entry = yield from self.calls.read(self.key, self.limits(self.until - self.clock()))
+                if self.is_mine(entry):  # by a renewal whose answer was lost
+                    self.context, self.why = entry._context, "the answer to a renewal was lost"
+                else:
+                    self.until, self.why = 0.0, "it was removed, or has expired at the nodes"
+            elif self.held:  # who has seen it lost must not see it held again
+                self.until, self.why = until, ""
+        except AshlarError as why:
+            self.why = str(why)
+
+    def release(self) -> Steps[None]:
+        if self.released:
+            return
+        held, self.released, removed = self.held, True, False
+        try:
+            entry, limits = self.mine(), self.limits()
+            for _ in range(RELEASES):
+                removed = yield from self.calls.remove_read(entry, limits)
+                if removed or not self.is_mine(entry := (yield from self.calls.read(self.key, limits))):
+                    break
+        except AshlarError as why:  # the program's work is done, and it could do nothing about this
+            log.warning("a lock in table %s may be left, and ends within %d s: %s", self.calls.table, self.ttl, why)
+            removed = True
+        if not (held and removed):
+            why_not = "it was removed, or has expired at the nodes" if held else self.why or "the program did not run in time to renew it"
+            raise LockLost(f"the lock with a ttl of {self.ttl} s was lost before its release, and somebody else may have held it: {why_not}")
+
+
+class Lock:
+    """A lock that is held. A thread renews it until release(), which the end of a `with` block calls.
+
+    token  is higher than that of every earlier holder: let what the lock protects refuse lower ones
+    lost   is set when the lock has ended without a release
+    """
+
+    def __init__(self, lease: Lease, run: Run) -> None:
+        self._lease, self._run, self._over = lease, run, threading.Event()
+        self.token, self.lost = lease.token, threading.Event()
+        threading.Thread(target=self._keep, name="ashlar-lock", daemon=True).start()
+
+    @property
+    def held(self) -> bool:
+        """False from the moment in which somebody else could have it."""
+        return self._lease.held
+
+    def _keep(self) -> None:
+        try:
+            while not self._over.wait(self._lease.due()) and self.held:
+                self._run(self._lease.renew())
+        finally:
+            if not self._over.is_set():
+                self.lost.set()
+
+    def release(self) -> None:
+        """Raises LockLost if it was not held all the time."""
+        self._over.set()
+        try:
+            self._run(self._lease.release())
+        except LockLost:
+            self.lost.set()
+            raise
+
+    def __enter__(self) -> Lock:
+        return self
+
+    def __exit__(self, kind: object, *why: object) -> None:
+        try:
+            self.release()
+        except LockLost:
+            if kind is None:  # else the program's own error says more
+                raise
+
+
+class TaskLock:
+    """As ashlar.Lock, for asyncio: a task renews it, and `lost` is an asyncio.Event."""
+
+    def __init__(self, lease: Lease, run: RunTask) -> None:
+        self._lease, self._run, self._over = lease, run, asyncio.Event()
+        self.token, self.lost = lease.token, asyncio.Event()
+        self._keeper = asyncio.ensure_future(self._keep())
+
+    @property
+    def held(self) -> bool:
+        """False from the moment in which somebody else could have it."""
+        return self._lease.held
+
+    async def _keep(self) -> None:
+        try:
+            while True:
+                await asyncio.sleep(self._lease.due())
+                if not self.held:
+                    return
+                await self._run(self._lease.renew())
+        finally:
+            if not self._over.is_set():
+                self.lost.set()
+
+    async def release(self) -> None:
+        """Raises LockLost if it was not held all the time."""
+        self._over.set()
+        self._keeper.cancel()
+        try:
+            await self._run(self._lease.release())
+        except LockLost:
+            self.lost.set()
+            raise
+
+
+class Locking:
+    """What lock() gives with asyncio: for `async with`, or for `await`."""
+
+    def __init__(self, take: Callable[[], Awaitable[TaskLock]]) -> None:
+        self._take = take
+
+    def __await__(self) -> Generator[Any, None, TaskLock]:
+        return self._take().__await__()
+
+    async def __aenter__(self) -> TaskLock:
+        self._lock = await self._take()
+        return self._lock
+
+    async def __aexit__(self, kind: object, *why: object) -> None:
+        try:
+            await self._lock.release()
+        except LockLost:
+            if kind is None:  # else the program's own error says more
+                raise

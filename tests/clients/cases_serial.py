@@ -1,0 +1,221 @@
+"""Serial tables: one winner, no change lost or doubled, and outcomes that are settled."""
+from __future__ import annotations
+
+import random
+import time
+from typing import Any
+
+import contract
+import scripted_node
+from scripted_node import Arrival, answer, cut, error, hang, in_turn, value
+from scripted_serial import Serial, forgotten
+from trial import Trial, case, expect
+
+
+def ids(arrivals: list[Arrival]) -> list[bytes]:
+    return [one.request["options"]["request_id"] for one in arrivals]
+
+
+def repeated(arrivals: list[Arrival]) -> list[bool]:
+    return [bool(one.request["options"].get("repeated")) for one in arrivals]
+
+
+@case()
+def request_ids_begin_with_the_time(t: Trial) -> None:
+    """In every table."""
+    began = int(time.time() * 1000)
+    t.ask("get", key="a")
+    t.ask("save_if_unchanged", key="a", value="tea")
+    t.ask("put", key="a", value="tea")
+    t.ask("put_many", items=[["a", "tea"]])
+    t.ask("remove", key="a")
+    made = ids([one for call in ("put_if", "put", "multi_put", "remove") for one in t.calls(call)])
+    expect(all(began <= int.from_bytes(one[:6], "big") <= time.time() * 1000 for one in made), f"the ids are {[one.hex() for one in made]}")
+    expect(len({one[6:] for one in made}) == 4, "what follows the time is not drawn")
+
+
+@case(nodes=2, values="text")
+def create_has_one_winner(t: Trial) -> None:
+    table = Serial(t.nodes)
+    told = t.ask("many", calls=[{"do": "create", "key": "12A", "value": str(at)} for at in range(20)])
+    winners = [str(at).encode() for at, one in enumerate(told) if "ok" in one]
+    expect(winners == [table.values[b"12A"].data], f"{winners} have won")
+    expect([(one["error"], one["code"]) for one in told if "ok" not in one] == [("key_taken", 9)] * 19, f"the others heard {told}")
+    for one in t.calls("put_if"):
+        expect(one.request["only_serial"] and not one.request["expected"], f"it sent {one.request}")
+        expect(not {"consistency", "sync"} & set(one.request["options"]), "it sent a level that nobody has asked for")
+    t.ask("save", key="12A", value="sold")
+    expect(table.values[b"12A"].data == b"sold", "the entry of a create cannot be saved")
+
+
+@case()
+def create_needs_a_serial_table(t: Trial) -> None:
+    """An older node would take it, and let two win."""
+    for said in (t.ask("create", key="a", value="tea", fails="rejected"), t.ask("lock", key="a", ttl_s=30, fails="rejected")):
+        expect("--resolver serial" in said["detail"], f"the error does not say what helps: {said}")
+    expect(not t.calls("put_if") and not t.calls("put"), "something was written")
+
+
+@case(nodes=2)
+def repeat_is_answered_as_the_first_try(t: Trial) -> None:
+    """Both answers stand: that it was stored, and that it was not."""
+    table = Serial(t.nodes)
+    table.fates(put_if=[table.made_and_cut, table.serves] * 2)
+    t.ask("create", key="a", value="tea")
+    t.ask("create", key="a", value="milk", fails="key_taken")
+    sent = t.calls("put_if")
+    expect(repeated(sent) == [False, True] * 2, f"which tries say that they are repeats: {repeated(sent)}")
+    expect(ids(sent)[::2] == ids(sent)[1::2], "a repeat has another id")
+
+
+@case()
+def try_that_wrote_nothing_is_no_repeat(t: Trial) -> None:
+    """The next one has an id of its own time: a busy key forgets older ones. Once a try may have written, the id stays."""
+    table = Serial(t.nodes)
+    table.fates(put_if=[error("OVERLOADED", after_ms=20), cut, error("UNAVAILABLE"), table.serves])
+    t.ask("create", key="a", value="tea")
+    sent = t.calls("put_if")
+    expect(repeated(sent) == [False, False, True, True], f"which tries say that they are repeats: {repeated(sent)}")
+    expect(ids(sent)[0] != ids(sent)[1] and len(set(ids(sent)[1:])) == 1, f"the ids are {[one.hex() for one in ids(sent)]}")
+
+
+@case(values="text")
+def update_that_is_overtaken_reads_again(t: Trial) -> None:
+    """Also where nothing was."""
+    table = Serial(t.nodes)
+    table.fates(put=[table.overtaken, table.serves], put_if=[table.overtaken, table.overtaken, table.serves])
+    t.ask("update", key="a", add="!")
+    expect(table.values[b"a"].data == b"xx!", f"the value is {table.values[b'a'].data!r}")
+
+
+@case(values="text")
+def update_that_is_always_overtaken(t: Trial) -> None:
+    """It pauses, and gives up in words. On a busy machine its time may be over in the middle of a try."""
+    table = Serial(t.nodes)
+    table.fates(put_if=[table.overtaken])
+    for _ in range(8):
+        before = len(t.calls("put_if"))
+        said = t.told({"do": "update", "key": "a", "add": "!", "timeout_ms": 1500})
+        expect(len(t.calls("put_if")) - before < 60, f"{len(t.calls('put_if')) - before} tries in 1.5 s")
+        expect(said.get("error") in ("unavailable", "outcome_unknown"), f"it said {said}")
+        if (said["error"], said["code"]) == ("unavailable", contract.CONSTANTS["ERROR_CONFLICT"]):
+            return
+    expect(False, f"it never says that others were faster: {said}")
+
+
+@case(nodes=3, values="text")
+def updates_count_once(t: Trial) -> None:
+    """Whatever becomes of requests and answers."""
+    table, chance = Serial(t.nodes), random.Random(41)
+    table.fates(put_if=[*chance.choices([table.serves, table.made_and_cut, cut, error("UNAVAILABLE")], [5, 2, 1, 1], k=60), table.serves])
+    marks = [chr(ord("A") + at) for at in range(20)]
+    told = t.ask("many", calls=[{"do": "update", "key": "a", "add": mark} for mark in marks])
+    expect(all("ok" in one for one in told), f"some failed: {[one for one in told if 'ok' not in one]}")
+    expect(sorted(table.values[b"a"].data.decode()) == marks, f"the value is {table.values[b'a'].data!r}")
+
+
+@case(values="text")
+def entry_that_is_out_of_date(t: Trial) -> None:
+    """Nothing is written, be it of a value or of nothing."""
+    table = Serial(t.nodes)
+    for key in (b"was nothing", b"was tea"):
+        table.store(b"was tea", b"tea")
+        t.ask("get", key=key.decode())
+        table.store(key, b"milk")
+        expect(t.ask("save", key=key.decode(), value="mine", fails="rejected")["code"] == 9, "another code than CONFLICT")
+        expect(t.ask("save_if_unchanged", key=key.decode()) is False, "it says that it has saved")
+        expect(t.ask("remove", key=key.decode(), entry=True) is False, "it says that it has removed")
+        expect(table.values[key].data == b"milk", "what another client wrote is gone")
+
+
+@case(nodes=2)
+def conflict_after_a_lost_remove(t: Trial) -> None:
+    """The failure tells of its own try alone."""
+    table = Serial(t.nodes)
+    for first, made in ((table.made_and_cut, True), (cut, False)):
+        t.ask("create", key=str(made), value="tea")
+        table.fates(remove=[first, error("CONFLICT")])
+        expect(t.ask("remove", key=str(made), entry=True) is made, f"the first try has removed it: {made}")
+
+
+@case()
+def refused_id_does_not_shorten_a_life(t: Trial) -> None:
+    """A node says INVALID_REQUEST for an end that has passed, and for an id from a clock that is behind."""
+    t.nodes[0].does(get=[answer(serial=True, values=[value("tea", expires_us=int(time.time() + 3600) * 10**6)])],
+                    put_if=[error("INVALID_REQUEST"), answer()])
+    t.ask("update", key="a", add="!")
+    expect(t.calls("put_if")[-1].request["ttl_s"] > 3000, f"it sent {t.calls('put_if')[-1].request}")
+
+
+@case(nodes=2)
+def put_in_a_serial_table_has_no_condition(t: Trial) -> None:
+    """A context would be one. It needs no read, and is repeated all the same."""
+    table = Serial(t.nodes)
+    table.store(b"a", b"tea")
+    table.fates(put=[table.overtaken, table.made_and_cut, table.serves], remove=[table.made_and_cut, table.serves], multi_put=[cut, answer()])
+    t.ask("put", key="a", value="milk")
+    t.ask("put", key="a", value="water")
+    expect(table.values[b"a"].data == b"water", "another value is there")
+    expect([t.ask("remove", key="a"), t.ask("remove", key="a")] == [True, False], "remove does not say what was there")
+    t.ask("put_many", items=[["a", "1"], ["b", "2"]])
+    expect(repeated(t.calls("multi_put")) == [False, True], "the batch is not repeated, or does not say so")
+    expect(not any("context" in item for item in t.calls("multi_put")[0].request["items"]), "the batch has conditions")
+    expect(len(t.calls("get")) == 1 and not t.calls("multi_get"), "it reads though it knows the table")
+
+
+@case(nodes=2)
+def items_that_may_be_written_say_so(t: Trial) -> None:
+    """In their repeat, and in the error: that an item of a later try wrote nothing tells nothing of the first one."""
+    def item(code: str, landed: bool) -> Any:
+        return answer(items=[{"status": 2, "key": "a", "error_code": contract.CONSTANTS["ERROR_" + code], "detail": "scripted", "retry_safe": not landed,
+                              "may_have_landed": landed}])
+    table = Serial(t.nodes)
+    table.fates(multi_put=[item("TIMED_OUT", True), answer(), cut, item("NO_SPACE", False)])
+    t.ask("put_many", items=[["a", "1"]])
+    expect(repeated(t.calls("multi_put")) == [False, True], "the item is not repeated, or does not say so")
+    t.ask("put_many", items=[["a", "2"]], fails="outcome_unknown")
+
+
+@case(nodes=2, values="text")
+def unknown_outcome_is_settled(t: Trial) -> None:
+    table = Serial(t.nodes)
+    for first, made in ((table.made_and_cut, True), (cut, False)):
+        table.fates(put_if=[first, error("NO_SPACE")], settle=[forgotten, error("NO_SPACE"), table.serves])
+        t.ask("update", key=str(made), add="!", fails="outcome_unknown")
+        t.ask("settle", fails="outcome_unknown")
+        t.ask("settle", fails="outcome_unknown")
+        expect(t.ask("settle") is made, f"the write was made: {made}")
+    table.fates(put_if=[table.made_and_cut, forgotten])
+    t.ask("update", key="a", add="!", fails="outcome_unknown")
+    expect(table.values[b"a"].data == b"!", "an update whose outcome is unknown was made again")
+    t.nodes[0].does(get=[answer()], put=[forgotten])
+    t.nodes[1].does(get=[answer()], put=[forgotten])
+    t.ask("put", table="plain", key="a", value="tea", fails="outcome_unknown")
+    expect("serial" in t.ask("settle", fails="rejected")["detail"], "the error does not say where it works")
+
+
+@case()
+def write_that_was_given_up_is_settled(t: Trial) -> None:
+    table = Serial(t.nodes)
+    t.ask("get", key="a")
+    table.fates(put_if=[hang])
+    for wait in (300, 3000, 10_000):  # a busy machine may not have sent it by then
+        t.ask("create", key="a", value="tea", cancel_ms=wait, fails="cancelled")
+        if t.calls("put_if"):
+            break
+    expect(t.ask("settle") is False, "it says that the write was made")
+    expect(t.calls("settle")[0].request["request_id"] == ids(t.calls("put_if"))[-1], "it asks for another write")
+
+
+@case(nodes=3, datacentre="near")
+def leader_is_asked_first(t: Trial) -> None:
+    """However far away it is, and from the first call on. Then comes the next owner."""
+    addresses = [node.address for node in t.nodes]
+    for node in t.nodes:
+        node.ring = {**scripted_node.ring(addresses, centres=["far", "far", "near"]), "tables": [{"name": "seats", "serial": True}]}
+    t.ask("get", key="a")
+    t.nodes[0].does(get=[in_turn(answer(serial=True), error("CLOSED"))])
+    t.ask("get", table="seats", key="a")
+    t.ask("get", table="seats", key="a")
+    asked = [addresses.index(one.node.address) for one in t.calls("get")]
+    expect(asked == [2, 0, 0, 1], f"asked {asked}")

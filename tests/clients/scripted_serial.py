@@ -1,0 +1,90 @@
+"""A serial table for scripted nodes: one order for each key, whichever node is asked, and writes that are known again by their ids.
+
+    table = Serial(t.nodes)
+    table.fates(put_if=[table.made_and_cut, table.serves])     the answer to the 1st put_if at any node is lost
+
+Nothing expires: a case changes `values` itself.
+"""
+from __future__ import annotations
+
+import threading
+from typing import Any, NamedTuple
+
+from scripted_node import Arrival, Node, Step, answer, error, in_turn, value
+
+
+class Held(NamedTuple):
+    data: bytes
+    written: int
+
+    @property
+    def context(self) -> bytes:
+        return b"version %d" % self.written
+
+
+class Serial:
+    def __init__(self, nodes: list[Node]) -> None:
+        self.nodes, self.lock = nodes, threading.RLock()
+        self.values: dict[bytes, Held] = {}
+        self.answers: dict[tuple[bytes, bytes], Step] = {}  # by key and request id
+        self.made: set[tuple[bytes, bytes]] = set()
+        self.time = 1_900_000_000_000_000
+        usual: list[Step] = [self.serves]
+        self.fates(get=usual, put=usual, put_if=usual, remove=usual, settle=usual)
+
+    def fates(self, **script: list[Step]) -> None:
+        shared = {call: [in_turn(*steps)] for call, steps in script.items()}
+        for node in self.nodes:
+            node.does(**shared)
+
+    def store(self, key: bytes, data: bytes) -> Held:
+        with self.lock:
+            self.time += 1
+            self.values[key] = Held(data, self.time)
+            return self.values[key]
+
+    def apply(self, arrival: Arrival) -> Step:
+        asked = arrival.request
+        with self.lock:
+            there = self.values.get(asked["key"])
+            if arrival.call == "get":  # as the contract allows, the context of nothing has no bytes
+                return answer(serial=True, values=[value(there.data, written_us=there.written)] if there else [], context=there.context if there else b"")
+            write = asked["key"], asked.get("request_id") or asked["options"]["request_id"]
+            if arrival.call == "settle":
+                return answer(stored=write in self.made)
+            if write not in self.answers:
+                self.answers[write] = self.change(arrival.call, asked, there, write)
+            return self.answers[write]
+
+    def change(self, call: str, asked: dict[str, Any], there: Held | None, write: tuple[bytes, bytes]) -> Step:
+        expected = asked.get("expected") if call == "put_if" else asked.get("context") or None
+        if expected is not None and expected != (there.context if there else b""):
+            return answer(stored=False) if call == "put_if" else error("CONFLICT")
+        self.made.add(write)
+        if call == "remove":
+            return answer(found=self.values.pop(asked["key"], None) is not None)
+        new = self.store(asked["key"], asked["value"])
+        return answer(context=new.context, written_us=new.written) if call == "put_if" else answer(context=new.context)
+
+    # The steps.
+
+    def serves(self, arrival: Arrival) -> Any:
+        return self.apply(arrival)(arrival)
+
+    def made_and_cut(self, arrival: Arrival) -> bool:
+        self.apply(arrival)
+        return False
+
+    def made_and_forgotten(self, arrival: Arrival) -> Any:
+        self.apply(arrival)
+        return forgotten(arrival)
+
+    def overtaken(self, arrival: Arrival) -> Any:
+        """Another client has just put an x behind the value."""
+        key = arrival.request["key"]
+        with self.lock:
+            self.store(key, (self.values[key].data if key in self.values else b"") + b"x")
+        return self.serves(arrival)
+
+
+forgotten = error("INVALID_REQUEST", "the key has forgotten requests as old as this one", landed=True)
