@@ -1,5 +1,6 @@
 """Caches of Django and Flask in a table: what their calls promise, values that are too large, and a node that is killed."""
 
+import concurrent.futures
 import importlib.util
 import os
 import re
@@ -22,7 +23,8 @@ def setUpModule():
     cluster = Cluster(workspace, **QUICK).start()
     with cluster.operator(0) as operator:
         operator.create_table(admin.CreateTableRequest(name="cache"))
-    cluster.wait_table("cache")
+        operator.create_table(admin.CreateTableRequest(name="exact", resolver="serial"))
+    cluster.wait_table("exact")
     sys.path.append(PYTHON)
     import ashlar
     table = ashlar.connect(cluster.daemons[0].endpoint, timeout=30).table("cache")
@@ -84,6 +86,15 @@ class Framework:
         self.cache.set("cup", "milk")
         table.save(before)
         self.assertEqual(self.cache.get("cup"), "tea")
+
+    def test_in_a_serial_table_one_adds_and_every_increment_counts(self):
+        self.cache = self.opened(table="exact")
+        self.addCleanup(self.cache.clear)
+        with concurrent.futures.ThreadPoolExecutor(8) as threads:
+            self.assertEqual(sum(threads.map(lambda _: self.cache.add("hits", 0), range(8))), 1)
+            self.assertEqual(sorted(threads.map(lambda _: self.increase("hits", 1), range(40))), list(range(1, 41)))
+            list(threads.map(lambda at: self.cache.set("page", at), range(16)))
+        self.assertTrue(self.cache.delete("page"))
 
     def test_a_node_is_killed(self):
         rounds, failures, over = [], [], threading.Event()
@@ -170,6 +181,11 @@ class FlaskCache(Framework, unittest.TestCase):
         self.assertEqual(self.cache.get_many("pots", "cups"), [None, -2])
         self.cache.delete_many("pots", "cups")
         self.assertEqual(self.cache.get_dict("cups"), {"cups": None})
+
+    def test_in_a_serial_table_increments_of_nothing_count(self):
+        cache = self.opened(table="exact")
+        with concurrent.futures.ThreadPoolExecutor(8) as threads:
+            self.assertEqual(sorted(threads.map(cache.inc, ["new"] * 8)), list(range(1, 9)))
 
     def test_results_of_functions(self):
         asked = []

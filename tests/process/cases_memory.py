@@ -39,6 +39,12 @@ CASES = {
     "many": [do("put_many", items=[["a", "1"], ["b", "2"], ["a", "3"]]), do("get_many", keys=["b", "a", "c", "b"]), do("scan", prefix="a"),
              do("keys", prefix="b"), do("remove_many", keys=["a", "b", "c"]), do("get_many", keys=["a"]), do("scan", prefix="a"),
              do("put_many", items=[]), do("get_many", keys=[])],
+    "serial": [{**one, "table": "seats"} for one in (
+        GET, do("create", value="ann", ttl_s=100), do("create", value="bob"), GET, do("update", add="+"), do("save", value="x"), do("save_if_unchanged"),
+        do("remove", entry=True), GET, do("save", value="eve"), do("remove", entry=True), do("remove"), GET, do("put", value="tea"), do("save", value="x"),
+        do("put_many", items=[["a", "milk"]]), GET, do("remove"), do("update", add="new"), GET,
+        do("lock", "b", ttl_s=100), do("lock", "b", ttl_s=100, wait_ms=0), do("release"), do("lock", "b", ttl_s=100), do("remove", "b"), do("release"))],
+    "not serial": [do("create", value="ann"), do("lock", ttl_s=100), GET],
     "no such table": [do("get", table="none"), do("put", value="x", table="none"), do("get_many", keys=["a"], table="none"),
                       do("put_many", items=[["a", "x"]], table="none"), do("scan", prefix="", table="none"), do("remove", table="none"),
                       do("operate", table="none", type="counter", steps=[["increment", 1]])],
@@ -103,14 +109,18 @@ class Memory(unittest.TestCase):
         program = Program(command)
         self.addCleanup(program.stop)
         program.ask("connect", nodes=nodes, timeout_ms=30_000, **options)
-        for table, more in (("t", {}), ("hits", {"resolver": "crdt"}), ("latest", {"resolver": "last_write_wins"}), ("short", {"ttl_s": 1000})):
+        for table, more in (("t", {}), ("hits", {"resolver": "crdt"}), ("latest", {"resolver": "last_write_wins"}), ("short", {"ttl_s": 1000}),
+                            ("seats", {"resolver": "serial"})):
             program.ask("create_table", name=table, admin=self.node.admin_endpoint, **more)
         out = {}
         for case, commands in CASES.items():
             for at, one in enumerate(commands):
                 asked = named(one, "%s %s %s" % (name, case, options.get("merge")))
                 answer = program.told(asked)
-                out[case, at, one["do"], str(one)[:200]] = sorted(answer["ok"]) if one["do"] in ("scan", "keys") and "ok" in answer else timeless(answer)
+                if one["do"] == "lock" and "ok" in answer:
+                    answer = {"ok": answer["ok"] > 0}
+                unordered = one["do"] in ("scan", "keys") and "ok" in answer
+                out[case, at, one["do"], str(one)[:200]] = sorted(answer["ok"]) if unordered else timeless(answer)
         return out
 
 

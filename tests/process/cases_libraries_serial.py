@@ -1,0 +1,198 @@
+"""The client libraries on real nodes with serial tables: one winner, no change lost or doubled, and a lock around a file."""
+
+import concurrent.futures
+import os
+import pathlib
+import signal
+import socketserver
+import sys
+import threading
+
+import libraries
+from cases_libraries import programs
+from harness import PATIENCE_S, ROOT, wait_until
+
+# A program whose clock is off by so many seconds.
+WRONG_CLOCK = """
+import runpy, sys, time
+off, sys.path[0] = int(sys.argv[1]), sys.argv[2]
+time.time_ns = lambda right=time.time_ns: right() + off * 10**9
+time.time = lambda: time.time_ns() / 1e9
+runpy.run_path(sys.argv[2] + "/program.py")
+"""
+
+
+class FencedFile:
+    """A file with a number, which refuses whoever comes with a lower token than it has seen. `entered` is told of each who has read it."""
+
+    def __init__(self, path, entered):
+        self.path, self.entered, self.lock = pathlib.Path(path), entered, threading.Lock()
+        self.path.write_text("0")
+        self.highest, self.readers, self.writers = 0, [], []
+
+    def door(self, program):
+        """For the clients of one program; the command `fenced` of tests/clients/README.md has what they say."""
+        def visit(plug, *_):
+            with plug.makefile() as lines:
+                token = int(lines.readline())
+                with self.lock:
+                    self.highest, number = max(self.highest, token), self.path.read_text()
+                    self.readers.append(token)
+                    place = len(self.readers)
+                self.entered(place, program, token)
+                plug.sendall(number.encode() + b"\n")
+                number = lines.readline().strip()
+                with self.lock:
+                    taken = token == self.highest
+                    if taken:
+                        self.path.write_text(number)
+                        self.writers.append(token)
+                plug.sendall(b"ok\n" if taken else b"refused\n")
+        server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), visit)
+        server.daemon_threads = True
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        return server
+
+
+class WithSerialTable(libraries.EachLibrary):
+    tables = {"t": "--resolver serial", "plain": ""}
+
+    def leader(self, key):
+        name = self.cli.json("key", "explain", "-t", "t", key)[1]["replicas"][0]["name"]
+        return [daemon.name for daemon in self.cluster.daemons].index(name)
+
+    def all_at_once(self, work):
+        """What `work` gives for the connected program of each library, and its place among them."""
+        all_of_them = [self.connected(command) for _, command in programs()]
+        for program in all_of_them:
+            program.patience = 4 * PATIENCE_S
+        with concurrent.futures.ThreadPoolExecutor(len(all_of_them)) as threads:
+            return list(threads.map(work, all_of_them, range(len(all_of_them))))
+
+
+class Serial(WithSerialTable):
+    def test_of_many_who_want_a_seat_one_gets_it(self):
+        seats = ["seat-%d" % at for at in range(5)]
+        wishes = [(seat, at) for seat in seats for at in range(5)]
+        told = self.all_at_once(lambda program, place: program.ask("many", calls=[
+            {"do": "create", "key": seat, "value": "%d %d" % (place, at)} for seat, at in wishes]))
+        winners = [[seat, "%d %d" % (place, at)] for place, answers in enumerate(told) for (seat, at), one in zip(wishes, answers) if "ok" in one]
+        found = self.connected(next(programs())[1]).ask("get_many", keys=seats)
+        self.assertEqual(sorted(winners), [[seat, one["value"]] for seat, one in zip(seats, found)])
+        self.assertEqual({one.get("error") for answers in told for one in answers}, {None, "key_taken"})
+
+    def test_updates_count_once_while_the_leader_is_killed(self):
+        leader, made, unknown, killed = self.leader("stock"), [], [], threading.Event()
+
+        def work(program, place):
+            rounds, more = 0, 3
+            while more:
+                more, rounds = more - killed.is_set(), rounds + 1
+                marks = ["%d.%d.%d " % (place, rounds, at) for at in range(3)]
+                for mark, one in zip(marks, program.ask("many", calls=[{"do": "update", "key": "stock", "add": mark} for mark in marks])):
+                    if one.get("error") != "unavailable":
+                        self.assertIn(one.get("error"), (None, "outcome_unknown"), one)
+                        (made if "ok" in one else unknown).append(mark.strip())
+                if rounds == 3 and not place:
+                    self.cluster.kill(leader)
+                    killed.set()
+                elif rounds == 30:  # the value must stay below the size of an entry
+                    killed.wait(PATIENCE_S)
+        self.all_at_once(work)
+        there = self.connected(next(programs())[1]).ask("get", key="stock")["value"].split()
+        self.assertEqual(sorted(mark for mark in there if mark not in unknown), sorted(made))
+        self.assertEqual(len(there), len(set(there)))
+        self.assertGreater(len(made), len(unknown) + 10)
+
+    def test_a_write_while_no_majority_answers_is_settled(self):
+        def check(name, program):
+            key = "settled-" + name
+            program.ask("get", key=key)
+            others = [number for number in range(3) if number != self.leader(key)]
+            for number in others:
+                self.cluster.pause(number)
+            said = program.told({"do": "create", "key": key, "value": "tea", "timeout_ms": 2000})
+            self.cluster.heal()
+            self.assertIn(said.get("error"), ("outcome_unknown", "unavailable"), said)
+            made = said["error"] == "outcome_unknown" and program.ask("settle")
+            self.assertEqual(program.ask("get", key=key)["exists"], made)
+        self.each(check)
+
+    def test_what_is_refused_in_words(self):
+        def check(_name, program):
+            self.assertIn("--resolver serial", program.ask("create", table="plain", key="a", value="tea", fails="rejected")["detail"])
+            self.assertIn("quorum", program.ask("put", key="a", value="tea", consistency="one", fails="rejected")["detail"])
+            program.ask("put", key="a", value="tea", consistency="quorum")
+        self.each(check)
+
+    def test_a_lock_is_renewed_beyond_its_ttl(self):
+        def work(program, place):
+            key, other = "renewed-%d" % place, self.connected(program.command)
+            token = program.ask("lock", key=key, ttl_s=15)
+            other.ask("lock", key=key, ttl_s=15, wait_ms=17_000, fails="key_taken")
+            program.ask("release")
+            self.assertGreater(other.ask("lock", key=key, ttl_s=15, wait_ms=0), token)
+        self.all_at_once(work)
+
+    def test_tokens_rise_whatever_the_clocks_of_programs_show(self):
+        tokens = []
+        for off in (0, 7200, -7200, 0):
+            program = self.connected([sys.executable, "-c", WRONG_CLOCK, str(off), os.path.join(ROOT, "clients", "python", "tests")])
+            tokens.append(program.ask("lock", key="clocks", ttl_s=60))
+            program.ask("update", key="clocks-count", add="x", **({"ttl_s": 3600} if not tokens[1:] else {}))
+            program.ask("release")
+        self.assertEqual(tokens, sorted(set(tokens)))
+        self.assertEqual(program.ask("get", key="clocks-count")["value"], "xxxx")
+
+    def test_the_libraries_of_the_last_release(self):
+        """They write with a context, and hear when that is out of date: also that of nothing."""
+        def check(name, old):
+            key = "released-" + name
+            for there in ("first", "second"):
+                old.ask("get", key=key)
+                new.ask("put", key=key, value=there)
+                self.assertEqual(old.ask("save", key=key, value="lost", fails="rejected")["code"], 9)
+                self.assertFalse(old.ask("save_if_unchanged", key=key, value="lost"))
+            old.ask("update", key=key, add="!")
+            self.assertEqual(new.ask("get", key=key)["value"], "second!")
+            old.ask("put_many", items=[[key, "tea"]])
+            old.ask("put", key=key, value="milk")
+            self.assertEqual([old.ask("get", key=key)["value"], old.ask("remove", key=key)], ["milk", True])
+            new.ask("create", key=key, value="free again")
+        new = self.connected(next(programs())[1])
+        self.each(check, libraries.released_programs(self.workspace))
+
+
+class Fence(WithSerialTable):
+    def test_100_clients_take_a_lock_around_a_file_while_the_leader_is_killed_and_a_holder_is_paused(self):
+        leader, libraries_here, paused = self.leader("file"), len(list(programs())), []
+
+        def entered(place, program, token):
+            if place == 15:
+                self.cluster.kill(leader)
+            if place == 30:
+                paused.append(token)
+                program.process.send_signal(signal.SIGSTOP)
+                try:
+                    wait_until("the next holder", lambda: file.highest > token)
+                finally:
+                    program.process.send_signal(signal.SIGCONT)
+
+        def work(program, place):
+            """A client whose write is refused comes again."""
+            left, told = len(range(place, 100, libraries_here)), []
+            with file.door(program) as door:
+                while left:
+                    answers = program.ask("many", calls=[{"do": "fenced", "key": "file", "ttl_s": 3, "wait_ms": 3000 * PATIENCE_S,
+                                                          "port": door.server_address[1]}] * left)
+                    self.assertEqual([one for one in answers if "ok" not in one], [])
+                    told += [tuple(one["ok"]) for one in answers]
+                    left -= sum(one["ok"][0] == "ok" for one in answers)
+                door.shutdown()
+            return told
+        file = FencedFile(self.workspace.file("number"), entered)
+        told = sum(self.all_at_once(work), [])
+        self.assertEqual(file.path.read_text(), "100")
+        self.assertEqual(len(set(file.readers)), len(file.readers), "two holders had one token")
+        self.assertNotIn(paused[0], file.writers)
+        self.assertEqual({lost for verdict, lost in told if verdict == "refused"}, {True}, "who was overtaken hears that the lock was lost")

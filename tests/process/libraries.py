@@ -1,0 +1,63 @@
+"""What cases need that run each client library on a cluster: the test programs of tests/clients/README.md, today's and the last release's."""
+
+import shutil
+import subprocess
+import sys
+import unittest
+
+from cases_libraries import Program, programs
+from cluster import QUICK, Cluster
+from harness import ROOT, Cli, Workspace, clean_environment
+
+RELEASE = "6073c339"
+
+
+def released_programs(workspace):
+    """The same of the libraries of the last release, which the history has."""
+    archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/python", "clients/node", "clients/go"], capture_output=True, check=False)
+    if archive.returncode:
+        raise unittest.SkipTest("this clone has no commit %s: git fetch --unshallow brings it" % RELEASE)
+    subprocess.run(["tar", "-x", "-C", workspace.path], input=archive.stdout, check=True)
+    yield "python", [sys.executable, workspace.file("clients/python/tests/program.py")]
+    if shutil.which("node"):
+        yield "node", [workspace.file("clients/node/test/suite.js")]
+    if shutil.which("go"):
+        subprocess.run(["go", "build", "-o", workspace.file("go"), "./internal/suite"], cwd=workspace.file("clients/go"), check=True,
+                       env={"HOME": workspace.path, **clean_environment()})
+        yield "go", [workspace.file("go")]
+
+
+class EachLibrary(unittest.TestCase):
+    """Cases that share a cluster, and its tables."""
+
+    long = True  # begins before others (run.py)
+    nodes = 3
+    tables = {}  # the words of `ashlar table create` for each
+
+    @classmethod
+    def setUpClass(cls):
+        cls.workspace = Workspace()
+        cls.addClassCleanup(cls.workspace.close)
+        cls.cluster = Cluster(cls.workspace, cls.nodes, **QUICK).start()
+        cls.cli = Cli(cls.cluster.daemons[0])
+        for name, words in cls.tables.items():
+            done = cls.cli("table", "create", name, *words.split(), ASHLAR_TIMEOUT="30s")
+            assert done.returncode == 0, done.stderr
+            cls.cluster.wait_table(name)
+
+    def setUp(self):
+        self.cluster.heal()
+
+    def connected(self, command):
+        program = Program(command)
+        self.addCleanup(program.stop)
+        program.ask("connect", nodes=[daemon.endpoint for daemon in self.cluster.daemons], timeout_ms=30000, values="text")
+        return program
+
+    def each(self, check, which=None):
+        """Calls `check` with the name and the connected program of each library."""
+        for name, command in which or programs():
+            with self.subTest(name):
+                program = self.connected(command)
+                check(name.replace(" ", "-"), program)
+                program.end()
