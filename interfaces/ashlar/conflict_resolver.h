@@ -20,6 +20,9 @@
 
 namespace ashlar {
 
+/// A bit of Descriptor::capabilities: the resolver keeps the law of expiries below, so its tables take touches.
+inline constexpr std::uint64_t prefers_later_expiry = 1u << 9;
+
 /// One write as the coordinator orders it.
 struct Change {
     bool remove = false;
@@ -109,6 +112,11 @@ public:
 // Settling. While nothing may be forgotten, settle(join(a, b)) = join(settle(a), settle(b)), and readers see the
 // same before and after, so replicas may settle at different times. Once an entry has nothing but tombstones from
 // before keep.forget_before, settle() returns an empty one; an expired version is as old as its expiry.
+//
+// Expiries, of a resolver that says prefers_later_expiry. A touch makes no version: the kernel writes the entry again
+// with later expiries (kit::with_expiry), which must pass check(). Of two forms of one version, join() keeps that with
+// the later expiry, also where the other has expired and lost its value. What has replaced a version replaces all its
+// forms.
 //
 // Values. A resolver may refuse values that it can make nothing of, with invalid_request; nothing is stored then.
 //

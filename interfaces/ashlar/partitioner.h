@@ -18,6 +18,9 @@ namespace ashlar {
 /// A bit of Descriptor::capabilities: token() does not depend on the settings, and plan() takes what the current ring
 /// shows of them from there. So nodes with other settings work together, and the ring stays as it was first made.
 inline constexpr std::uint64_t plans_by_ring = 1u << 7;
+/// Another one: a key that sorts behind another, as unsigned bytes, never has a lower token. So a scan reads only the
+/// keys of its prefix or range, and tables need no groups.
+inline constexpr std::uint64_t keeps_key_order = 1u << 8;
 
 /// Measured weight of one claim of the current ring, in any unit as long as all use the same.
 struct ClaimLoad {

@@ -85,9 +85,13 @@ struct StoredVersion {
     View extra;
     View value;
 
-    /// Orders what two entries hold under one dot. Only expiry makes them differ, and an expired version is
-    /// the greater, so taking the greater is right; for bytes of a broken peer it is at least the same everywhere.
-    auto content() const { return std::tie(kind, wall, expires, request, extra, value); }
+    /// Orders what two entries hold under one dot, so that taking the greater is right. The later expiry comes first,
+    /// "never" being the latest: a touch outweighs the expiry that it came just in time for. Of equal ones a tombstone
+    /// is the greater. For bytes of a broken peer the choice is at least the same everywhere.
+    auto content() const {
+        const std::uint64_t end = static_cast<std::uint64_t>(expires.us) - 1;  // 0 becomes the highest
+        return std::tuple(end, kind, wall, request, extra, value);
+    }
 };
 
 /// Walks the versions of an entry without taking memory. ok() turns false for good at the first byte that is
@@ -287,6 +291,21 @@ inline Bytes write_entry(const EntryHead& head, const CausalContext& seen, std::
         write_version(out, context.index_of(version.dot.actor), version);
     }
     return bytes;
+}
+
+/// The entry in which the values that live at `now`, and would expire before `until`, expire then. Empty: it has no
+/// such value, or is no entry.
+inline Bytes with_expiry(View entry, WallTime now, WallTime until) {
+    std::optional<EntryParts> parts = open_entry(entry);
+    if (!parts) return {};
+    bool changed = false;
+    for (StoredVersion& version : parts->versions) {
+        if (version.kind != VersionKind::value || version.expires.us == 0) continue;
+        if (version.expires <= now || until <= version.expires) continue;
+        version.expires = until;
+        changed = true;
+    }
+    return changed ? write_entry(parts->head, parts->context, parts->versions) : Bytes();
 }
 
 /// The entry of one version that has seen nothing but itself: what a blind write sends. One allocation.

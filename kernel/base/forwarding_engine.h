@@ -39,6 +39,7 @@ public:
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
         return engine_.apply_update(write, seen);
     }
+    std::unique_ptr<Cursor> scan_now(const ScanRange& range) noexcept override { return engine_.scan_now(range); }
 
 protected:
     StorageEngine& engine_;

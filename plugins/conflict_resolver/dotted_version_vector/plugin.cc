@@ -19,4 +19,5 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "dotted_version_vector", "1.0.0",
               "Keeps concurrent writes as siblings, one dot each; a write replaces exactly what its context saw.",
-              ashlar::deterministic | ashlar::cluster_affecting, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::prefers_later_expiry,
+              settings, make)

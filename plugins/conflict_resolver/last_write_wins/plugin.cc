@@ -18,4 +18,5 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "last_write_wins", "1.0.0",
               "Keeps the version with the latest timestamp; other concurrent writes are lost.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::merges_blind_writes, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::merges_blind_writes | ashlar::prefers_later_expiry,
+              settings, make)

@@ -23,4 +23,5 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "vector_clock", "1.0.0",
               "Keeps concurrent writes as siblings by a vector clock per version, pruned past a threshold.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::per_key_counters, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::per_key_counters | ashlar::prefers_later_expiry,
+              settings, make)

@@ -33,4 +33,4 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "ordered", "1.0.0",
               "Keeps keys in order: scans follow key order, but load may be uneven.",
-              ashlar::deterministic | ashlar::cluster_affecting, settings, make)
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::keeps_key_order, settings, make)

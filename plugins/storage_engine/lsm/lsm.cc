@@ -129,6 +129,10 @@ std::shared_ptr<const Snapshot> Lsm::snapshot() noexcept {
     return make_snapshot(context_.joiner, context_.cache, std::move(moment));
 }
 
+std::unique_ptr<Cursor> Lsm::scan_now(const ScanRange& range) noexcept {
+    return scan_memory(context_.joiner, context_.cache, state_->moment(), range);
+}
+
 std::unique_ptr<Work> Lsm::maintain(std::uint64_t budget_bytes, WallTime now) noexcept {
     return maintenance_->next(budget_bytes, now);
 }

@@ -28,6 +28,7 @@ public:
     std::unique_ptr<Work> sync(SyncDepth depth) noexcept override;
     Result<Found> get(const EntryKey& key) noexcept override;
     std::shared_ptr<const Snapshot> snapshot() noexcept override;
+    std::unique_ptr<Cursor> scan_now(const ScanRange& range) noexcept override;
     std::unique_ptr<Work> maintain(std::uint64_t budget_bytes, WallTime now) noexcept override;
     std::unique_ptr<Work> checkpoint(const std::string& directory) noexcept override;
     bool files_are_immutable() const noexcept override { return true; }

@@ -30,6 +30,9 @@ Span Span::of(const ScanRange& range) {
 
 namespace {
 
+/// Of one run on the loop: more would hold up other requests for longer than a lane takes to read it.
+constexpr std::uint64_t loop_run_bytes_max = 64 * 1024;
+
 class MemtableRun final : public Run {
 public:
     MemtableRun(MemtablePtr memtable, Sequence as_of, RangeTombstonesPtr range_tombstones, const Span& span)
@@ -176,7 +179,9 @@ private:
     Result<void> load(const Table& table, std::size_t i) {
         BlockPlace place = table.index().place(i);
         pinned_ = cache_ != nullptr ? cache_->find(table.facts().number, place.offset) : nullptr;
-        if (pinned_ == nullptr) {
+        if (span_.reach != Reach::disk) {
+            if (auto done = take_from_memory(table, i); !done) return done;
+        } else if (pinned_ == nullptr) {
             if (auto done = bring(table, i); !done) return done.error();
             auto raw = table.unseal(i, View(extent_).substr(place.offset - extent_start_, place.bytes));
             if (!raw) return raw.error();
@@ -191,6 +196,16 @@ private:
         // The first block may begin before the start.
         while (item_ < items_.size() && before_start(items_.key(span_.reverse ? items_.size() - 1 - item_ : item_)))
             ++item_;
+        return {};
+    }
+    Result<void> take_from_memory(const Table& table, std::size_t i) {
+        if (bytes_ >= loop_run_bytes_max) return fail(Code::overloaded, "too long");
+        if (pinned_ != nullptr) return {};
+        auto block = table.read_block(i, span_.reach);
+        if (!block) return block.error();
+        if (*block == nullptr) return fail(Code::overloaded, "not in memory");
+        pinned_ = std::move(*block);
+        cache_->keep(table.facts().number, table.index().place(i).offset, pinned_);
         return {};
     }
     bool before_start(const EntryKey& key) const {

@@ -14,10 +14,11 @@ namespace ashlar::lsm {
 /// What to walk and which way.
 struct Span {
     bool reverse = false;
-    bool from_end = false;   ///< reverse only: from the last entry of all
-    OwnedKey start;          ///< forward: the first key that may come; reverse: the first that may not
-    Token stop = ~Token{0};  ///< the last token that may come
-    TableId table;           ///< {0}: every table
+    bool from_end = false;      ///< reverse only: from the last entry of all
+    OwnedKey start;             ///< forward: the first key that may come; reverse: the first that may not
+    Token stop = ~Token{0};     ///< the last token that may come
+    TableId table;              ///< {0}: every table
+    Reach reach = Reach::disk;  ///< memory: on the loop, which takes a few blocks and keeps them in the cache
 
     static Span of(const ScanRange& range);
     static Span everything() { return Span{}; }
@@ -53,7 +54,7 @@ inline constexpr Readahead rewrite_readahead{256 * 1024, 256 * 1024};
 
 std::unique_ptr<Run> run_of(MemtablePtr memtable, Sequence as_of, RangeTombstonesPtr range_tombstones,
                             const Span& span);
-/// `tables`: ascending and not overlapping. `cache`: looked at, never filled; nullptr for none.
+/// `tables`: ascending and not overlapping. `cache`: not filled by what reads the disk; nullptr for none.
 std::unique_ptr<Run> run_of(std::vector<TablePtr> tables, RangeTombstonesPtr range_tombstones, const Span& span,
                             Readahead readahead, BlockCache* cache);
 

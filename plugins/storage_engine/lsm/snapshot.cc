@@ -8,8 +8,9 @@ namespace {
 
 class MergeCursor final : public Cursor {
 public:
-    MergeCursor(std::shared_ptr<const Moment> moment, const ScanRange& range, const Joiner& joiner, BlockCache& cache)
-        : moment_(std::move(moment)), merge_(runs_of(*moment_, Span::of(range), &cache), range.reverse, joiner) {}
+    /// `moment`: of the runs; it tells the engine that somebody still reads them.
+    MergeCursor(std::shared_ptr<const Moment> moment, Merge merge)
+        : moment_(std::move(moment)), merge_(std::move(merge)) {}
 
     Result<bool> next() noexcept override { return merge_.next(); }
     EntryKey key() const noexcept override { return merge_.key(); }
@@ -31,7 +32,8 @@ public:
         return found;
     }
     Result<std::unique_ptr<Cursor>> scan(const ScanRange& range) const noexcept override {
-        return std::unique_ptr<Cursor>(std::make_unique<MergeCursor>(moment_, range, joiner_, cache_));
+        Merge merge(runs_of(*moment_, Span::of(range), &cache_), range.reverse, joiner_);
+        return std::unique_ptr<Cursor>(std::make_unique<MergeCursor>(moment_, std::move(merge)));
     }
 
 private:
@@ -45,6 +47,13 @@ private:
 std::shared_ptr<const Snapshot> make_snapshot(const Joiner& joiner, BlockCache& cache,
                                               std::shared_ptr<const Moment> moment) {
     return std::make_shared<MomentSnapshot>(joiner, cache, std::move(moment));
+}
+
+std::unique_ptr<Cursor> scan_memory(const Joiner& joiner, BlockCache& cache, const Moment& moment,
+                                    const ScanRange& range) {
+    Span span = Span::of(range);
+    span.reach = Reach::memory;
+    return std::make_unique<MergeCursor>(nullptr, Merge(runs_of(moment, span, &cache), range.reverse, joiner));
 }
 
 }  // namespace ashlar::lsm

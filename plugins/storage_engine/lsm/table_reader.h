@@ -57,6 +57,8 @@ public:
     const std::optional<TableSizes>& table_sizes() const { return table_sizes_; }
     std::uint64_t memory_bytes() const { return filter_.capacity() + index_.memory_bytes() + sizeof *this; }
 
+    /// Block i from the file, unpacked. nullptr: more than `reach` allows.
+    Result<BlockPtr> read_block(std::size_t i, Reach reach) const;
     /// Bytes of the data blocks from..to (both included), as they lie on the disk. Where several fail together nothing
     /// is marked: each has to be read alone to know which is bad.
     Result<void> read_sealed(std::size_t from, std::size_t to, Bytes& out) const;
@@ -86,8 +88,6 @@ public:
 
 private:
     Table(const TableFacts& facts, std::uint64_t directory) : facts_(facts), seed_{directory, facts.number} {}
-    /// What a look-up of one key needs of the file. nullptr: more than `reach` allows.
-    Result<BlockPtr> read_block(std::size_t i, Reach reach) const;
     Result<void> read_ends();
     Result<Bytes> read_part(BlockPlace place, const char* what) const;
     Result<Footer> read_footer() const;

@@ -67,6 +67,10 @@ std::shared_ptr<const Snapshot> MemoryEngine::snapshot() noexcept {
     return std::make_shared<TreeSnapshot>(content_.tree, sweep_.alive());
 }
 
+std::unique_ptr<Cursor> MemoryEngine::scan_now(const ScanRange& range) noexcept {
+    return std::make_unique<TreeCursor>(content_.tree, range);
+}
+
 std::unique_ptr<Work> MemoryEngine::maintain(std::uint64_t budget_bytes, WallTime now) noexcept {
     return sweep_.slice(budget_bytes, now);
 }
