@@ -96,6 +96,10 @@ limits:
   siblings_warn: 25
   # Number of siblings from which a key refuses writes without a context. (integer; 2 to 10000)
   siblings_refuse: 100
+  # Number of keys from which the status names a group of keys. (integer; 2 to 1000000000)
+  group_keys_warn: 100000
+  # Size from which the status names a group of keys. (bytes; 1 KiB to 1 TiB)
+  group_bytes_warn: 100 MiB
   # Largest number of items in a multi_get or multi_put. (integer; 1 to 1024)
   batch_items: 1024
   # Entries in a scan page: default and maximum. (integer; 1 to 100000)

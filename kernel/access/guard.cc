@@ -123,8 +123,7 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
             if (auto good = check_certificate(now, user); !good) return failure_of(good.error());
             work_out(user);
         }
-        const kit::Rights lacks =
-            user.by_table[position] & needs[static_cast<std::size_t>(request.call)] & kit::right::all;
+        const kit::Rights lacks = user.by_table[position] & needs_of(request) & kit::right::all;
         const auto what = [&] {
             const char* verb = lacks == kit::right::read    ? "read"
                                : lacks == kit::right::write ? "write to"

@@ -38,8 +38,7 @@ public:
     bool lets(const port::Request& request, std::size_t position) const {
         if (is_idle_) return true;
         const port::User* user = request.user;
-        return user != nullptr && user->known_in == generation_ &&
-               (user->by_table[position] & needs[static_cast<std::size_t>(request.call)]) == 0;
+        return user != nullptr && user->known_in == generation_ && (user->by_table[position] & needs_of(request)) == 0;
     }
     /// Nothing: it may go on.
     std::optional<port::Failure> judge(const Now& now, const port::Request& request, std::size_t position);
@@ -62,6 +61,9 @@ private:
     /// By port::Call. put_if tells what is stored.
     static constexpr kit::Rights needs[] = {reads, writes, writes, reads, reads, writes, reads, reads | writes, writes};
 
+    static kit::Rights needs_of(const port::Request& request) {
+        return request.item.touch.us != 0 ? reads | writes : needs[static_cast<std::size_t>(request.call)];
+    }
     Result<void> check_certificate(const Now& now, const port::User& user);
     void work_out(const port::User& user);
     /// `what` is asked only if it must be said.

@@ -214,9 +214,9 @@ private:
         const auto busiest = std::ranges::max_element(group_.nodes, {}, &CapacityNode::busy_milli);
         if (group_.nodes.size() < 2 || busiest->busy_milli <= full_milli) return false;
         if (!busiest->hot_key.empty())
-            return say(State::uneven,
-                       kit::text(busiest->name, " is ", busiest->busy_milli / 10, " % busy with one key, ",
-                                 busiest->hot_key, ": no other node would serve it better"));
+            return say(State::uneven, kit::text(busiest->name, " is ", busiest->busy_milli / 10, " % busy with one ",
+                                                busiest->is_group_hot ? "group of keys, " : "key, ", busiest->hot_key,
+                                                ": no other node would serve it better"));
         std::uint64_t others = 0;
         for (const CapacityNode& node : group_.nodes) others += node.busy_milli;
         others = (others - busiest->busy_milli) / (group_.nodes.size() - 1);

@@ -20,7 +20,8 @@ struct CapacityNode {
     std::uint32_t busy_milli = 0;  ///< 0: it does not say
     std::uint32_t load_milli = 0;  ///< x 1000: 500: its clients wait too long
     std::uint64_t data_bytes = 0;
-    std::string hot_key;  ///< "'cart:7' of table orders"; empty: none
+    std::string hot_key;        ///< "'cart:7' of table orders"; empty: none
+    bool is_group_hot = false;  ///< `hot_key` stands for a group of keys
     bool is_down = false;
     bool is_refused = false;  ///< it runs, with other plugins or protocols (member/compatibility.h)
     bool is_refilled = false;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "access/rights.h"
+#include "balance/group_notes.h"
 #include "balance/ring_plan.h"
 #include "kit/text.h"
 
@@ -109,6 +110,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         node.data_bytes = entry->data_bytes;
         node.is_refilled = entry->refilling_milli != 0;
         node.hot_key = hot_key_of(*entry);
+        const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);
+        node.is_group_hot = hot != agreed().tables.end() && is_group(entry->hot_key, *hot);
     }
     for (const wire::RosterEntry* entry : names_.waiting())
         if (datacentre.empty() || entry->datacentre == datacentre) out.waiting.push_back(entry->name);
@@ -118,6 +121,8 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
 std::vector<port::CapacityAdvice> CapacityWatch::advice(const port::CapacityRules& rules) const {
     std::vector<port::CapacityAdvice> out;
     for (const auto& [datacentre, watched] : watched_) out.push_back(advise(group(datacentre), watched.history, rules));
+    if (const std::string largest = group_notes(agreed(), members_.standings()).largest; !largest.empty())
+        for (port::CapacityAdvice& one : out) one.sentence += "; no number of nodes divides " + largest;
     return out;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "ashlar/version.h"
+#include "balance/group_notes.h"
 #include "host/cluster_health.h"
 #include "host/plugins/plugin_module.h"
 #include "kit/text.h"
@@ -241,6 +242,13 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
         out.verdict.about.emplace_back();
         out.verdict.health = std::max(out.verdict.health, Health::warning);
     }
+    const balance::GroupNotes groups = balance::group_notes(state.agreed, facts.standings);
+    if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
+    for (const auto* sentences : {&groups.large, &groups.hot})
+        for (const std::string& one : *sentences) {
+            out.verdict.warnings.push_back(one);
+            out.verdict.about.emplace_back();
+        }
     // A node that has just ended still counts as up.
     constexpr Duration lasting = seconds(30);
     if (facts.epoch.value != 0)
@@ -325,6 +333,7 @@ ClientInfo client_info(const NodeInfo& at) {
     out.ring = [at]() -> const Ring& { return at.node->ring(); };
     out.addresses = [at] { return reachable_addresses(at); };
     out.rights = [at](const port::User& user) { return user_facts(at.ledger.state().agreed, user); };
+    out.tables = [at] { return std::span<const port::Table>(at.node->tables()); };
     return out;
 }
 

@@ -66,6 +66,8 @@ bool well_formed(const wire::RosterEntry& entry) {
         if (text->size() > address_max) return false;
     for (const std::string* times : {&entry.clients.reads, &entry.clients.writes})
         if (times->size() > wire::client_times_max) return false;
+    for (const wire::LargeGroup& group : entry.large_groups)
+        if (group.name.size() > wire::group_name_bytes_max) return false;
     return entry.node != NodeId{} && !entry.background_at.empty() && entry.parts.size() <= parts_max &&
            entry.settings.size() <= parts_max && entry.accuses.size() <= accuses_max &&
            entry.heartbeat < heartbeat_end && entry.protocol_min <= entry.protocol_max &&

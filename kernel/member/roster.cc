@@ -24,6 +24,8 @@ std::size_t bytes_of(const wire::RosterEntry& entry) {
                         entry.link_at.size() + entry.background_at.size() + entry.parts.size() +
                         entry.hot_key.key.size() + entry.settings.size() + entry.http_at.size() +
                         entry.clients.reads.size() + entry.clients.writes.size();
+    constexpr std::size_t group_bytes = 23;
+    for (const wire::LargeGroup& group : entry.large_groups) texts += group_bytes + group.name.size();
     constexpr std::size_t kept_bytes = sizeof(NodeId) + 10;
     constexpr std::size_t format_bytes = 6;
     return 170 + texts + entry.formats.size() * format_bytes + entry.accuses.size() * sizeof(NodeId) +

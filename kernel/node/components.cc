@@ -64,7 +64,8 @@ Node::Components::Components(Parts given)
                     }),
       maintenance(engine, works, parts.limits, *parts.log, catalogue),
       joiner(parts.resolvers),
-      range_hashes(forest, engine, parts.summing != nullptr ? *parts.summing : joiner, works),
+      range_hashes(forest, engine, parts.summing != nullptr ? *parts.summing : joiner, works,
+                   {parts.limits.group_keys_warn, parts.limits.group_bytes_warn}),
       anti_entropy({forest, range_hashes, engine, joiner, works, members, catalogue, fence, entries, commits, hints,
                     missing, past_actors, parts.limits, *parts.log, *parts.meter},
                    parts.random->next() >> 1),
@@ -84,6 +85,7 @@ Node::Components::Components(Parts given)
       saved_trees(parts, forest, works, changes),
       scans(parts.meter->metric("ashlar_repair_scans_total", "Buckets of the hash trees that were scanned.")) {
     fence.connect(consensus);
+    catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);
     // Before there is a ring, its first table needs this one.
     if (changes.state().agreed.tables.empty())

@@ -40,6 +40,7 @@ using port::Limits;
 /// What the host provides. All of it must outlive the node.
 struct Parts {
     Partitioner* partitioner = nullptr;
+    std::uint64_t partitioner_capabilities = 0;
     Replicator* replicator = nullptr;       ///< of the configuration
     ring::Replicators::Loaded replicators;  ///< all that are loaded; none: only that one
     FailureDetector* detector = nullptr;

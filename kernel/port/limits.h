@@ -35,6 +35,9 @@ struct Limits {
     Duration convergence_target = seconds(60);   ///< how old the last proof that replicas are equal may become
     DayWindow repair_window;                     ///< when routine comparisons may begin
     std::uint32_t keys_per_bucket = 1000;        ///< of the hash trees, about
+    std::uint32_t keys_fetched_whole = 64;       ///< a token with more is repaired key by key
+    std::uint32_t group_keys_warn = 100'000;     ///< a group of keys with so many is named in the status,
+    std::uint64_t group_bytes_warn = 100 << 20;  ///< and so is one of this size
 };
 
 }  // namespace ashlar::port

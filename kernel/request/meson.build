@@ -8,7 +8,7 @@ kernel_sources += files(
   'coordinator/read.cc', 'coordinator/replies.cc', 'coordinator/replica_responses.cc', 'coordinator/request_errors.cc',
   'coordinator/scan_coordinator.cc', 'coordinator/scan_segment.cc', 'coordinator/write.cc', 'replica/local_replica.cc',
   'replica/replica_server.cc', 'scan/merged_cursor.cc', 'scan/page_token.cc', 'scan/range_read.cc',
-  'scan/scan_plan.cc', 'scan/scan_work.cc',
+  'scan/scan_plan.cc', 'scan/scan_work.cc', 'scan/key_window.cc', 'coordinator/touch.cc', 'versions/touch_gate.cc',
   'serial/key_changes.cc', 'serial/promises.cc', 'serial/serial_leader.cc', 'serial/serial_owner.cc',
   'serial/serial_round.cc', 'serial/serial_router.cc',
   'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',

@@ -16,18 +16,28 @@ void HotKeySearch::begin(std::uint32_t stride) {
     left_ = voting + counting;
 }
 
-void HotKeySearch::look(const EntryKey& key) {
+void HotKeySearch::name(View key, bool goes_on) {
+    candidate_.key.assign(key.substr(0, hot_key_bytes));
+    candidate_.cut = goes_on || key.size() > hot_key_bytes;
+}
+
+void HotKeySearch::look(const EntryKey& key, const Separators& separators) {
     // The generator of Knuth's MMIX.
     mixed_ = mixed_ * 6364136223846793005u + 1442695040888963407u;
     until_ = 1 + static_cast<std::uint32_t>((mixed_ >> 33) % (2 * stride_ - 1));
-    const std::uint64_t hash = kit::hash64(key.key, key.table.value);
+    const auto grouped = separators.find(key.table);
+    const Separator separator = grouped == separators.end() ? Separator() : grouped->second;
+    const View placing = placing_part(key.key, separator);
+    const std::uint64_t hash = kit::hash64(placing, key.table.value);
     const bool votes = left_ > counting;
     if (votes && votes_ == 0) {
         hash_ = hash;
         candidate_.table = key.table;
-        candidate_.key.assign(key.key.substr(0, hot_key_bytes));
-        candidate_.cut = key.key.size() > hot_key_bytes;
+        name(key.key, false);
     }
+    // A list of the group, or another one of its keys.
+    if (separator && hash == hash_ && (key.key == group_of(key.key, separator) || key.key != candidate_.key))
+        name(Bytes(placing) + *separator, true);
     if (hash == hash_)
         ++votes_;
     else if (votes)

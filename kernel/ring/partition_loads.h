@@ -5,6 +5,7 @@
 // partition has a quarter of all requests or more, the hottest key in it is looked for. Loop only.
 #pragma once
 
+#include <utility>
 #include <vector>
 
 #include "ashlar/ring.h"
@@ -26,6 +27,7 @@ public:
 
     /// From now on by the partitions of this ring.
     void follow(const Ring& ring);
+    void follow(Separators separators) { separators_ = std::move(separators); }
 
     void read(const EntryKey& key) {
         wire::PartitionLoad& load = of(key);
@@ -54,7 +56,7 @@ public:
 private:
     wire::PartitionLoad& of(const EntryKey& key) {
         const std::size_t at = shift_ != 0 ? static_cast<std::size_t>(key.token >> shift_) : search(key.token);
-        if (at == watched_) search_.see(key);
+        if (at == watched_) search_.see(key, separators_);
         return loads_[at];
     }
     std::size_t search(Token token) const;
@@ -71,6 +73,7 @@ private:
     std::uint64_t served_ = 0;
     std::size_t watched_ = nothing;  ///< the partition in which a key is looked for
     HotKeySearch search_;
+    Separators separators_;
     wire::HotKey hot_key_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "kit/serial_entry.h"
 #include "kit/text.h"
+#include "ring/key_groups.h"
 
 namespace ashlar::ring {
 
@@ -28,6 +29,10 @@ Result<void> check_table(const port::Table& table) {
     if (table.read.level == Level::any) {
         return fail(Code::invalid_request,
                     "level any is for writes: reads of the table need another default, such as one or quorum");
+    }
+    if (!table.group_by.empty() && !separator_of(table.group_by)) {
+        return fail(Code::invalid_request,
+                    kit::text("group-by is one byte, such as / or : or 0x00; this one has ", table.group_by.size()));
     }
     return {};
 }

@@ -52,11 +52,14 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
     by_id_.clear();
     // Preference lists are computed while clients wait, so tables with the same replication share them.
     std::vector<std::pair<std::vector<Replication>, std::size_t>> alike;
+    ring::Separators separators;
     for (std::size_t i = 0; i < tables_.size(); ++i) {
         const port::Table& table = tables_[i];
         ServedTable served;
         served.table = &table;
         served.position = i;
+        served.separator = ring::separator_of(table.group_by);
+        if (served.separator) separators[table.id] = *served.separator;
         if (const LoadedResolver* loaded = resolver(table.resolver)) served.resolver = *loaded;
         std::vector<Replication> replications = replications_of(table, topology_->move());
         const auto same =
@@ -73,6 +76,7 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
         served_.push_back(std::move(served));
         by_id_[table.id] = i;
     }
+    loads_.follow(std::move(separators));
 }
 
 Result<void> Catalogue::check_placed(const ledger::Agreed& state, const Replication& replication) const {
@@ -174,6 +178,13 @@ std::vector<std::pair<TableId, Token>> Catalogue::partitions(const StorageEngine
 ServedTable* Catalogue::find(TableId id) {
     auto at = by_id_.find(id);
     return at == by_id_.end() ? nullptr : &served_[at->second];
+}
+
+void Catalogue::count_list(EntryKey first) {
+    const ServedTable* table = find(first.table);
+    const View group = table == nullptr ? View() : ring::group_of(first.key, table->separator);
+    if (!group.empty()) first.key = group;
+    loads_.read(first);
 }
 
 const LoadedResolver* Catalogue::resolver(const std::string& name) const {

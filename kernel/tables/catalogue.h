@@ -15,6 +15,7 @@
 #include "base/token_ranges.h"
 #include "ledger/agreed.h"
 #include "port/request.h"
+#include "ring/key_groups.h"
 #include "ring/partition_loads.h"
 #include "ring/placement.h"
 #include "tables/deduplicating_resolver.h"
@@ -30,12 +31,14 @@ struct LoadedResolver {
     bool is_serial = false;  ///< a leader makes its entries (request/serial)
     bool stamps_decide() const { return (capabilities & merges_blind_writes) != 0; }
     bool has_operations() const { return (capabilities & applies_operations) != 0; }
+    bool takes_touches() const { return (capabilities & prefers_later_expiry) != 0; }
 };
 
 struct ServedTable {
     const port::Table* table = nullptr;
     std::size_t position = 0;  ///< among the tables of the agreed state
     LoadedResolver resolver;
+    ring::Separator separator;
     // Shared by all tables with the same replication.
     std::shared_ptr<ring::Placement> placement;
     std::shared_ptr<ReplicaOrders> orders;
@@ -78,6 +81,9 @@ public:
     /// suffice.
     bool stands_aside() const { return stands_aside_; }
     void stand_aside(bool aside) { stands_aside_ = aside; }
+    /// Whether the partitioner says keeps_key_order.
+    bool keeps_order() const { return keeps_order_; }
+    void keep_order(bool keeps) { keeps_order_ = keeps; }
     /// Who holds the token or will (Placement::holders): the owners in preference order, then those that its data moves
     /// to; empty: no such table.
     std::vector<NodeId> owners(TableId table, Token token);
@@ -121,6 +127,8 @@ public:
     /// What the partitions of the wanted ring cost this node as a replica.
     ring::PartitionLoads& loads() { return loads_; }
     const ring::PartitionLoads& loads() const { return loads_; }
+    /// This node has read a list that begins with this key: a request for its group.
+    void count_list(EntryKey first);
     NodeId self() const { return seat_.self; }
     const ring::Seat& seat() const { return seat_; }
 
@@ -139,6 +147,7 @@ private:
     bool stands_aside_ = false;
     SerialState serial_;
     WallTime wanted_purge_{0};
+    bool keeps_order_ = false;
     ring::PartitionLoads loads_;
 };
 

@@ -72,6 +72,10 @@ struct ScanRequest {
     std::uint32_t entries_max = 0;
     std::uint32_t bytes_max = 0;
     Duration left{0};
+    // Since protocol 11.
+    bool list = false;    ///< the keys of these tokens are in order, and few may be wanted
+    View stop = {};       ///< of a list: it ends at this key, in reverse below it; empty: with the tokens
+    bool digest = false;  ///< of a list: only the hash of the lines is wanted
 };
 struct ScanLine {
     Token token = 0;
@@ -85,6 +89,8 @@ struct ScanResponse {
     bool more = false;      ///< the bounds ended it, not the range
     bool complete = true;   ///< as ReadResponse::complete
     bool returned = false;  ///< as ReadResponse::returned
+    // Since protocol 11.
+    std::uint64_t digest = 0;  ///< given: in the place of the lines (request/scan/range_read.h)
 };
 /// What is known of a write that failed.
 enum class Landed : std::uint8_t {
@@ -231,6 +237,17 @@ struct HintAck {
 
 // ---- anti-entropy (background; kernel/repair) ----
 
+/// Some of the keys of one token: those whose kit::hash64 begins with one of these numbers of so many bits.
+struct KeySlices {
+    std::uint8_t bits = 0;              ///< 0: all keys
+    std::vector<std::uint32_t> slices;  ///< sorted
+};
+inline constexpr std::uint8_t slice_bits_max = 32;
+/// Slices that a message names, and that an answer has sums of.
+inline constexpr std::size_t slices_max = 16'384;
+/// The first in which keys of one token are compared.
+inline constexpr std::uint8_t protocol_of_slices = 11;
+
 /// What pieces of a table hold, as sums (repair/hash_tree/set_hash.h): how replicas find where they differ without
 /// showing what they hold. Entries are summed in the form they settle to as of (as_of, forget_before), so that replicas
 /// which expire and forget at different moments agree.
@@ -243,6 +260,10 @@ struct HashRequest {
     bool by_token = false;      ///< the sums of each token of the one piece, not of the pieces
     bool proof = false;         ///< answered only once all that was summed is synced
     std::vector<TokenRange> pieces;
+    // Since protocol 11.
+    /// Given: the one piece is one token, and the sums are those of the slices of so many bits in `within`.
+    std::uint8_t slice_bits = 0;
+    KeySlices within = {};
 };
 struct PieceSum {
     std::uint64_t low = 0, high = 0;
@@ -262,6 +283,8 @@ struct HashResponse {
     bool clear = false;         ///< it keeps no hint, for anybody, that could bring something older
     WallTime wall{0};           ///< its clock: no version it names from here on has an earlier one
     std::uint32_t load_milli = 0;
+    // Since protocol 11.
+    std::uint8_t slice_bits = 0;  ///< as it was asked; given: `tokens` has slices in the place of tokens
 };
 /// The entries of these pieces, in the engine's order, as far as one message goes.
 struct FetchRequest {
@@ -275,6 +298,7 @@ struct FetchRequest {
     Token after_token = 0;
     View after_key;
     std::uint32_t entries_max = 0;
+    KeySlices only = {};  ///< since protocol 11
 };
 struct FetchResponse {
     Ref ref;

@@ -93,6 +93,13 @@ void fields(Io& io, M& m, const ScanRequest*) {
     io.u32(m.entries_max);
     io.u32(m.bytes_max);
     io.span(m.left);
+    if (io.speaks(11)) {
+        io.flag(m.list);
+        io.bytes(m.stop);
+        io.flag(m.digest);
+    } else {
+        io.lacks(m.list, m.stop, m.digest);
+    }
 }
 template <class Io, class L>
 void lines_fields(Io& io, L& lines) {
@@ -110,6 +117,10 @@ void fields(Io& io, M& m, const ScanResponse*) {
     io.flag(m.more);
     io.flag(m.complete);
     io.flag(m.returned);
+    if (io.speaks(11))
+        io.number(m.digest);
+    else
+        io.lacks(m.digest);
 }
 template <class Io, class C>
 void consistency_fields(Io& io, C& consistency) {
@@ -249,6 +260,17 @@ void roster_fields(Io& io, E& e) {
         });
     } else {
         io.lacks(e.formats);
+    }
+    if (io.speaks(11)) {
+        io.list(e.large_groups, 5, large_groups_max, [](Io& one, auto& group) {
+            one.u32(group.table.value);
+            one.text(group.name);
+            one.flag(group.cut);
+            one.u32(group.keys);
+            one.number(group.bytes);
+        });
+    } else {
+        io.lacks(e.large_groups);
     }
 }
 template <class Io, class M>

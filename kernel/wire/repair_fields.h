@@ -17,6 +17,11 @@ void pieces_fields(Io& io, P& pieces) {
         one.word(piece.last);
     });
 }
+template <class Io, class S>
+void slices_fields(Io& io, S& keys) {
+    io.u8(keys.bits);
+    io.list(keys.slices, 1, slices_max, [](Io& one, auto& slice) { one.u32(slice); });
+}
 template <class Io, class M>
 void fields(Io& io, M& m, const HashRequest*) {
     io.number(m.ref.value);
@@ -27,6 +32,12 @@ void fields(Io& io, M& m, const HashRequest*) {
     io.flag(m.by_token);
     io.flag(m.proof);
     pieces_fields(io, m.pieces);
+    if (io.speaks(protocol_of_slices)) {
+        io.u8(m.slice_bits);
+        slices_fields(io, m.within);
+    } else {
+        io.lacks(m.slice_bits, m.within);
+    }
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const HashResponse*) {
@@ -47,6 +58,10 @@ void fields(Io& io, M& m, const HashResponse*) {
     io.flag(m.clear);
     io.moment(m.wall);
     io.u32(m.load_milli);
+    if (io.speaks(protocol_of_slices))
+        io.u8(m.slice_bits);
+    else
+        io.lacks(m.slice_bits);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const FetchRequest*) {
@@ -60,6 +75,10 @@ void fields(Io& io, M& m, const FetchRequest*) {
     io.word(m.after_token);
     io.bytes(m.after_key);
     io.u32(m.entries_max);
+    if (io.speaks(protocol_of_slices))
+        slices_fields(io, m.only);
+    else
+        io.lacks(m.only);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const FetchResponse*) {

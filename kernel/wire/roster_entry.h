@@ -35,6 +35,17 @@ struct HotKey {
     std::uint32_t share_milli = 0;  ///< x 1000: of the requests to its partition
     std::uint32_t load_milli = 0;   ///< x 1000: of the requests to the node, what the partition gets
 };
+/// A group of keys that has reached limits.group_keys_warn or group_bytes_warn, as a replica found it last.
+struct LargeGroup {
+    TableId table;
+    std::string name;  ///< with its separator
+    bool cut = false;  ///< the name goes on
+    std::uint32_t keys = 0;
+    std::uint64_t bytes = 0;
+    bool operator==(const LargeGroup&) const = default;
+};
+/// Most that an entry names, and most bytes of a name.
+inline constexpr std::size_t large_groups_max = 3, group_name_bytes_max = 128;
 /// Writes that a node keeps for one that is absent.
 struct KeptHints {
     NodeId node;
@@ -112,6 +123,8 @@ struct RosterEntry {
     std::vector<KeptHints> kept;  ///< those with most hints
     // Since protocol 9.
     std::vector<LoadedFormat> formats;  ///< of all its conflict resolvers; none: it does not say
+    // Since protocol 11.
+    std::vector<LargeGroup> large_groups;  ///< the largest
 };
 
 }  // namespace ashlar::wire

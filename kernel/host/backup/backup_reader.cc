@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "ashlar/conflict_resolver.h"
@@ -34,6 +35,7 @@
 #include "host/startup/setup.h"
 #include "kit/bytes.h"
 #include "node/entry_joiner.h"
+#include "ring/key_groups.h"
 
 namespace ashlar::host {
 namespace {
@@ -149,6 +151,13 @@ Result<std::unique_ptr<Cursor>> BackupReader::scan(OpenNode& node) const {
     return node.wanted.entries ? backup::read_entry_files(node.disk, "") : node.snapshot->scan(plan_.range);
 }
 
+/// The plan does not say how other tables are grouped, so any beginning of the key may have placed it.
+bool may_have_placed(const Partitioner& partitioner, const EntryKey& at) {
+    for (View part = at.key; !part.empty(); part.remove_suffix(1))
+        if (partitioner.token(part) == at.token) return true;
+    return false;
+}
+
 /// Scans only the token of this key. A backup does not say by which partitioner its keys have their tokens, but its
 /// entries show it. If none of those here gives such tokens, all entries are looked at.
 void BackupReader::look_for(View key) {
@@ -164,13 +173,18 @@ void BackupReader::look_for(View key) {
         for (int i = 0; cursor && i < shown_most; ++i) {
             if (auto more = (*cursor)->next(); !more || !*more) break;
             const EntryKey at = (*cursor)->key();
-            std::erase_if(left, [&at](const auto& one) { return one.get()->token(at.key) != at.token; });
+            std::erase_if(left, [&at](const auto& one) { return !may_have_placed(*one.get(), at); });
             ++shown;
         }
     }
     if (left.empty() || shown == 0) return;
-    const Token token = left.front().get()->token(key);
-    plan_.range.tokens = {token, token};
+    std::set<Token> tokens;
+    for (const auto& [table, resolver] : plan_.resolvers) {
+        const auto grouped = plan_.separators.find(table);
+        const auto separator = grouped == plan_.separators.end() ? ring::Separator() : grouped->second;
+        tokens.insert(ring::token_of(*left.front().get(), key, separator));
+    }
+    if (!tokens.empty()) plan_.range.tokens = {*tokens.begin(), *tokens.rbegin()};
 }
 
 bool BackupReader::write_key(const Cursor& cursor, const Reading& reading, FrameWriter& out) const {

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "kit/text.h"
+#include "ring/key_groups.h"
 
 namespace ashlar::host {
 namespace {
@@ -46,6 +47,13 @@ bool take(const std::vector<std::string>& words, ReadingPlan& out) {
         if (!parse(words[1], 10, table.value) || table.value == 0) return false;
         out.resolvers[table] = words[2];
         return true;
+    }
+    if (what == "group-by" && words.size() == 3) {
+        TableId table;
+        Bytes setting;
+        if (!parse(words[1], 10, table.value) || !parse_bytes(words[2], setting)) return false;
+        const ring::Separator separator = ring::separator_of(setting);
+        return separator && out.separators.emplace(table, *separator).second;
     }
     if (what == "node" && words.size() == 4) {
         out.nodes.push_back({words[1], words[2] == "entries", words[3], {}});

@@ -7,6 +7,7 @@
 //   after TOKEN TABLE KEY           hex, number, hex: only entries behind this key
 //   key KEY                         hex: only this one
 //   table ID RESOLVER
+//   group-by ID SEPARATOR           the table's setting in hex; only with `key`
 //   node ID FORM ENGINE             FORM: engine or entries
 //   file NAME OBJECT                of the node before it
 //   end
@@ -30,6 +31,7 @@ struct ReadingPlan {
         std::map<std::string, std::string> objects;  ///< by file name
     };
     std::map<TableId, std::string> resolvers;  ///< of the tables that are wanted
+    std::map<TableId, char> separators;        ///< of those with groups
     std::vector<Node> nodes;
     ScanRange range;
     std::optional<Bytes> key;

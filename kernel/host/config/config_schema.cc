@@ -121,7 +121,8 @@ struct MemberRows {
                        const char* formerly = nullptr) {
         const View section = name.substr(0, name.find('.'));
         const char* key = name.data() + section.size() + 1;
-        const SettingType type = std::is_same_v<T, Duration> ? duration : name.ends_with("_bytes") ? bytes : integer;
+        const bool is_size = name.find("_bytes") != View::npos;
+        const SettingType type = std::is_same_v<T, Duration> ? duration : is_size ? bytes : integer;
         using Number = std::conditional_t<std::is_same_v<T, Duration>, std::int64_t, T>;
         const auto fill = [=](const Config& from, Owner& out) {
             out.*at = T{static_cast<Number>(from.section(section).integer(key))};
@@ -138,6 +139,10 @@ struct MemberRows {
                "Number of siblings of a key that counts as a warning."),
         member("limits.siblings_refuse", &Limits::siblings_refuse, 2, 10'000,
                "Number of siblings from which a key refuses writes without a context."),
+        member("limits.group_keys_warn", &Limits::group_keys_warn, 2, 1'000'000'000,
+               "Number of keys from which the status names a group of keys."),
+        member("limits.group_bytes_warn", &Limits::group_bytes_warn, 1024, 1024 * 1024 * mib,
+               "Size from which the status names a group of keys."),
         member("limits.batch_items", &Limits::batch_items, 1, 1024,
                "Largest number of items in a multi_get or multi_put."),
         member("limits.page_entries", &Limits::page_entries, 1, 100'000,

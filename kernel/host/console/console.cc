@@ -10,6 +10,7 @@
 #include "host/console/change_json.h"
 #include "host/console/console_file.h"
 #include "host/console/key_json.h"
+#include "host/console/key_list.h"
 #include "host/console/request_guard.h"
 #include "host/console/rights_json.h"
 #include "kit/hash.h"
@@ -69,22 +70,6 @@ std::optional<json::object> parse_body(View body) {
     json::value parsed = json::parse(json::string_view(body.data(), body.size()), bad, {}, options);
     if (bad || !parsed.is_object()) return std::nullopt;
     return std::move(parsed.get_object());
-}
-
-std::optional<std::string> from_hex(View text) {
-    std::string out;
-    if (text.size() % 2 != 0) return std::nullopt;
-    const auto digit = [](char c) {
-        return c >= '0' && c <= '9'   ? c - '0'
-               : c >= 'a' && c <= 'f' ? c - 'a' + 10
-               : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                      : -1;
-    };
-    for (std::size_t i = 0; i < text.size(); i += 2) {
-        if (digit(text[i]) < 0 || digit(text[i + 1]) < 0) return std::nullopt;
-        out.push_back(static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1])));
-    }
-    return out;
 }
 
 }  // namespace
@@ -227,10 +212,20 @@ void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& 
     if (!asked) return answer(error_response(400, "the body is no JSON object of at most 4 levels"));
     if (node_calls_.under_way() >= calls_max)
         return answer(error_response(429, "the node looks up other things just now: ask again in a second"));
-    if (route != "key" && route != "change") return answer(error_response(404, "there is no such route"));
+    const bool lists = route == "list" || route == "remove";
+    if (route != "key" && route != "change" && !lists) return answer(error_response(404, "there is no such route"));
     const std::optional<port::User> user = ticket_of(request);
     if (!user) return answer(no_ticket());
     if (route == "key") return look_up_key(*user, *asked, answer);
+    if (lists) {
+        const auto told = [answer](const Result<json::object>& out) {
+            port::Failure failure;
+            if (!out) failure.error = out.error();
+            answer(out ? json_response(200, *out) : error_response(failure));
+        };
+        const Instant until = node_.clock.now().steady + call_time;
+        return (route == "list" ? list_keys : remove_listed)(node_calls_, *user, *asked, until, told);
+    }
     change_ring(*user, *asked, answer);
 }
 

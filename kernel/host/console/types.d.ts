@@ -161,6 +161,20 @@ interface Key {
   versions: Version[];
   replicas: Replica[];
 }
+/** One key of a list. */
+interface Listed {
+  key: string;
+  hex: string;
+  context: string;
+  values: number;
+  value: string;
+  value_bytes: number;
+}
+interface ListPage {
+  count: number;
+  entries: Listed[];
+  page?: string;
+}
 interface Past {
   step_s: number;
   have: number[];

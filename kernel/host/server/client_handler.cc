@@ -120,8 +120,9 @@ bool ClientHandler::take_hello(Connection& from, View payload, const ReplyTo& to
 bool ClientHandler::take_ring(Connection& from, View payload, const ReplyTo& to) {
     KnownRing known;
     if (parse_ring(to.format, payload, known) != ReadOutcome::fine) return false;
-    from.answer_now(
-        [&](Bytes& out) { encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, known, out); });
+    from.answer_now([&](Bytes& out) {
+        encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, info_.tables(), known, out);
+    });
     return true;
 }
 

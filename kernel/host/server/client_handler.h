@@ -21,6 +21,7 @@ struct ClientInfo {
     std::function<const Ring&()> ring;
     std::function<std::vector<std::string>()> addresses;
     std::function<UserFacts(const port::User&)> rights;
+    std::function<std::span<const port::Table>()> tables = [] { return std::span<const port::Table>(); };
 };
 
 class ClientHandler final : public FrameHandler {

@@ -21,7 +21,7 @@ constexpr std::size_t item_overhead = 256;
 constexpr std::size_t version_overhead = 64;
 
 void encode_either(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
-    if (to.format == WireFormat::binary && is_hot(reply.call))
+    if (to.format == WireFormat::binary && (is_hot(reply.call) || reply.call == port::Call::scan))
         encode_hot(to, reply, out);
     else
         encode_reply(to, reply, out);

@@ -95,6 +95,9 @@ std::vector<std::string> PluginSet::replicators() const {
 
 void PluginSet::fill(node::Parts& parts) const {
     parts.partitioner = partitioner_->get();
+    parts.partitioner_capabilities =
+        (*setup_.registry.find(PluginKind::partitioner, setup_.config.section("partitioner").text("use")))
+            ->capabilities;
     parts.replicator = replicators_.at(setup_.config.section("replicator").text("use")).get();
     for (const auto& [name, replicator] : replicators_)
         parts.replicators[name] = {replicator.get(), (*setup_.registry.find(PluginKind::replicator, name))->version,

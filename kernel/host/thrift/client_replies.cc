@@ -5,6 +5,7 @@
 #include "host/thrift/struct_codec.h"
 #include "kit/hash.h"
 #include "kit/text.h"
+#include "ring/key_groups.h"
 
 namespace ashlar::host {
 namespace {
@@ -196,7 +197,7 @@ void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out) {
 }
 
 void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, View partitioner,
-                 const KnownRing& known, Bytes& out) {
+                 std::span<const port::Table> tables, const KnownRing& known, Bytes& out) {
     thrift::Ashlar_ring_result outcome;
     outcome.__isset.success = true;
     thrift::RingResponse& answer = outcome.success;
@@ -219,6 +220,16 @@ void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::str
         thrift::RingClaim& claim = answer.claims.emplace_back();
         claim.first = kit::hex16(ring.claims[i].first);
         claim.owner = owner == nullptr ? -1 : static_cast<std::int32_t>(owner - ring.members.data());
+    }
+    answer.__isset.tables = true;
+    for (const port::Table& table : tables) {
+        const ring::Separator separator = ring::separator_of(table.group_by);
+        const bool is_serial = table.resolver == "serial";
+        if (!separator && !is_serial) continue;
+        thrift::RingTable& described = answer.tables.emplace_back();
+        described.name = table.name;
+        if (separator) described.__set_group_by(std::string(1, *separator));
+        if (is_serial) described.__set_serial(true);
     }
     write_message(to, message_reply, outcome, out);
 }

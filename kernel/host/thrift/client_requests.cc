@@ -37,6 +37,7 @@ void take_put(const From& from, port::Item& item) {
 void fill(const thrift::GetRequest& from, ParsedRequest& out) {
     out.node_request.item.key = from.key;
     out.node_request.item.without_values = from.__isset.without_values && from.without_values;
+    if (from.__isset.touch_s) out.options.touch_s = from.touch_s;
 }
 void fill(const thrift::ExistsRequest& from, ParsedRequest& out) {
     out.node_request.item.key = from.key;
@@ -100,6 +101,8 @@ void fill(const thrift::ScanRequest& from, ParsedRequest& out) {
     node_request.has_page = from.__isset.page;
     if (node_request.has_page) node_request.page = from.page;
     if (from.__isset.prefix) node_request.prefix = from.prefix;
+    if (from.__isset.from_key) node_request.from_key = from.from_key;
+    if (from.__isset.to_key) node_request.to_key = from.to_key;
     node_request.reverse = from.__isset.reverse && from.reverse;
     node_request.keys_only = from.__isset.keys_only && from.keys_only;
     if (from.limit < 0) out.verdict = fail(Code::invalid_request, "limit is negative");

@@ -72,6 +72,8 @@ void read_get(HotReader& in, port::Request& node_request, RequestOptions& option
         if (read_common(in, f, 3, node_request, options)) continue;
         if (f.is(4, boolean))
             node_request.item.without_values = in.boolean();
+        else if (f.is(5, i64) && node_request.call == port::Call::get)
+            options.touch_s = in.i64();
         else
             in.skip(f.type, 2);
     }
@@ -137,6 +139,17 @@ void write_values(HotWriter& out, std::span<const port::ReplyVersion> values) {
     }
 }
 
+void write_entries(HotWriter& out, std::span<const port::ReplyItem> entries) {
+    out.field(list, 2);
+    out.list(structure, entries.size());
+    for (const port::ReplyItem& entry : entries) {
+        out.bytes_field(1, entry.key);
+        write_values(out, entry.values);
+        out.bytes_field(3, entry.context);
+        out.stop();
+    }
+}
+
 void write_answer(HotWriter& out, const port::Reply& reply) {
     out.i32_field(1, 1);  // STATUS_OK
     switch (reply.call) {
@@ -150,6 +163,11 @@ void write_answer(HotWriter& out, const port::Reply& reply) {
         case port::Call::exists:
             out.boolean_field(2, reply.found);
             out.i32_field(3, static_cast<std::int32_t>(reply.item.values.size()));
+            write_achieved(out, 4, reply.item.achieved);
+            break;
+        case port::Call::scan:
+            write_entries(out, reply.items);
+            if (reply.has_page) out.bytes_field(3, reply.page);
             write_achieved(out, 4, reply.item.achieved);
             break;
         default:  // put and remove

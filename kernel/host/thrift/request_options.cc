@@ -53,6 +53,11 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     Duration time = timeout_ms != 0 ? milliseconds(timeout_ms) : rules.usual;
     if (time.us < 0) return bad("options.timeout_ms", timeout_ms, "it must not be negative");
     node_request.deadline = now + std::min(time, rules.longest);
+    if (options.touch_s != 0) {
+        if (options.touch_s < 0 || options.touch_s > ttl_max_s)
+            return bad("touch_s", options.touch_s, "it must be 0 (none) to 3200000000");
+        node_request.item.touch = seconds(options.touch_s);
+    }
     if (options.ttl_s) return apply_ttl(*options.ttl_s, node_request.item);
     return {};
 }

@@ -21,6 +21,7 @@ struct RequestOptions {
     std::optional<View> request_id;
     bool repeated = false;
     std::optional<std::int64_t> ttl_s;
+    std::int64_t touch_s = 0;
     bool strict = false;  ///< the earlier name of the next one, which could only say yes
     std::optional<bool> owners_only;
 };

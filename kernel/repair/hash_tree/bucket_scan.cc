@@ -43,7 +43,8 @@ Content content_of(View key, View settled, WallTime now) {
 }  // namespace
 
 Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const TokenRange& range,
-                                  const Joiner& joiner, const Keep& keep, std::size_t most) {
+                                  const Joiner& joiner, const Keep& keep, std::size_t most,
+                                  const TokenSize& large_from) {
     ScanRange wanted;
     wanted.tokens = range;
     wanted.table = table;
@@ -52,6 +53,7 @@ Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const
 
     ScannedBucket out;
     out.through = range.last;
+    TokenSize size;
     for (;;) {
         auto more = (*cursor)->next();
         if (!more) return more.error();
@@ -69,7 +71,14 @@ Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const
             continue;
         }
         if (opens) out.tokens.push_back(TokenContent{at.token, {}});
-        out.tokens.back().content += content_of(at.key, *settled, keep.now);
+        const Content content = content_of(at.key, *settled, keep.now);
+        out.tokens.back().content += content;
+        if (opens) size = {0, 0};
+        if (content.tombstones != 0) continue;
+        size = {size.keys + 1, size.bytes + at.key.size() + settled->size()};
+        if (size.keys < large_from.keys && size.bytes < large_from.bytes) continue;
+        if (out.large.empty() || out.large.back().token != at.token) out.large.push_back({at.token, Bytes(at.key), {}});
+        out.large.back().size = size;
     }
 }
 

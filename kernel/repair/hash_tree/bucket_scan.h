@@ -16,13 +16,26 @@
 
 namespace ashlar::repair {
 
+/// Of the keys with a value. By default more than any token has.
+struct TokenSize {
+    std::uint32_t keys = ~std::uint32_t{0};
+    std::uint64_t bytes = ~std::uint64_t{0};
+};
+struct LargeToken {
+    Token token = 0;
+    Bytes key;  ///< one of them
+    TokenSize size;
+};
+
 struct ScannedBucket {
-    std::vector<TokenContent> tokens;  ///< sorted; without tokens that hold nothing
-    Token through = 0;                 ///< the scan is complete up to here
-    bool forgot = false;               ///< an entry was left out because it may be purged
+    std::vector<TokenContent> tokens;    ///< sorted; without tokens that hold nothing
+    Token through = 0;                   ///< the scan is complete up to here
+    bool forgot = false;                 ///< an entry was left out because it may be purged
+    std::vector<LargeToken> large = {};  ///< those that reach `large_from` in keys or bytes
 };
 
 Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const TokenRange& range,
-                                  const Joiner& joiner, const Keep& keep, std::size_t most);
+                                  const Joiner& joiner, const Keep& keep, std::size_t most,
+                                  const TokenSize& large_from = {});
 
 }  // namespace ashlar::repair

@@ -155,7 +155,10 @@ private:
     void renew(const Place& place);
     void renew_all(std::uint32_t node);
     void add_up(std::uint32_t node);
-    static bool lasts(const Node& bucket) { return bucket.fresh && !bucket.forgot && bucket.content.tombstones == 0; }
+    /// A token with more keys than a bucket is read again after a start, which tells its name (large_tokens.h).
+    bool lasts(const Node& bucket) const {
+        return bucket.fresh && !bucket.forgot && bucket.content.tombstones == 0 && bucket.content.keys <= full_;
+    }
 
     std::uint32_t full_;
     Partitions partitions_;  ///< none: one for all tokens

@@ -13,11 +13,16 @@ constexpr std::size_t scan_cost = 8;
 class GatherWork final : public Work {
 public:
     GatherWork(std::shared_ptr<const Snapshot> snapshot, TableId table, const TokenRange& tokens, const Keep& keep,
-               const Joiner& joiner)
-        : snapshot_(std::move(snapshot)), table_(table), tokens_(tokens), joiner_(joiner), keep_(keep) {}
+               const Joiner& joiner, const TokenSize& large_from)
+        : snapshot_(std::move(snapshot)),
+          table_(table),
+          tokens_(tokens),
+          joiner_(joiner),
+          keep_(keep),
+          large_from_(large_from) {}
 
     void run() noexcept override {
-        found_ = scan_bucket(*snapshot_, table_, tokens_, joiner_, keep_, RangeHashes::tokens_max);
+        found_ = scan_bucket(*snapshot_, table_, tokens_, joiner_, keep_, RangeHashes::tokens_max, large_from_);
     }
     Result<void> finish() noexcept override { return found_ ? Result<void>() : Result<void>(found_.error()); }
     const ScannedBucket& found() const { return *found_; }
@@ -28,6 +33,7 @@ private:
     TokenRange tokens_;
     const Joiner& joiner_;
     Keep keep_;
+    TokenSize large_from_;
     Result<ScannedBucket> found_ = ScannedBucket{};
 };
 
@@ -100,7 +106,7 @@ void RangeHashes::scan(const port::Turn& turn, const Scan& next) {
     scanning_ = true;
     ++scans_;
     const std::uint32_t begun = forest_.tree(table).begin(next.tokens);
-    auto work = std::make_unique<GatherWork>(engine_.snapshot(), table, next.tokens, next.keep, joiner_);
+    auto work = std::make_unique<GatherWork>(engine_.snapshot(), table, next.tokens, next.keep, joiner_, large_from_);
     const GatherWork* gathered = work.get();
     works_.start(turn, port::WorkQueue::read, std::move(work),
                  [this, table, next, begun, gathered](const port::Turn& later, const Result<void>& outcome) {
@@ -112,6 +118,7 @@ void RangeHashes::scan(const port::Turn& turn, const Scan& next) {
                          Waiting& front = waiting_.front();
                          const ScannedBucket& found = gathered->found();
                          forest_.tree(table).learn(next.tokens, begun, found.tokens, found.through, found.forgot);
+                         large_.learn(table, {next.tokens.first, found.through}, found.large);
                          remember(table, next, found);
                          account(front, next.tokens, found);
                          scanned(front, next, found);

@@ -18,6 +18,7 @@
 #include "port/works.h"
 #include "repair/hash_tree/bucket_scan.h"
 #include "repair/hash_tree/forest.h"
+#include "repair/hash_tree/large_tokens.h"
 #include "repair/hash_tree/recent_buckets.h"
 
 namespace ashlar::repair {
@@ -46,8 +47,9 @@ public:
 
     using Then = std::function<void(const port::Turn&, const Result<HashReport>&)>;
 
-    RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works)
-        : forest_(forest), engine_(engine), joiner_(joiner), works_(works) {}
+    RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works,
+                TokenSize large_from = {})
+        : forest_(forest), engine_(engine), joiner_(joiner), works_(works), large_from_(large_from) {}
 
     /// `then` gets the report later, or within the call if everything is known; overloaded: too many requests wait.
     void ask(const port::Turn& turn, HashRequest request, Then then);
@@ -55,6 +57,10 @@ public:
     void stop() { stopped_ = true; }
     /// Scans begun since the start.
     std::uint64_t scans() const { return scans_; }
+    /// The largest groups of keys that they have met, of those that reach `large_from`.
+    std::vector<wire::LargeGroup> large_groups(tables::Catalogue& catalogue) {
+        return large_.groups(catalogue, large_from_);
+    }
 
 private:
     struct Waiting {
@@ -93,6 +99,8 @@ private:
     StorageEngine& engine_;
     const Joiner& joiner_;
     port::Works& works_;
+    TokenSize large_from_;
+    LargeTokens large_;
     /// In tokens: the cost of the last scan of the whole bucket, and of the scans of its parts since.
     struct Cost {
         std::size_t whole = 0;

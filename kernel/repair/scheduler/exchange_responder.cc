@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "repair/hash_tree/key_slices.h"
 
 namespace ashlar::repair {
 namespace {
@@ -99,6 +100,7 @@ Result<void> ExchangeResponder::check_pieces(const std::vector<TokenRange>& piec
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask) {
     auto admitted = check_pieces(ask.pieces);
+    if (admitted && ask.slice_bits != 0) admitted = check_slices(ask.within, ask.slice_bits);
     if (admitted) admitted = admit(turn, from, ask.table, ask.epoch, ask.pieces);
     wire::HashResponse answer;
     answer.ref = ask.ref;
@@ -112,6 +114,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Ha
         answer.forget_before = std::max(answer.forget_before, permits_.known(ask.table, piece));
     if (answer.forget_before > ask.forget_before) return say(turn, from, port::Channel::background, answer);
     ++under_way_;
+    if (ask.slice_bits != 0) return sum_slices(turn, from, ask);
     HashRequest request{ask.table, Keep{ask.as_of, ask.forget_before}, ask.by_token, ask.pieces};
     tools_.sums.ask(turn, std::move(request),
                     [this, from, ask](const port::Turn& later, const Result<HashReport>& report) {
@@ -123,6 +126,27 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Ha
                         failure.load_milli = tools_.members.self().load_milli;
                         say(later, from, port::Channel::background, failure);
                     });
+}
+
+void ExchangeResponder::sum_slices(const port::Turn& turn, NodeId from, const wire::HashRequest& ask) {
+    const Keep keep{ask.as_of, ask.forget_before};
+    auto work =
+        std::make_unique<SliceScan>(tools_.engine.snapshot(), tools_.joiner,
+                                    SliceRequest{ask.table, ask.pieces[0].first, keep, ask.within, ask.slice_bits});
+    auto summed = [this, from, keep, ref = ask.ref, bits = ask.slice_bits, scan = work.get()](
+                      const port::Turn& later, const Result<void>& outcome) {
+        --under_way_;
+        HashReport report;
+        report.tokens = std::move(scan->sums);
+        wire::HashResponse answer = answer_of(report);
+        answer.ref = ref;
+        if (!outcome) answer.fault = wire::Fault::of(outcome.error());
+        answer.forget_before = keep.forget_before;
+        answer.load_milli = tools_.members.self().load_milli;
+        answer.slice_bits = bits;
+        say(later, from, port::Channel::background, answer);
+    };
+    tools_.works.start(turn, port::WorkQueue::read, std::move(work), std::move(summed));
 }
 
 void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::HashRequest& ask,
@@ -215,6 +239,7 @@ void ExchangeResponder::drop_unowned(TableId table, const std::vector<TokenRange
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::FetchRequest& ask) {
     auto admitted = check_pieces(ask.pieces);
+    if (admitted) admitted = check_slices(ask.only);
     if (admitted) admitted = admit(turn, from, ask.table, ask.epoch, ask.pieces);
     if (!admitted) {
         wire::FetchResponse failure;
@@ -224,8 +249,9 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
         return say(turn, from, port::Channel::background, failure);
     }
     ++under_way_;
-    PageRequest request{ask.table, Keep{ask.as_of, ask.forget_before}, ask.pieces,
-                        PageEnd{ask.resume, ask.after_token, Bytes(ask.after_key)}, ask.entries_max};
+    PageRequest request{ask.table,       Keep{ask.as_of, ask.forget_before},
+                        ask.pieces,      PageEnd{ask.resume, ask.after_token, Bytes(ask.after_key)},
+                        ask.entries_max, ask.only};
     auto work = std::make_unique<EntryScan>(tools_.engine.snapshot(), tools_.joiner, std::move(request));
     EntryScan* scan = work.get();
     tools_.works.start(turn, port::WorkQueue::read, std::move(work),

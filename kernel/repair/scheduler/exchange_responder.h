@@ -34,6 +34,7 @@ private:
     Result<void> admit_more() const;
     Result<GroupToHash> admit(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask) const;
     static Result<void> check_pieces(const std::vector<TokenRange>& pieces);
+    void sum_slices(const port::Turn& turn, NodeId from, const wire::HashRequest& ask);
     void summed(const port::Turn& turn, NodeId from, const wire::HashRequest& ask, const HashReport& report);
     void note_round(Instant now, NodeId from, const wire::HashRequest& ask);
     void note_waiting(TableId table, const std::vector<TokenRange>& pieces, const HashReport& report);

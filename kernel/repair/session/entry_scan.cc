@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "repair/hash_tree/key_slices.h"
 #include "wire/frame.h"
 
 namespace ashlar::repair {
@@ -56,7 +57,9 @@ Result<bool> EntryScan::walk_piece(const TokenRange& piece, bool resume) {
         if (!next) return next.error();
         if (!*next) return true;
         const EntryKey at = (*cursor)->key();
-        auto settled = joiner_.settle(request_.table, (*cursor)->entry(), request_.keep);
+        Result<Bytes> settled = Bytes();
+        if (is_among(at.key, request_.only))
+            settled = joiner_.settle(request_.table, (*cursor)->entry(), request_.keep);
         if (!settled) return settled.error();
         if (seen_++ == seen_most || !take(at, std::move(*settled))) return false;
         end = PageEnd{true, at.token, Bytes(at.key)};

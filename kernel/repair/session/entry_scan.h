@@ -41,6 +41,7 @@ struct PageRequest {
     std::vector<TokenRange> pieces;  ///< sorted
     PageEnd after;
     std::size_t entries_most = 0;
+    wire::KeySlices only = {};
 };
 
 class EntryScan final : public Work {

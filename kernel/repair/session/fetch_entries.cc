@@ -40,6 +40,7 @@ void FetchEntries::go_on(const port::Turn& turn) {
     ask.after_token = after_.token;
     ask.after_key = after_.key;
     ask.entries_max = static_cast<std::uint32_t>(tools_.window(peer_));
+    ask.only = only_;
     const TokenRange asked{ask.pieces.front().first, ask.pieces.back().last};
     tools_.requests.ask(turn, peer_, port::Channel::background, ask,
                         [self = shared_from_this(), asked](const port::Turn& later, const wire::Message* message) {

@@ -17,13 +17,14 @@ class FetchEntries : public std::enable_shared_from_this<FetchEntries> {
 public:
     /// `seen`: filled if given; it must live until `done` is called.
     FetchEntries(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, std::vector<TokenRange> pieces, Seen* seen,
-                 Done done)
+                 Done done, wire::KeySlices only = {})
         : tools_(tools),
           task_(std::move(task)),
           peer_(peer),
           pieces_(std::move(pieces)),
           seen_(seen),
-          done_(std::move(done)) {}
+          done_(std::move(done)),
+          only_(std::move(only)) {}
 
     void go_on(const port::Turn& turn);
 
@@ -44,6 +45,7 @@ private:
     PageEnd after_;
     Seen* seen_;
     Done done_;
+    wire::KeySlices only_;  ///< of the keys in the ranges
 };
 
 }  // namespace ashlar::repair

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "repair/session/key_exchange.h"
 
 namespace ashlar::repair {
 namespace {
@@ -38,6 +39,17 @@ wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces)
     return ask;
 }
 
+Result<const wire::HashResponse*> hashes_in(RoundTools& tools, Task& task, NodeId peer, const wire::Message* message) {
+    if (task.stopped) return fail(Code::closed, "the comparison was stopped");
+    const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
+    if (answer == nullptr) return fail(Code::timed_out, "a replica did not answer");
+    if (!answer->fault.none()) return answer->fault.error();
+    (void)tools.answered(peer, 1, answer->load_milli);
+    if (answer->forget_before <= task.keep.forget_before) return answer;
+    task.newer_permit = std::max(task.newer_permit, answer->forget_before);
+    return fail(Code::conflict, "a replica has a newer permit to purge tombstones");
+}
+
 void PeerExchange::end(const port::Turn& turn, const Result<void>& outcome) {
     const Done done = std::move(done_);
     done(turn, outcome);
@@ -49,6 +61,14 @@ void PeerExchange::begin(const port::Turn& turn, std::vector<DifferingPiece> kno
 }
 
 void PeerExchange::next(const port::Turn& turn) {
+    if (!task_->stopped && !large_.empty()) {
+        const Token token = large_.back();
+        large_.pop_back();
+        auto done = [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
+            outcome ? self->next(later) : self->end(later, outcome);
+        };
+        return std::make_shared<KeyExchange>(tools_, task_, peer_, token, std::move(done))->begin(turn);
+    }
     while (!task_->stopped && !left_.empty()) {
         const DifferingPiece piece = left_.back();
         left_.pop_back();
@@ -96,23 +116,10 @@ void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, Told told
                         self->tools_.requests.ask(
                             later, self->peer_, port::Channel::background, ask,
                             [self, told, report = *mine](const port::Turn& then, const wire::Message* message) {
-                                self->heard(then, report, message, told);
+                                const auto theirs = hashes_in(self->tools_, *self->task_, self->peer_, message);
+                                theirs ? told(then, report, **theirs) : self->end(then, theirs.error());
                             });
                     });
-}
-
-void PeerExchange::heard(const port::Turn& turn, const HashReport& mine, const wire::Message* message,
-                         const Told& told) {
-    if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
-    const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
-    if (answer == nullptr) return end(turn, fail(Code::timed_out, "a replica did not answer"));
-    if (!answer->fault.none()) return end(turn, answer->fault.error());
-    (void)tools_.answered(peer_, 1, answer->load_milli);
-    if (answer->forget_before > task_->keep.forget_before) {
-        task_->newer_permit = std::max(task_->newer_permit, answer->forget_before);
-        return end(turn, fail(Code::conflict, "a replica has a newer permit to purge tombstones"));
-    }
-    told(turn, mine, *answer);
 }
 
 void PeerExchange::compare(const port::Turn& turn, std::vector<TokenRange> pieces) {
@@ -149,7 +156,13 @@ void PeerExchange::tokens_told(const port::Turn& turn, const DifferingPiece& pie
     if (through < piece.tokens.first) return end(turn, fail(Code::corrupt, "a replica's hashes end too early"));
     if (through < piece.tokens.last)
         left_.push_back(DifferingPiece{{through + 1, piece.tokens.last}, piece.mine, piece.theirs});
-    const Difference found = difference(mine.tokens, theirs.tokens, through);
+    Difference found = difference(mine.tokens, theirs.tokens, through);
+    std::erase_if(found.both, [&](Token token) {
+        const Content& held = std::ranges::lower_bound(mine.tokens, token, {}, &TokenContent::token)->content;
+        if (!KeyExchange::pays(tools_, peer_, held.keys)) return false;
+        large_.push_back(token);
+        return true;
+    });
     ++task_->tally.ranges_compared;
     task_->differ(peer_, found.size());
     if (task_->dry_run || found.size() == 0) return next(turn);

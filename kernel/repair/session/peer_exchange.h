@@ -1,8 +1,8 @@
 // Compares ranges of a partition with one peer, and exchanges what differs in both directions.
 //
 // Ranges that differ are split along this node's hash tree until each holds few keys. Those are compared token by
-// token. If one side holds nothing in a range, the other sends all of it. Ends with the first failure; entries
-// exchanged until then stay. Loop only.
+// token, and a token with many keys key by key (key_exchange.h). If one side holds nothing in a range, the other sends
+// all of it. Ends with the first failure; entries exchanged until then stay. Loop only.
 #pragma once
 
 #include "repair/hash_tree/difference.h"
@@ -22,6 +22,8 @@ Result<std::vector<DifferingPiece>> differing(const std::vector<TokenRange>& pie
                                               const wire::HashResponse& theirs);
 
 wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces);
+/// A peer's answer to it (nullptr: none came). Fails if the comparison cannot go on.
+Result<const wire::HashResponse*> hashes_in(RoundTools& tools, Task& task, NodeId peer, const wire::Message* message);
 
 class PeerExchange : public std::enable_shared_from_this<PeerExchange> {
 public:
@@ -41,7 +43,6 @@ private:
                      const wire::HashResponse& theirs);
     /// Computes this node's hashes, then requests those of the peer.
     void sum_up(const port::Turn& turn, HashRequest request, Told told);
-    void heard(const port::Turn& turn, const HashReport& mine, const wire::Message* message, const Told& told);
     void exchange(const port::Turn& turn, const Difference& found);
     void fetch(const port::Turn& turn, std::vector<TokenRange> pieces, Seen* seen, Done then);
     void give(const port::Turn& turn, std::vector<TokenRange> pieces, const Seen* seen);
@@ -51,6 +52,7 @@ private:
     std::shared_ptr<Task> task_;
     NodeId peer_;
     std::vector<DifferingPiece> left_;  ///< the last is compared first
+    std::vector<Token> large_;          ///< tokens that differ, and are still to be compared key by key
     Seen seen_;                         ///< received in the current exchange of tokens
     Done done_;
 };

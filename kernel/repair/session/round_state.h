@@ -41,6 +41,7 @@ struct RoundTools {
     tables::GroupCommit& commits;
     tables::MissedWrites& missed;
     PendingRequests& requests;
+    std::uint32_t keys_fetched_whole;  ///< Limits::keys_fetched_whole
     std::map<NodeId, base::Pace> paces{};
     WallTime told{0};  ///< the latest clock that this node reported in a proof
 

@@ -14,9 +14,9 @@ void SendEntries::end(const port::Turn& turn, const Result<void>& outcome) {
 void SendEntries::go_on(const port::Turn& turn) {
     if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
     if (last_page_ || pieces_.empty()) return end(turn, {});
-    auto work =
-        std::make_unique<EntryScan>(tools_.engine.snapshot(), tools_.joiner,
-                                    PageRequest{task_->table, task_->keep, pieces_, after_, tools_.window(peer_)});
+    auto work = std::make_unique<EntryScan>(
+        tools_.engine.snapshot(), tools_.joiner,
+        PageRequest{task_->table, task_->keep, pieces_, after_, tools_.window(peer_), only_});
     EntryScan* scan = work.get();
     tools_.works.start(turn, port::WorkQueue::read, std::move(work),
                        [self = shared_from_this(), scan](const port::Turn& later, const Result<void>& outcome) {

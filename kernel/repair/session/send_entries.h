@@ -9,13 +9,14 @@ class SendEntries : public std::enable_shared_from_this<SendEntries> {
 public:
     /// Skips entries that the peer is known to hold in the same form (`seen`, if given).
     SendEntries(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, std::vector<TokenRange> pieces,
-                const Seen* seen, Done done)
+                const Seen* seen, Done done, wire::KeySlices only = {})
         : tools_(tools),
           task_(std::move(task)),
           peer_(peer),
           pieces_(std::move(pieces)),
           seen_(seen),
-          done_(std::move(done)) {}
+          done_(std::move(done)),
+          only_(std::move(only)) {}
 
     void go_on(const port::Turn& turn);
 
@@ -32,6 +33,7 @@ private:
     bool last_page_ = false;
     const Seen* seen_;
     Done done_;
+    wire::KeySlices only_;  ///< of the keys in the ranges
 };
 
 }  // namespace ashlar::repair

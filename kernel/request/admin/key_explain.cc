@@ -54,7 +54,7 @@ void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& reque
     out.table = table->table->id;
     out.table_name = table->table->name;
     out.resolver = table->table->resolver;
-    out.token = partitioner_.token(call.key);
+    out.token = ring::token_of(partitioner_, call.key, table->separator);
     const Ring& ring = table->placement->ring();
     out.partition = ring.range_of(ring.partition_of(out.token));
     out.epoch = ring.epoch;

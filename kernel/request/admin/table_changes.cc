@@ -91,6 +91,13 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     fill_unsaid(table, model != nullptr ? *model->table : defaults_);
     std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
     if (auto good = ring::check_table(table); !good) return good.error();
+    if (const ring::Separator separator = ring::separator_of(table.group_by)) {
+        if (catalogue_.keeps_order())
+            return fail(Code::invalid_request,
+                        "this cluster's partitioner keeps all keys in order, which groups would undo. Leave group-by "
+                        "away: a scan of any prefix reads only its keys here");
+        table.group_by = ring::text_of(*separator);
+    }
     if (catalogue_.resolver(table.resolver) == nullptr) {
         return fail(Code::invalid_request,
                     kit::text("conflict resolver '", table.resolver, "' is not loaded; add it to the plugins"));
@@ -141,7 +148,10 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
         if (table->resolver == kit::serial_name) note_what_stops(*table, *catalogue_.ring(), known.notes);
         later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
     };
-    if (kit::newest_setting(kit::table_settings, *table) > kit::last_with_fields)
+    // Groups are no matter of rights. A member that could not read them is named when the change is put to the vote.
+    kit::TableSettings rights = *table;
+    rights.group_by.clear();
+    if (kit::newest_setting(kit::table_settings, rights) > kit::last_with_fields)
         return settings_.change_rights(turn, request, false, edit, done);
     settings_.change(turn, request, edit, done);
 }

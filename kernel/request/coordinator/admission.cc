@@ -32,6 +32,18 @@ Result<void> admit_written(const AdmissionContext& gate, const tables::ServedTab
                                                  now.us));
 }
 
+Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
+    if (touch.us < 0 || touch > ttl_max)
+        return fail(Code::invalid_request, "the time of a touch must lie between 0 (none) and 1,000 years");
+    if (table.resolver.takes_touches()) return {};
+    const std::string which = kit::text("table '", table.table->name, "' (resolver ", table.table->resolver, ") ");
+    if (table.resolver.has_operations())
+        return fail(Code::invalid_request, which + "holds values that merge, which never expire: get without a touch");
+    return fail(Code::unsupported, which +
+                                       "cannot lengthen the life of a value: put it again with the context of "
+                                       "the read, and a time to live");
+}
+
 /// The call an item of a multi_* is.
 port::Call call_of_item(port::Call call) {
     if (call == port::Call::multi_get) return port::Call::get;
@@ -165,7 +177,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
                               "was read, or set overwrite to replace whatever is there"));
     op.ticket = request.ticket;
     op.table = table.table->id;
-    op.token = gate.partitioner.token(item.key);
+    op.token = ring::token_of(gate.partitioner, item.key, table.separator);
     op.key.assign(item.key);
     op.began = turn.now.steady;
     op.deadline = request.deadline;
@@ -218,6 +230,10 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         op.seen.assign(given->causal);
         op.stamp = given->stamp;
         op.note_context(!given->causal.empty());
+    } else if (item.touch.us != 0 && op.call == port::Call::get) {
+        if (auto fits = admit_touch(table, item.touch); !fits) return fits;
+        op.touch = item.touch;
+        op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
     }
     if (op.doubted || op.reads_first()) {
         auto needs = table.placement->needs(op.read_level, op.token);

@@ -23,15 +23,20 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       members_(members),
       replica_(engine, works, syncs, hints, *this),
       counters_{
-          meter.status_only("request_orders"), meter.status_only("request_timeouts"),
+          meter.status_only("request_orders"),
+          meter.status_only("request_timeouts"),
           meter.metric("ashlar_siblings_warnings_total", "Writes to keys with more than limits.siblings_warn siblings.",
                        "request_siblings_warned"),
           meter.metric("ashlar_recognised_retries_total", "Repeated writes that were not made twice.",
                        "request_retries_recognised"),
           meter.metric("ashlar_speculative_reads_total",
-                       "Reads for which another replica was asked because one was slow.", "request_speculative_reads")},
+                       "Reads for which another replica was asked because one was slow.", "request_speculative_reads"),
+          meter.metric("ashlar_touches_total", "Gets that lengthened the life of a value."),
+          meter.metric("ashlar_touches_missed_total",
+                       "Gets that could not: too few replicas, a read-only table, or a member before 0.8.0.")},
       ops_(context_, members, meter, life),
       records_(changes, members, context_.limits),
+      touch_gate_(changes, members),
       reads_(context_, ops_, replica_, meter),
       writes_(context_, ops_, replica_, syncs, hints, recent_, meter),
       scans_(context_, engine, works, ops_, *this),
@@ -146,6 +151,7 @@ void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
     const Operation& op = *ops_.find(id);
     if (op.scanning.segment.given()) return scans_.end_segment(turn, id, error);
+    if (op.is_touching()) return end_touch(turn, id, false);
     replies_.refuse(turn, op, error);
     answered(turn, id);
 }
@@ -183,6 +189,7 @@ void Coordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {
 bool Coordinator::has_writes() {
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         const Operation* op = ops_.find(ops_.tenant(index));
+        if (op != nullptr && op->touch.us != 0) return true;
         // Those that wait for their turn are passed on if this node does not own the key any more.
         if (op != nullptr && op->writes() && !op->serial.is && op->stage != Stage::forwarded &&
             op->stage != Stage::queued)

@@ -7,7 +7,7 @@
 //
 //   coordinator.cc        arrival, restarts, deadlines      idempotency.cc        writes that a client repeats
 //   read.cc               what follows a read               write.cc              the version that a write makes
-//   replica_responses.cc  responses, slow replicas, end
+//   replica_responses.cc  responses, slow replicas, end     touch.cc              a get that lengthens a life
 //
 // Its parts never end a request: quorum_read.h and quorum_write.h ask the replicas, replies.h tells the client.
 // scan_coordinator.h has scans, forwarder.h writes passed on between nodes, ../serial the keys of serial tables.
@@ -30,6 +30,7 @@
 #include "request/serial/serial_router.h"
 #include "request/versions/recent_requests.h"
 #include "request/versions/record_keeping.h"
+#include "request/versions/touch_gate.h"
 #include "tables/hint_store.h"
 
 namespace ashlar::request {
@@ -86,6 +87,8 @@ private:
         Meter::Counter& siblings_warned;
         Meter::Counter& retries_recognised;
         Meter::Counter& speculations;
+        Meter::Counter& touches;
+        Meter::Counter& touches_missed;
     };
 
     bool too_early(const port::Turn& turn) const;
@@ -127,6 +130,11 @@ private:
     void check_condition(const port::Turn& turn, base::SlotId id, View entry, bool is_own);
     void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
 
+    // touch.cc
+    /// reading_ shows the entry that was read. False: nothing is written, and the get is still to be answered.
+    bool begin_touch(const port::Turn& turn, base::SlotId id, View entry);
+    void end_touch(const port::Turn& turn, base::SlotId id, bool is_stored);
+
     // idempotency.cc
     bool known_retry(const port::Turn& turn, base::SlotId id);
     void finish_held(const port::Turn& turn, base::SlotId id, View held);
@@ -159,6 +167,7 @@ private:
     Operations ops_;
     RecentRequests recent_;
     RecordKeeping records_;
+    TouchGate touch_gate_;
     QuorumRead reads_;
     QuorumWrite writes_;
     ScanCoordinator scans_;

@@ -47,6 +47,7 @@ void Coordinator::read_complete(const port::Turn& turn, base::SlotId id, View en
         observe_stamps(turn, op, table);
     }
     const Reading* reading = entry.empty() ? nullptr : &reading_;
+    if (op.touch.us != 0 && reading != nullptr && begin_touch(turn, id, entry)) return;
     reads_.repair_replicas(turn, op, entry, reading != nullptr && reading->values > 0);
     if (!op.writes()) {
         replies_.send_found(turn, op, reading);

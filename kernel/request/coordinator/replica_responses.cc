@@ -127,6 +127,7 @@ void Coordinator::ring_changed(const port::Turn& turn) {
 
 void Coordinator::ask_anew(const port::Turn& turn, base::SlotId id) {
     Operation& op = *ops_.find(id);
+    if (op.is_touching()) return ask_writes(turn, id, op.value);
     if (op.stage == Stage::writing && op.entry.empty()) {
         // While this node was alone it kept no second copy of the entry.
         op.writing.again = true;

@@ -32,6 +32,8 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
         if (!page) return page.error();
         from = std::move(*page);
     }
+    KeyWindow keys = window_of(request, context_.partitioner, context_.catalogue.keeps_order(), table.separator);
+    from = keys.within(std::move(from));
     const bool by_table = request.consistency.level == Level::table_default;
     const Consistency level = by_table ? table.table->read : request.consistency;
     auto needs = table.placement->needs(level);
@@ -55,7 +57,7 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
     op.scanning.page = pages_.take();
     pages_.find(op.scanning.page)
         ->plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
-                       ScanFilter{Bytes(request.prefix), request.keys_only}, turn.now.steady + half);
+                       ScanFilter{std::move(keys), request.keys_only}, turn.now.steady + half);
     return id;
 }
 

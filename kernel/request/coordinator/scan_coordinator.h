@@ -4,7 +4,9 @@
 //   scan_coordinator.cc  pages: memory, segments to read, the reply
 //   scan_segment.cc      one segment: replicas asked, their parts joined
 //
-// Loop only. Reads this node's part and joins the parts on worker threads.
+// Of a list (scan/key_window.h) one replica is asked for the entries, and the others for their hash.
+//
+// Loop only. Reads this node's part and joins the parts on worker threads, unless they are those of a short list.
 #pragma once
 
 #include <deque>
@@ -70,6 +72,8 @@ private:
         std::uint32_t entries_to_read = 0;  ///< number of entries that a replica looks at
         bool joining = false;               ///< enough replicas have answered, and a worker thread joins their parts
         std::vector<RangePart> parts;
+        /// What replicas have said whose hash waits for a part to be compared with.
+        std::vector<std::pair<NodeId, LocalReadResult>> digests;
         void clear() { *this = SegmentState{}; }
     };
     ScanPlan& plan_of(const Operation& page) { return *pages_.find(page.scanning.page)->plan; }
@@ -82,9 +86,15 @@ private:
 
     // scan_segment.cc
     void advance_segment(const port::Turn& turn, base::SlotId id, const Error& last);
-    bool ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target);
-    void read_here(const port::Turn& turn, base::SlotId id);
+    bool ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target, bool can_compare);
+    bool send_request(const port::Turn& turn, Operation& op, const ReplicaRequest& ask);
+    RangeQuery query_of(const Operation& op);
+    bool read_here(const port::Turn& turn, base::SlotId id);
+    void count_part(Operation& op, ReplicaRequest& ask, RangePart part, const LocalReadResult& answer);
+    void count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer);
+    void compare_digests(const port::Turn& turn, Operation& op);
     void take_part(const port::Turn& turn, base::SlotId id, NodeId from, RangePart part, const LocalReadResult& answer);
+    bool is_short(const SegmentState& state);
     void join_parts(const port::Turn& turn, base::SlotId id);
 
     const AdmissionContext& context_;

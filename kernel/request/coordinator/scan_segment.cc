@@ -1,11 +1,21 @@
 // ScanCoordinator: reads one segment of a page from as many of its owners as the consistency level needs.
 #include <algorithm>
+#include <utility>
 
 #include "request/coordinator/request_errors.h"
 #include "request/coordinator/scan_coordinator.h"
 #include "request/scan/range_read.h"
 
 namespace ashlar::request {
+namespace {
+
+/// Whether some replica is still to send entries.
+bool awaits_entries(const Operation& op) {
+    return std::ranges::any_of(
+        op.asks, [](const ReplicaRequest& ask) { return ask.state == ReplicaRequest::State::waiting && !ask.digest; });
+}
+
+}  // namespace
 
 /// The part of the segment that the same nodes still own.
 void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
@@ -21,6 +31,7 @@ void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
                           : TokenRange{from.token, std::min(tokens.last, segment.tokens.last)};
     state.range = ScanRange{tokens, op.table, from.reverse, !from.key.empty(), from.token, op.table, from.key};
     state.parts.clear();
+    state.digests.clear();
     op.asks.clear();
     op.reading.counts_returned = false;
     op.reading.count_returned_at = port::never;
@@ -40,10 +51,10 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, base::SlotId id, c
     Operation& op = *ops_.find(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
-    while (!op.quorum.enough()) {
+    for (compare_digests(turn, op); !op.quorum.enough(); compare_digests(turn, op)) {
         auto target = Operations::next_candidate(op, *table);
         if (!target) break;
-        (void)ask_replica(turn, id, *target);
+        (void)ask_replica(turn, id, *target, !segment_of(op).parts.empty() || awaits_entries(op));
     }
     // A refusal of the page says how many replicas answered. While it has nothing to show, it reads this segment only.
     ops_.find(segment_of(op).page)->quorum = op.quorum;
@@ -65,44 +76,69 @@ bool ScanCoordinator::is_outdated(const Operation& op) {
 }
 
 void ScanCoordinator::speculate(const port::Turn& turn, base::SlotId id, const tables::Target& target) {
-    if (!ask_replica(turn, id, target)) advance_segment(turn, id, {});
+    // The slow one may be that whose entries the others are compared with.
+    if (!ask_replica(turn, id, target, !segment_of(*ops_.find(id)).parts.empty())) advance_segment(turn, id, {});
 }
 
-/// False: the replica cannot be reached, which is counted.
-bool ScanCoordinator::ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target) {
+/// False: the replica has answered already, or cannot be reached, which is counted. `can_compare`: the entries of
+/// another one are here, or on their way.
+bool ScanCoordinator::ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target,
+                                  bool can_compare) {
     Operation& op = *ops_.find(id);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
     op.quorum.ask(context_.catalogue.find(op.table)->placement->datacentre_of(target.node), false);
-    if (target.node == context_.catalogue.self()) {
-        read_here(turn, id);
-        return true;
-    }
-    const SegmentState& state = segment_of(op);
-    const wire::ScanRequest ask{ops_.ref_of(id),
-                                op.term,
-                                op.table,
-                                state.range.tokens,
-                                state.range.reverse,
-                                state.range.resume,
-                                state.range.after_token,
-                                state.range.after_key,
-                                state.entries_to_read,
-                                static_cast<std::uint32_t>(state.bounds.bytes),
-                                op.deadline - turn.now.steady};
-    if (ops_.send(turn, target.node, ask)) return true;
+    if (target.node == context_.catalogue.self()) return read_here(turn, id);
+    op.asks.back().digest = can_compare && plan_of(*ops_.find(segment_of(op).page)).filter.keys.is_list;
+    if (send_request(turn, op, op.asks.back())) return true;
     ops_.count_read(op, op.asks.back(), ReplicaRequest::State::no);
     return false;
 }
 
-void ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = *ops_.find(id);
+bool ScanCoordinator::send_request(const port::Turn& turn, Operation& op, const ReplicaRequest& ask) {
+    const SegmentState& state = segment_of(op);
+    const KeyWindow& keys = plan_of(*ops_.find(state.page)).filter.keys;
+    const wire::ScanRequest request{ops_.ref_of(op.id),
+                                    op.term,
+                                    op.table,
+                                    state.range.tokens,
+                                    state.range.reverse,
+                                    state.range.resume,
+                                    state.range.after_token,
+                                    state.range.after_key,
+                                    state.entries_to_read,
+                                    static_cast<std::uint32_t>(state.bounds.bytes),
+                                    op.deadline - turn.now.steady,
+                                    keys.is_list,
+                                    keys.is_list ? keys.stop(state.range.reverse) : View(),
+                                    ask.digest};
+    return ops_.send(turn, ask.target.node, request);
+}
+
+RangeQuery ScanCoordinator::query_of(const Operation& op) {
+    const SegmentState& state = segment_of(op);
+    const KeyWindow& keys = plan_of(*ops_.find(state.page)).filter.keys;
+    return RangeQuery{state.range, state.entries_to_read, state.bounds.bytes, keys.is_list,
+                      Bytes(keys.is_list ? keys.stop(state.range.reverse) : View())};
+}
+
+/// False: it is read and counted already.
+bool ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
+    Operation& op = *ops_.find(id);
     const SegmentState& state = segment_of(op);
     const bool complete = context_.catalogue.answers_for(*context_.catalogue.find(op.table), state.range.tokens);
-    auto work = std::make_unique<RangeRead>(engine_.snapshot(), state.range, state.entries_to_read, state.bounds.bytes);
+    const bool returned = context_.catalogue.stands_aside();
+    RangeQuery query = query_of(op);
+    // A page that needs many reads, as over tombstones, lets other requests in between.
+    if (plan_of(*ops_.find(state.page)).looked() <= loop_lines_max) {
+        if (std::optional<RangePart> part = read_list_now(engine_, query)) {
+            count_part(op, op.asks.back(), std::move(*part), LocalReadResult{true, {}, {}, complete, 0, returned});
+            return false;
+        }
+    }
+    auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* range = work.get();
     works_.start(turn, port::WorkQueue::read, op.deadline, std::move(work),
-                 [this, id, range, complete, returned = context_.catalogue.stands_aside()](
-                     const port::Turn& later, const Result<void>& outcome) {
+                 [this, id, range, complete, returned](const port::Turn& later, const Result<void>& outcome) {
                      if (ops_.find(id) == nullptr) return;
                      // A bad block on this node does not stop the other replicas.
                      LocalReadResult answer{outcome.has_value(), {}, {}, complete, 0, returned};
@@ -110,22 +146,68 @@ void ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
                      take_part(later, id, context_.catalogue.self(), std::move(range->part), answer);
                      ops_.park(id);
                  });
+    return true;
 }
 
-/// Counts what a replica holds of the segment. Only an owner that holds all of it helps.
+/// Only an owner that holds all of the segment helps.
+void ScanCoordinator::count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
+    using State = ReplicaRequest::State;
+    const bool complete = answer.ok && answer.complete;
+    ask.returned = complete && ask.target.owner() && answer.returned && !op.reading.counts_returned;
+    const bool counts = ask.target.owner() && !ask.returned;
+    ops_.count_read(op, ask, !complete ? State::no : counts ? State::yes : State::lacks);
+}
+
+void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart part, const LocalReadResult& answer) {
+    SegmentState& state = segment_of(op);
+    const bool is_list = plan_of(*ops_.find(state.page)).filter.keys.is_list;
+    if (is_list && ask.target.node == context_.catalogue.self() && !part.lines.empty())
+        context_.catalogue.count_list({part.lines.front().token, op.table, part.lines.front().key});
+    if (answer.ok && answer.complete) state.parts.push_back(std::move(part));
+    count_answer(op, ask, answer);
+}
+
+/// Counts the replicas whose hash is that of a part. The others are asked for their entries, once no part is to come
+/// that it could be of.
+void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
+    SegmentState& state = segment_of(op);
+    if (state.digests.empty() || (state.parts.empty() && awaits_entries(op))) return;
+    for (const auto& [from, answer] : std::exchange(state.digests, {})) {
+        ReplicaRequest* ask = op.awaited(from);
+        if (ask == nullptr || !ask->digest) continue;
+        if (std::ranges::count(state.parts, answer.hash, &RangePart::digest) != 0) {
+            count_answer(op, *ask, answer);
+            continue;
+        }
+        *ask = ReplicaRequest{ask->target, turn.now.steady};
+        if (!send_request(turn, op, *ask)) ops_.count_read(op, *ask, ReplicaRequest::State::no);
+    }
+}
+
+/// Takes what a replica holds of the segment, or its hash.
 void ScanCoordinator::take_part(const port::Turn& turn, base::SlotId id, NodeId from, RangePart part,
                                 const LocalReadResult& answer) {
     Operation& op = *ops_.find(id);
     ReplicaRequest* ask = op.awaited(from);
     if (ask == nullptr || context_.catalogue.find(op.table) == nullptr) return;
     SegmentState& state = segment_of(op);
-    using State = ReplicaRequest::State;
-    const bool complete = answer.ok && answer.complete;
-    if (complete) state.parts.push_back(std::move(part));
-    ask->returned = complete && ask->target.owner() && answer.returned && !op.reading.counts_returned;
-    const bool counts = ask->target.owner() && !ask->returned;
-    ops_.count_read(op, *ask, !complete ? State::no : counts ? State::yes : State::lacks);
+    if (answer.ok && answer.complete && answer.hash != 0) {
+        ask->settled = true;  // it is not slow
+        state.digests.emplace_back(from, answer);
+    } else {
+        count_part(op, *ask, std::move(part), answer);
+    }
     if (!state.joining) advance_segment(turn, id, answer.error);
+}
+
+/// Whether its parts are joined on the loop.
+bool ScanCoordinator::is_short(const SegmentState& state) {
+    std::size_t lines = 0, bytes = 0;
+    for (const RangePart& part : state.parts) {
+        lines += part.lines.size();
+        for (const RangeLine& line : part.lines) bytes += line.key.size() + line.entry.size();
+    }
+    return lines <= loop_lines_max && bytes <= loop_bytes_max;
 }
 
 void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
@@ -134,19 +216,22 @@ void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
     state.joining = true;
     op.candidates.clear();
     op.epoch_wait.until = port::never;
+    const ScanFilter& filter = plan_of(*ops_.find(state.page)).filter;
+    const bool at_once = filter.keys.is_list && is_short(state);
     const ConflictResolver& resolver = *context_.catalogue.find(op.table)->resolver.resolver;
     auto merged = std::make_unique<MergedCursor>(std::move(state.parts), op.table, state.range.reverse, resolver);
-    auto work = std::make_unique<ScanWork>(std::move(merged), state.range, resolver, turn.now.wall, state.bounds,
-                                           plan_of(*ops_.find(state.page)).filter);
-    ScannedRange& result = work->result;
-    works_.start(turn, port::WorkQueue::read, op.deadline, std::move(work),
-                 [this, id, &result](const port::Turn& later, const Result<void>& outcome) {
-                     const Operation* waiting = ops_.find(id);
-                     if (waiting == nullptr) return;
-                     if (!outcome) return lifecycle_.refuse(later, id, outcome.error());
-                     result.achieved = waiting->quorum.achieved();
-                     end_segment(later, id, std::move(result));
-                 });
+    auto work =
+        std::make_unique<ScanWork>(std::move(merged), state.range, resolver, turn.now.wall, state.bounds, filter);
+    const auto joined = [this, id, &result = work->result](const port::Turn& later, const Result<void>& outcome) {
+        const Operation* waiting = ops_.find(id);
+        if (waiting == nullptr) return;
+        if (!outcome) return lifecycle_.refuse(later, id, outcome.error());
+        result.achieved = waiting->quorum.achieved();
+        end_segment(later, id, std::move(result));
+    };
+    if (!at_once) return works_.start(turn, port::WorkQueue::read, op.deadline, std::move(work), joined);
+    work->run();
+    joined(turn, work->finish());
 }
 
 void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::ScanResponse& answer) {
@@ -157,9 +242,13 @@ void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::Scan
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
     RangePart part;
     part.more = answer.more;
-    for (const wire::ScanLine& line : answer.lines)
+    const bool is_list = plan_of(*ops_.find(segment_of(*op).page)).filter.keys.is_list;
+    part.lines.reserve(answer.lines.size());
+    for (const wire::ScanLine& line : answer.lines) {
         part.lines.push_back(RangeLine{line.token, Bytes(line.key), Bytes(line.entry)});
-    LocalReadResult outcome{answer.fault.none(), {}, {}, answer.complete, 0, answer.returned};
+        if (is_list) part.add_to_hash(line.key, line.entry);
+    }
+    LocalReadResult outcome{answer.fault.none(), {}, {}, answer.complete, answer.digest, answer.returned};
     if (!outcome.ok) outcome.error = ops_.told_by(from, answer.fault.error());
     take_part(turn, id, from, std::move(part), outcome);
     ops_.park(id);

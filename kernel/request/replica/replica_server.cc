@@ -5,7 +5,6 @@
 #include "kit/entry.h"
 #include "kit/hash.h"
 #include "kit/text.h"
-#include "request/scan/range_read.h"
 #include "tables/replica_selection.h"
 #include "wire/frame.h"
 
@@ -161,33 +160,52 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
         refused_.add();
         return say(turn, from, port::Channel::link, answer);
     }
-    ScanRange range{ask.tokens, ask.table, ask.reverse, ask.resume, ask.after_token, ask.table, Bytes(ask.after_key)};
-    const bool complete = catalogue_.answers_for(**table, ask.tokens);
-    auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(range),
-                                            std::min(ask.entries_max, limits_.page_entries), bytes);
+    RangeQuery query{{ask.tokens, ask.table, ask.reverse, ask.resume, ask.after_token, ask.table, Bytes(ask.after_key)},
+                     std::min(ask.entries_max, limits_.page_entries),
+                     bytes,
+                     ask.list,
+                     Bytes(ask.stop),
+                     ask.list && ask.digest};
+    const ScanAsked scan{from,
+                         ask.ref,
+                         ask.table,
+                         ask.list,
+                         query.only_digest,
+                         catalogue_.answers_for(**table, ask.tokens),
+                         catalogue_.stands_aside()};
+    if (const std::optional<RangePart> part = read_list_now(engine_, query)) return scan_done(turn, scan, *part, {});
+    auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* walked = work.get();
     base::SlotId id = remember(turn, Kind::scan, from, ask.ref, ask.left);
     asked_.find(id)->room = std::move(room);
     works_.start(turn, port::WorkQueue::read, asked_.find(id)->until, std::move(work),
-                 [this, id, complete, walked, returned = catalogue_.stands_aside()](const port::Turn& later,
-                                                                                    const Result<void>& outcome) {
+                 [this, id, scan, walked](const port::Turn& later, const Result<void>& outcome) {
                      const Asked asked = std::move(*asked_.find(id));
                      asked_.give_back(id);
-                     if (asked.until < later.now.steady) return;
-                     wire::ScanResponse answer;
-                     answer.ref = asked.ref;
-                     Result<void> fits = outcome;
-                     const std::vector<RangeLine>& lines = walked->part.lines;
-                     if (fits && lines.size() == 1) fits = check_travels(lines[0].key.size() + lines[0].entry.size());
-                     if (!fits) answer.fault = wire::Fault::of(fits.error());
-                     for (const RangeLine& line : lines)
-                         if (fits) answer.lines.push_back(wire::ScanLine{line.token, line.key, line.entry});
-                     answer.more = walked->part.more;
-                     answer.complete = complete;
-                     answer.returned = returned;
-                     (fits ? served_ : refused_).add();
-                     say(later, asked.from, port::Channel::link, answer);
+                     if (later.now.steady <= asked.until) scan_done(later, scan, walked->part, outcome);
                  });
+}
+
+void ReplicaServer::scan_done(const port::Turn& turn, const ScanAsked& scan, const RangePart& part,
+                              Result<void> outcome) {
+    wire::ScanResponse answer;
+    answer.ref = scan.ref;
+    const std::vector<RangeLine>& lines = part.lines;
+    if (outcome && lines.size() == 1) outcome = check_travels(lines[0].key.size() + lines[0].entry.size());
+    if (!outcome) {
+        answer.fault = wire::Fault::of(outcome.error());
+    } else if (scan.digest) {
+        answer.digest = part.digest();
+    } else {
+        answer.lines.reserve(lines.size());
+        for (const RangeLine& line : lines) answer.lines.push_back(wire::ScanLine{line.token, line.key, line.entry});
+    }
+    if (scan.is_list && !lines.empty()) catalogue_.count_list({lines.front().token, scan.table, lines.front().key});
+    answer.more = part.more;
+    answer.complete = scan.complete;
+    answer.returned = scan.returned;
+    (outcome ? served_ : refused_).add();
+    say(turn, scan.from, port::Channel::link, answer);
 }
 
 Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from, const wire::PushHint& hint) const {

@@ -10,6 +10,7 @@
 #include "member/members.h"
 #include "port/limits.h"
 #include "request/replica/local_replica.h"
+#include "request/scan/range_read.h"
 #include "request/versions/recent_requests.h"
 #include "tables/catalogue.h"
 #include "tables/entry_check.h"
@@ -47,6 +48,15 @@ private:
         void clear() { room = {}; }
     };
 
+    /// What the response to a scan says beside the entries.
+    struct ScanAsked {
+        NodeId from;
+        wire::Ref ref;
+        TableId table;
+        bool is_list = false, digest = false, complete = true, returned = false;
+    };
+
+    void scan_done(const port::Turn& turn, const ScanAsked& scan, const RangePart& part, Result<void> outcome);
     /// Writes an entry that was admitted and checked. The response follows when it is as durable as requested.
     void keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask);
     void note_names(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key, View entry);

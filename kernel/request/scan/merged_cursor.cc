@@ -22,6 +22,12 @@ bool MergedCursor::before(Token a_token, View a_key, Token b_token, View b_key) 
     return reverse_ ? b < a : a < b;
 }
 
+bool MergedCursor::is_finished() const {
+    for (std::size_t i = 0; i < parts_.size(); ++i)
+        if (at_[i] != parts_[i].lines.size()) return false;
+    return !cut_;
+}
+
 Result<bool> MergedCursor::next() noexcept {
     const RangeLine* least = nullptr;
     for (std::size_t i = 0; i < parts_.size(); ++i) {

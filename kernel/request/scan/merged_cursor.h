@@ -19,6 +19,8 @@ public:
     EntryKey key() const noexcept override { return EntryKey{token_, table_, key_}; }
     View entry() const noexcept override { return entry_; }
 
+    /// Whether next() would find nothing, and no replica has more.
+    bool is_finished() const;
     /// Whether a part was cut short. Then all parts are complete up to cut_token() and cut_key().
     bool cut() const { return cut_; }
     Token cut_token() const { return cut_token_; }

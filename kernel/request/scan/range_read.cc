@@ -1,30 +1,81 @@
 #include "request/scan/range_read.h"
 
+#include "kit/hash.h"
+#include "request/scan/key_window.h"
 #include "wire/frame.h"
 
 namespace ashlar::request {
+namespace {
 
-Result<void> RangeRead::walk() {
-    auto opened = snapshot_->scan(range_);
-    if (!opened) return opened.error();
-    std::uint64_t bytes = 0;
-    for (;;) {
-        auto next = (*opened)->next();
+/// Whether nothing of the range's table can follow this entry of another one.
+bool is_behind_table(const EntryKey& key, const ScanRange& range) {
+    return range.reverse ? key.token == range.tokens.first && key.table < range.table
+                         : key.token == range.tokens.last && range.table < key.table;
+}
+
+/// An engine that is asked for one table passes over the others unseen, however many entries they have: as the orders
+/// of a customer, which follow the carts under the same token.
+ScanRange of_all_tables(ScanRange range) {
+    range.table = {};
+    return range;
+}
+
+/// False: it is too much for the loop.
+Result<bool> read_lines(Cursor& cursor, const RangeQuery& query, bool on_loop, RangePart& part) {
+    std::uint64_t bytes = 0, lines = 0;
+    for (std::size_t looked = 0;; ++looked) {
+        if (on_loop && (looked > loop_lines_max || bytes > loop_bytes_max)) return false;
+        auto next = cursor.next();
         if (!next) return next.error();
-        if (!*next) return {};
-        EntryKey key = (*opened)->key();
-        View entry = (*opened)->entry();
+        if (!*next) return true;
+        const EntryKey key = cursor.key();
+        if (key.table != query.range.table) {
+            if (is_behind_table(key, query.range)) return true;
+            continue;
+        }
+        if (is_behind_stop(key.key, query.stop, query.range.reverse)) return true;
+        const View entry = cursor.entry();
         const std::uint64_t with_it = bytes + key.key.size() + entry.size();
         // Always take the first entry, so that the scan advances. An entry that would make the frame too large begins
         // the next part.
-        if (!part.lines.empty() &&
-            (part.lines.size() >= entries_max_ || bytes >= bytes_max_ || with_it > wire::entry_bytes_max)) {
+        if (lines != 0 && (lines >= query.entries_max || bytes >= query.bytes_max || with_it > wire::entry_bytes_max)) {
             part.more = true;
-            return {};
+            return true;
         }
+        if (on_loop && with_it > loop_bytes_max) return false;
         bytes = with_it;
-        part.lines.push_back(RangeLine{key.token, Bytes(key.key), Bytes(entry)});
+        if (query.is_list) part.add_to_hash(key.key, entry);
+        if (lines++ == 0 || !query.only_digest)
+            part.lines.push_back(RangeLine{key.token, Bytes(key.key), query.only_digest ? Bytes() : Bytes(entry)});
     }
+}
+
+}  // namespace
+
+void RangePart::add_to_hash(View key, View entry) {
+    hash = kit::hash64(entry, kit::hash64(key, hash));
+}
+
+std::optional<RangePart> read_list_now(StorageEngine& engine, const RangeQuery& query) {
+    if (!query.is_list) return std::nullopt;
+    const std::unique_ptr<Cursor> cursor = engine.scan_now(of_all_tables(query.range));
+    if (cursor == nullptr) return std::nullopt;
+    constexpr std::size_t usual_lines = 24;
+    RangePart part;
+    if (!query.only_digest) part.lines.reserve(usual_lines);
+    // What has failed here fails there again, and is told then.
+    const auto done = read_lines(*cursor, query, true, part);
+    if (!done || !*done) return std::nullopt;
+    return part;
+}
+
+Result<void> RangeRead::walk() {
+    const ScanRange& range = query_.range;
+    const bool is_group = query_.is_list && range.tokens.first == range.tokens.last;
+    auto opened = snapshot_->scan(is_group ? of_all_tables(range) : range);
+    if (!opened) return opened.error();
+    const auto done = read_lines(**opened, query_, false, part);
+    return done ? Result<void>() : Result<void>(done.error());
 }
 
 }  // namespace ashlar::request

@@ -1,13 +1,17 @@
 // Reads the entries of a range on this node, not opened by the resolver, for a scan that joins several replicas. Runs
-// on a worker thread.
+// on a worker thread; a short list that memory holds is read on the loop, since the way there and back would cost more.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "ashlar/storage_engine.h"
 
 namespace ashlar::request {
+
+/// So much of a list is read, and joined, on the loop.
+inline constexpr std::size_t loop_lines_max = 128, loop_bytes_max = 128 * 1024;
 
 /// One entry, owning its bytes.
 struct RangeLine {
@@ -20,12 +24,29 @@ struct RangeLine {
 struct RangePart {
     std::vector<RangeLine> lines;
     bool more = false;
+    std::uint64_t hash = 0;  ///< of the lines of a list, also of those that were not kept
+
+    void add_to_hash(View key, View entry);
+    /// Replicas that give the same have read the same; never 0.
+    std::uint64_t digest() const { return hash << 2 | (more ? 3 : 1); }
 };
+
+struct RangeQuery {
+    ScanRange range;
+    std::uint32_t entries_max = 0;
+    std::uint64_t bytes_max = 0;
+    bool is_list = false;      ///< key_window.h
+    Bytes stop = {};           ///< of a list: it ends at this key, in reverse below it; empty: with the tokens
+    bool only_digest = false;  ///< of a list: only its first line is kept, and that without its entry
+};
+
+/// Nothing: a RangeRead must do it.
+std::optional<RangePart> read_list_now(StorageEngine& engine, const RangeQuery& query);
 
 class RangeRead final : public Work {
 public:
-    RangeRead(std::shared_ptr<const Snapshot> snapshot, ScanRange range, std::uint32_t entries, std::uint64_t bytes)
-        : snapshot_(std::move(snapshot)), range_(std::move(range)), entries_max_(entries), bytes_max_(bytes) {}
+    RangeRead(std::shared_ptr<const Snapshot> snapshot, RangeQuery query)
+        : snapshot_(std::move(snapshot)), query_(std::move(query)) {}
 
     void run() noexcept override { outcome_ = walk(); }
     Result<void> finish() noexcept override { return outcome_; }
@@ -35,9 +56,7 @@ private:
     Result<void> walk();
 
     std::shared_ptr<const Snapshot> snapshot_;
-    ScanRange range_;
-    std::uint32_t entries_max_;
-    std::uint64_t bytes_max_;
+    RangeQuery query_;
     Result<void> outcome_;
 };
 

@@ -32,9 +32,11 @@ ScanPlan::Segment* ScanPlan::next_segment(ring::Placement& placement) {
     for (Segment& segment : segments_)
         if (!segment.request.given() && !segment.result) return &segment;
     if (!beyond_ || segments_.size() >= width()) return nullptr;
-    const TokenRange tokens = placement.run(beyond_->token);
+    const TokenRange run = placement.run(beyond_->token), wanted = filter.keys.tokens;
+    const TokenRange tokens{std::max(run.first, wanted.first), std::min(run.last, wanted.last)};
     segments_.push_back(Segment{done_ + segments_.size(), tokens, *beyond_, {}, {}});
     beyond_ = page_behind(tokens, beyond_->table, beyond_->reverse);
+    if (beyond_ && !wanted.holds(beyond_->token)) beyond_.reset();
     return &segments_.back();
 }
 
@@ -83,6 +85,8 @@ void ScanPlan::add(ScannedRange result) {
     moved_ = true;
     looked_ += result.looked;
     next_ = std::move(result.next);
+    if (next_ && !filter.keys.tokens.holds(next_->token)) next_.reset();
+    if (entries_.empty()) entries_.reserve(result.entries.size());
     for (OwnedAnswer& entry : result.entries) {
         // Segments read in parallel may bring more than the page can take.
         if (full()) {

@@ -47,6 +47,8 @@ public:
     bool ended(Instant now) const;
     /// Whether any part of the scan is done, so that the page is worth sending.
     bool moved() const { return moved_; }
+    /// At how many entries it has looked.
+    std::uint64_t looked() const { return looked_; }
     const std::optional<Error>& failure() const { return failure_; }
 
     const ScanBounds& bounds() const { return bounds_; }

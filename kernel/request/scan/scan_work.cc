@@ -8,23 +8,24 @@ Result<void> ScanWork::walk() {
     Reading reading;
     std::vector<port::ReplyVersion> values;
     std::uint64_t bytes = 0;
+    const KeyWindow& keys = filter_.keys;
     while (result.entries.size() < bounds_.entries && bytes < bounds_.bytes) {
         auto more = gathered_->next();
         if (!more) return more.error();
         if (!*more) {
             // If a replica's part was cut short, the scan continues there.
-            result.next = gathered_->cut() ? Page{at_.table, at_.reverse, gathered_->cut_token(), gathered_->cut_key()}
-                                           : page_behind(tokens_, at_.table, at_.reverse);
+            result.next = gathered_->cut() ? Page{table_, reverse_, gathered_->cut_token(), gathered_->cut_key()}
+                                           : page_behind(tokens_, table_, reverse_);
             return {};
         }
         const EntryKey key = gathered_->key();
         ++result.looked;
-        at_.token = key.token;
-        at_.key.assign(key.key);
-        if (key.key.substr(0, filter_.prefix.size()) != filter_.prefix) continue;
+        // Replicas that speak no protocol 11 read on behind the end of a list.
+        if (keys.is_list && is_behind_stop(key.key, keys.stop(reverse_), reverse_)) return {};
+        if (!keys.holds(key.key)) continue;
         if (auto read = resolver_.read(gathered_->entry(), now_, reading); !read) return read;
         if (reading.values == 0) continue;
-        OwnedAnswer entry;
+        OwnedAnswer& entry = result.entries.emplace_back();
         entry.key.assign(key.key);
         entry.token = key.token;
         entry.context = reading.context;
@@ -32,9 +33,12 @@ Result<void> ScanWork::walk() {
         values_of(reading, values);
         if (!filter_.keys_only) entry.keep(values);
         bytes += entry.bytes();
-        result.entries.push_back(std::move(entry));
     }
-    result.next = std::move(at_);
+    // A list that just fills its page needs no other one.
+    if (keys.is_list && gathered_->is_finished())
+        result.next = page_behind(tokens_, table_, reverse_);
+    else
+        result.next = Page{table_, reverse_, gathered_->key().token, Bytes(gathered_->key().key)};
     return {};
 }
 

@@ -1,5 +1,5 @@
 // Makes the answers of a scan's segment from what several replicas hold. Skips keys without values and those that the
-// client did not ask for. Runs on a worker thread.
+// client did not ask for. Runs on a worker thread, for a short list on the loop.
 #pragma once
 
 #include <memory>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "ashlar/conflict_resolver.h"
+#include "request/scan/key_window.h"
 #include "request/scan/merged_cursor.h"
 #include "request/scan/owned_answer.h"
 #include "request/scan/page_token.h"
@@ -21,7 +22,7 @@ struct ScanBounds {
 
 /// Which keys a scan returns, and whether with values.
 struct ScanFilter {
-    Bytes prefix;
+    KeyWindow keys;
     bool keys_only = false;
 };
 
@@ -40,7 +41,8 @@ public:
              WallTime now, ScanBounds bounds, ScanFilter filter)
         : gathered_(std::move(gathered)),
           tokens_(range.tokens),
-          at_{range.table, range.reverse, 0, {}},
+          table_(range.table),
+          reverse_(range.reverse),
           resolver_(resolver),
           now_(now),
           bounds_(bounds),
@@ -55,7 +57,8 @@ private:
 
     std::unique_ptr<MergedCursor> gathered_;
     TokenRange tokens_;
-    Page at_;  ///< the last key it has looked at
+    TableId table_;
+    bool reverse_;
     const ConflictResolver& resolver_;
     WallTime now_;
     ScanBounds bounds_;

@@ -4,6 +4,7 @@ import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {heads, table} from '../table.js';
 import {bytes, command, list, many, mark, quoted, span} from '../words.js';
+import {keyList} from './list.js';
 
 /** @type {(iso: string) => string} */
 const moment = iso => iso.replace('T', ' ').replace('Z', ' UTC');
@@ -78,10 +79,12 @@ export const keys = {
       state = view.state;
     /** @type {Key | null | undefined} */
     const found = state.found;
-    const look = async (/** @type {any} */ event) => {
+    const submit = (/** @type {any} */ event) => {
       event.preventDefault();
-      const form = event.target,
-        asked = {table: form.table.value, key: form.key.value, hex: form.hex.checked};
+      const form = event.target;
+      look({table: form.table.value, key: form.key.value, hex: form.hex.checked});
+    };
+    const look = async (/** @type {any} */ asked) => {
       state.said = 'Asking the owners of this key …';
       state.found = null;
       view.draw();
@@ -101,7 +104,7 @@ export const keys = {
       h('h1', null, 'Keys'),
       h(
         'form',
-        {class: 'tools', onsubmit: look},
+        {class: 'tools', onsubmit: submit},
         h(
           'label',
           null,
@@ -168,6 +171,7 @@ export const keys = {
           ),
         ],
       ),
+      keyList(view, tables, asked => (scrollTo(0, 0), look(asked))),
     ];
   },
 };

@@ -1,0 +1,121 @@
+// The keys of a group, a prefix or a range: listed page by page, counted or removed. Part of the page Keys.
+import {ask} from '../api.js';
+import {h} from '../dom.js';
+import {heads, table} from '../table.js';
+import {many} from '../words.js';
+
+/** @type {(name: string, label: string, example: string) => Item} */
+const field = (name, label, example) =>
+  h('label', {class: 'grow'}, label, h('input', {name, autocomplete: 'off', spellcheck: 'false', placeholder: example}));
+
+/** @type {(view: View, tables: TableRow[], look: (asked: object) => void) => Item} */
+export function keyList(view, tables, look) {
+  /** @type {{asked?: any, entries?: Listed[], page?: string, said?: string, doomed?: number}} */
+  const state = (view.state.list ||= {});
+  /** @type {(said: string) => void} */
+  const say = said => {
+    state.said = said;
+    view.draw();
+  };
+  /**
+   * Hands page after page to `take`, while it says so and nothing else was asked.
+   * @type {(how: object, take: (page: ListPage) => boolean | Promise<boolean>, end: () => string) => Promise<void>}
+   */
+  const walk = async (how, take, end) => {
+    const asked = (state.asked = {...state.asked});
+    state.doomed = 0;
+    try {
+      for (let more = true; more; ) {
+        /** @type {ListPage} */
+        const page = await ask('list', {...asked, ...how});
+        if (asked !== state.asked) return;
+        how = {...how, page: page.page};
+        more = (await take(page)) && page.page !== undefined;
+      }
+      say(end());
+    } catch (error) {
+      say(`Failed: ${/** @type {Error} */ (error).message}`);
+    }
+  };
+  const further = () =>
+    walk(
+      {page: state.page},
+      page => ((state.entries = [...(state.entries || []), ...page.entries]), (state.page = page.page), page.count === 0),
+      () => (state.entries?.length ? '' : 'No key fits.'),
+    );
+  /** @type {(removes: boolean) => Promise<void>} */
+  const count = removes => {
+    let keys = 0;
+    return walk(
+      {count: true},
+      page => (say(`${many((keys += page.count), 'key')} so far …`), true),
+      () => ((state.doomed = removes ? keys : 0), `${many(keys, 'key')}.`),
+    );
+  };
+  const remove = () => {
+    let keys = 0;
+    const name = state.asked.table;
+    Object.assign(state, {entries: [], page: undefined});
+    return walk(
+      {},
+      async page => {
+        for (const {hex, context} of page.entries) await ask('remove', {table: name, hex, context});
+        say(`Removed ${many((keys += page.count), 'key')} so far …`);
+        return true;
+      },
+      () => `Removed ${many(keys, 'key')}.`,
+    );
+  };
+  const begin = (/** @type {any} */ event) => {
+    event.preventDefault();
+    const {table: name, prefix, from, to, hex, reverse} = event.target.elements;
+    const asked = {table: name.value, prefix: prefix.value, from: from.value, to: to.value, hex: hex.checked, reverse: reverse.checked};
+    Object.assign(state, {asked, entries: [], page: undefined});
+    say('Asking the owners …');
+    further();
+  };
+  /** @type {(text: string, onclick: () => unknown) => Item} */
+  const button = (text, onclick) => h('button', {type: 'button', key: text, onclick}, text);
+  /** @type {(one: Listed) => Item} */
+  const row = one =>
+    h(
+      'tr',
+      {key: one.hex},
+      h('th', {scope: 'row'}, button(one.key, () => look({table: state.asked.table, ...(/^[ -~]*$/.test(one.key) ? {key: one.key} : {key: one.hex, hex: true})}))),
+      h('td', {'data-label': 'Value'}, one.values > 1 ? `${one.values} siblings` : h('code', null, one.value, one.value_bytes > 120 && '…')),
+    );
+  return h(
+    'section',
+    {id: 'list', key: 'list', 'aria-labelledby': 'listed'},
+    h('h2', {id: 'listed'}, 'List a group'),
+    h(
+      'form',
+      {class: 'tools', onsubmit: begin},
+      h(
+        'label',
+        null,
+        'Table ',
+        h('select', {name: 'table', init: view.params.table || tables[0]?.name}, tables.map(({name}) => h('option', {value: name}, name))),
+      ),
+      field('prefix', 'Prefix ', 'ann/'),
+      field('from', 'From ', 'ann/2026-01'),
+      field('to', 'Below ', 'ann/2026-07'),
+      ['reverse', 'hex'].map(name => h('label', {class: 'check'}, h('input', {type: 'checkbox', name}), ` ${name}`)),
+      h('button', null, 'List'),
+    ),
+    h('div', {'aria-live': 'polite'}, state.said && h('p', null, state.said)),
+    state.entries?.length
+      ? [
+          h(
+            'p',
+            {class: 'tools'},
+            state.doomed
+              ? [button(`Remove ${many(state.doomed, 'key')} for good`, remove), button('Keep them', () => ((state.doomed = 0), say('')))]
+              : [button('Count', () => count(false)), state.asked.prefix && button('Remove all …', () => count(true))],
+          ),
+          table(heads([['Key'], ['Value']]), state.entries.map(row), 'Keys'),
+          state.page && h('p', {class: 'further'}, button('Show more', further)),
+        ]
+      : null,
+  );
+}

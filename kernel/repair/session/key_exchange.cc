@@ -1,0 +1,111 @@
+#include "repair/session/key_exchange.h"
+
+#include <algorithm>
+#include <bit>
+#include <functional>
+#include <utility>
+
+#include "repair/session/peer_exchange.h"
+
+namespace ashlar::repair {
+namespace {
+
+/// A slice is cut into 256, or into fewer where many differ; into less than four is not worth another reading.
+constexpr int cut_bits_most = 8, cut_bits_least = 2;
+/// Slices with no more keys on average travel whole.
+constexpr std::size_t slice_keys_few = 2;
+
+/// Nothing if there is none.
+std::optional<wire::KeySlices> slices_of(std::uint8_t bits, std::initializer_list<std::span<const Token>> lists) {
+    wire::KeySlices out{bits, {}};
+    for (const std::span<const Token> list : lists)
+        for (const Token slice : list) out.slices.push_back(static_cast<std::uint32_t>(slice));
+    std::ranges::sort(out.slices);
+    if (out.slices.empty()) return std::nullopt;
+    return out;
+}
+
+/// By how many bits the slices that differ are cut again; 0: they are exchanged.
+int further_bits(const Difference& found, const std::vector<TokenContent>& mine, std::uint8_t bits) {
+    std::size_t keys = 0;
+    for (const TokenContent& slice : mine)
+        if (std::ranges::binary_search(found.both, slice.token)) keys += slice.content.keys;
+    if (keys <= slice_keys_few * found.both.size()) return 0;
+    const int room = static_cast<int>(std::bit_width(wire::slices_max / found.size())) - 1;
+    const int more = std::min({cut_bits_most, room, wire::slice_bits_max - bits});
+    return more < cut_bits_least ? 0 : more;
+}
+
+}  // namespace
+
+bool KeyExchange::pays(const RoundTools& tools, NodeId peer, std::uint32_t keys) {
+    const wire::RosterEntry* entry = tools.members.entry(peer);
+    return keys > tools.keys_fetched_whole && entry != nullptr &&
+           std::min(entry->protocol_max, tools.members.self().protocol_max) >= wire::protocol_of_slices;
+}
+
+void KeyExchange::end(const port::Turn& turn, const Result<void>& outcome) {
+    const Done done = std::move(done_);
+    done(turn, outcome);
+}
+
+void KeyExchange::begin(const port::Turn& turn) {
+    compare(turn, {}, cut_bits_most);
+}
+
+void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within, std::uint8_t bits) {
+    wire::HashRequest ask = hash_request(*task_, {TokenRange{token_, token_}});
+    ask.slice_bits = bits;
+    ask.within = within;
+    auto work = std::make_unique<SliceScan>(tools_.engine.snapshot(), tools_.joiner,
+                                            SliceRequest{task_->table, token_, task_->keep, within, bits});
+    SliceScan* scan = work.get();
+    auto summed = [self = shared_from_this(), scan, ask](const port::Turn& later, const Result<void>& outcome) {
+        if (!outcome) return self->end(later, outcome);
+        if (self->task_->stopped) return self->end(later, fail(Code::closed, "the comparison was stopped"));
+        auto heard = [self, bits = ask.slice_bits, mine = std::move(scan->sums)](const port::Turn& then,
+                                                                                 const wire::Message* message) {
+            const auto theirs = hashes_in(self->tools_, *self->task_, self->peer_, message);
+            theirs ? self->told(then, bits, mine, **theirs) : self->end(then, theirs.error());
+        };
+        self->tools_.requests.ask(later, self->peer_, port::Channel::background, ask, std::move(heard));
+    };
+    tools_.works.start(turn, port::WorkQueue::read, std::move(work), std::move(summed));
+}
+
+void KeyExchange::told(const port::Turn& turn, std::uint8_t bits, const std::vector<TokenContent>& mine,
+                       const wire::HashResponse& theirs) {
+    // It has gone back to an older release since it was heard of.
+    if (theirs.slice_bits != bits) {
+        task_->differ(peer_, 1);
+        return exchange(turn, wire::KeySlices{}, wire::KeySlices{});
+    }
+    const auto& sums = theirs.tokens;
+    const bool sorted = std::ranges::adjacent_find(sums, std::greater_equal<>(), &wire::TokenSum::token) == sums.end();
+    const Difference found = difference(mine, sums, ~Token{0});
+    if (!sorted || (!sums.empty() && sums.back().token >> bits != 0) || found.size() > wire::slices_max)
+        return end(turn, fail(Code::corrupt, "a replica sent hashes of keys that were not requested"));
+    ++task_->tally.ranges_compared;
+    if (const int more = further_bits(found, mine, bits))
+        return compare(turn, *slices_of(bits, {found.only_mine, found.only_theirs, found.both}),
+                       static_cast<std::uint8_t>(bits + more));
+    task_->differ(peer_, found.size());
+    exchange(turn, slices_of(bits, {found.only_theirs, found.both}), slices_of(bits, {found.only_mine, found.both}));
+}
+
+/// As PeerExchange::exchange.
+void KeyExchange::exchange(const port::Turn& turn, Wanted fetched, Wanted given) {
+    if (task_->dry_run) return end(turn, {});
+    const std::vector<TokenRange> token{{token_, token_}};
+    const Done sent = [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
+        self->end(later, outcome);
+    };
+    Done give = [this, token, given = std::move(given), sent](const port::Turn& later, const Result<void>& outcome) {
+        if (!outcome || !given) return sent(later, outcome);
+        std::make_shared<SendEntries>(tools_, task_, peer_, token, &seen_, sent, *given)->go_on(later);
+    };
+    if (!fetched) return give(turn, {});
+    std::make_shared<FetchEntries>(tools_, task_, peer_, token, &seen_, std::move(give), *fetched)->go_on(turn);
+}
+
+}  // namespace ashlar::repair
