@@ -29,6 +29,16 @@ node:
   datacentre: dc1
   # Rack of this node: replicas are spread over racks. (text)
   rack: rack1
+  # Name of the machine, where it runs several nodes: replicas are kept on different machines. `ashlar machine
+  # setup` sets this and the next three. Empty: the node has a machine to itself. (text)
+  machine: ""
+  # Number of nodes on node.machine. They are taken into a cluster together. (integer; 1 to 256)
+  machine_nodes: 1
+  # Processors on which this node runs, such as 0-3,16-19. Empty: all that the system allows. (text)
+  cores: ""
+  # This node's share of the memory: default caches and buffers are lowered to fit, and the log warns of
+  # settings that need more. 0: all that the system allows. (bytes; 0 to 65536 GiB)
+  memory_bytes: 0
   # Weight: a node of capacity 2 owns twice as much data as one of 1; one of 0 owns none. (integer; 0 to 1000)
   capacity: 1
   # On SIGTERM the node goes on serving for this long, while /ready says that it stops. So a load balancer can
@@ -183,6 +193,9 @@ repair:
 threads:
   # Threads for reads and scans that need the disk. (integer; 1 to 256)
   read: 4
+  # Threads that read and write the sockets of clients, with their TLS. They relieve the event loop where
+  # cores are idle. 0: the loop does it. (integer; 0 to 64)
+  io: 0
 
 # Work that every storage engine does.
 storage:

@@ -23,7 +23,7 @@ KINDS = {
 # Contracts of earlier releases, by the first that had them. Modules built for them can still be called: since then the
 # headers have only got capabilities, which an older module does not claim, ReadFile::read_now() at the end, methods at the
 # end of StorageEngine (kernel/host/plugins/earlier_engine.h) and of Meter, new names for types and values, and
-# Change::past at the end, which an older resolver does not read. Remove them when anything else changes that a
+# Change::past at the end, which an older resolver does not read, and Member::machine in what was padding. Remove them when anything else changes that a
 # module and a server share.
 EARLIER = {
     "0_2": {

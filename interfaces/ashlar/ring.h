@@ -20,6 +20,9 @@ struct Member {
     std::string datacentre;
     std::string rack;
     std::uint32_t capacity = 1;  ///< weight; 0 holds nothing (a standby)
+    /// Equal for nodes that run on one machine, which stands in one rack; 0: it has a machine to itself. A plugin need
+    /// not look at it: the node itself keeps the replicas of a key on different machines.
+    std::uint32_t machine = 0;
     bool operator==(const Member&) const = default;
 };
 
@@ -38,8 +41,8 @@ struct Ring {
 
     /// Index of the claim that holds a token. The ring must have claims.
     std::size_t partition_of(Token token) const {
-        auto after = std::upper_bound(claims.begin(), claims.end(), token,
-                                      [](Token t, const Claim& c) { return t < c.first; });
+        auto after =
+            std::upper_bound(claims.begin(), claims.end(), token, [](Token t, const Claim& c) { return t < c.first; });
         return static_cast<std::size_t>(after - claims.begin()) - 1;
     }
     TokenRange range_of(std::size_t partition) const {
@@ -56,8 +59,8 @@ struct Ring {
 /// How many replicas a table wants: one number (N in all with the replicator simple, N in every data centre
 /// with datacentre_aware), or one for each data centre that should hold any.
 struct Replication {
-    std::uint32_t replicas = 3;                                          ///< used when per_datacentre is empty
-    std::vector<std::pair<std::string, std::uint32_t>> per_datacentre;   ///< sorted by name
+    std::uint32_t replicas = 3;                                         ///< used when per_datacentre is empty
+    std::vector<std::pair<std::string, std::uint32_t>> per_datacentre;  ///< sorted by name
     bool operator==(const Replication&) const = default;
 };
 

@@ -66,6 +66,8 @@ struct NodeStanding {
   /** of its disk, by its own word: "enough", "nearly full", "full" (it takes no writes); empty: it does not say */
   21: string disk
   22: i64 disk_free_bytes
+  /** node.machine; absent: it has a machine to itself */
+  30: optional string machine
 }
 
 /** How far the replicas of a table are proven equal, as far as the node asked owns it. */
@@ -339,6 +341,8 @@ struct CapacityAdvice {
   9: list<string> down
   /** members that have no share of the keys once all has moved, by name */
   10: list<string> leaving
+  /** `have` and `wanted` count machines, since some run several nodes. `waiting` and `leave` then have "machine:NAME" */
+  11: optional bool counts_machines
 }
 /** What `ashlar cluster autoscale` leaves with a node, which keeps the last one until it stops. At most 64 KiB. */
 struct AutoscaleNote {
@@ -358,7 +362,7 @@ struct ChangeRingRequest {
    * "note": the node keeps `autoscale`
    */
   1: string action
-  /** new nodes, which wait; members that leave; members that never come back */
+  /** new nodes, which wait; members that leave; members that never come back. "machine:NAME": all nodes of it */
   2: list<string> join
   3: list<string> leave
   4: list<string> dead
@@ -366,7 +370,10 @@ struct ChangeRingRequest {
   5: list<NodeSetting> replace
   6: list<NodeSetting> capacity
   7: list<NodeSetting> rack
-  /** risks to take: "few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre", "data-loss", "no-majority" */
+  /**
+   * risks to take: "few-nodes", "few-machines", "one-rack", "fewer-racks", "full-disk", "empty-datacentre", "data-loss",
+   * "no-majority"
+   */
   8: list<string> allow
   /** "commit": as the plan's response names it */
   9: optional string plan
@@ -407,6 +414,8 @@ struct PlannedNode {
   /** with balance: an estimate, once what goes is dropped */
   14: i64 data_now_bytes
   15: i64 data_then_bytes
+  /** absent: it has a machine to itself */
+  16: optional string machine
 }
 /** A key that gets most of the requests to its partition, where that has a quarter or more of a node's. */
 struct HotKey {
@@ -424,6 +433,8 @@ struct HotKey {
 struct Survival {
   1: i32 nodes
   2: i32 racks
+  /** absent: each node has a machine to itself */
+  3: optional i32 machines
 }
 struct ChangeRingResponse {
   1: i32 status
@@ -449,7 +460,7 @@ struct ChangeRingResponse {
   17: bool paused
   /** what keeps them; empty: nothing, or another node drives the move */
   18: string waits_for
-  /** new nodes that wait to be taken in, by name */
+  /** new nodes that wait to be taken in, by name; "machine:NAME" once all of a machine are there */
   19: list<string> waiting
   /** with balance: requests that replicas served in a minute; the busiest node's over its share by capacity, x 1000 */
   20: i64 requests_a_minute

@@ -1,10 +1,12 @@
 #include "balance/capacity_advice.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "kit/given_name.h"
+#include "kit/machine_word.h"
 #include "kit/text.h"
 
 namespace ashlar::balance {
@@ -39,13 +41,15 @@ std::string byte_text(std::uint64_t bytes) {
     return bytes < 10'000'000'000 ? kit::text(bytes / 1'000'000, " MB") : kit::text(bytes / 1'000'000'000, " GB");
 }
 
-std::string nodes_text(std::uint32_t count) {
-    return count == 1 ? "1 node" : kit::text(count, " nodes");
-}
-
 /// Who leaves last comes first: those that people named, then "n4" before "n10".
 auto stays_by(const CapacityNode& node) {
-    return std::tuple(kit::is_given_name(node.name, node.datacentre), node.name.size(), View(node.name));
+    const std::string& name = node.machine.empty() ? node.name : node.machine;
+    return std::tuple(kit::is_given_name(name, node.datacentre), name.size(), View(name));
+}
+
+/// As a plan names the node with all others of its machine.
+std::string unit_word(const CapacityNode& node) {
+    return node.machine.empty() ? node.name : kit::machine_word(node.machine);
 }
 
 /// Judges one group. What it says first counts (docs/grow.md lists it in this order).
@@ -63,6 +67,16 @@ public:
         back_ = rules.machine_time + seconds(static_cast<std::int64_t>(share / bytes_a_second));
         short_for_ = std::max(rules.short_for, Duration{back_.us / 10});
         ample_for_ = std::max(rules.ample_for, Duration{back_.us * 3});
+        out_.counts_machines =
+            std::ranges::any_of(group.nodes, [](const CapacityNode& node) { return !node.machine.empty(); });
+        nodes_ = have_;
+        if (out_.counts_machines) {
+            nodes_ = static_cast<std::uint32_t>(
+                std::ranges::count_if(group.nodes, [](const CapacityNode& node) { return node.capacity != 0; }));
+            // The target is that of one node.
+            const std::uint64_t each = std::uint64_t{rules.requests} * std::max(nodes_, have_) / std::max(have_, 1u);
+            rules_.requests = static_cast<std::uint32_t>(std::min<std::uint64_t>(each, UINT32_MAX));
+        }
         need_ = needed(now_);
         out_.datacentre = group.datacentre;
         out_.have = out_.wanted = have_;
@@ -84,6 +98,8 @@ public:
     }
 
 private:
+    const char* unit() const { return out_.counts_machines ? "machine" : "node"; }
+    std::string nodes_text(std::uint32_t count) const { return kit::text(count, " ", unit(), count == 1 ? "" : "s"); }
     std::uint32_t needed(const CapacitySample& load, std::uint32_t part_milli = 1000) const {
         return capacity_needed(load, have_, group_.replicas, rules_, part_milli);
     }
@@ -110,7 +126,7 @@ private:
             return kit::text(busy(load) / 10, " % busy");
         if (capacity_needed(load, have_, 1, no_requests) == need)
             return kit::text("disks ", disk_milli(load) / 10, " % full");
-        return kit::text(load.requests / std::max(have_, 1u), " requests a second for each node");
+        return kit::text(load.requests / std::max(nodes_, 1u), " requests a second for each node");
     }
     static std::uint64_t disk_milli(const CapacitySample& load) {
         return load.disk_bytes == 0 ? 0 : load.data_bytes * 1000 / load.disk_bytes;
@@ -119,7 +135,8 @@ private:
         std::string out = kit::text(busy(now_) / 10, " % busy");
         if (now_.disk_bytes != 0) out += kit::text(", disks ", disk_milli(now_) / 10, " % full");
         if (rules_.requests != 0)
-            out += kit::text(", ", now_.requests / std::max(have_, 1u), " requests a second for each");
+            out += kit::text(", ", now_.requests / std::max(nodes_, 1u), " requests a second for each",
+                             out_.counts_machines ? " node" : "");
         return out;
     }
 
@@ -132,8 +149,7 @@ private:
 
     /// Since the last sample: what was needed before says nothing of the next step.
     bool has_changed() {
-        const auto have = static_cast<std::uint32_t>(
-            std::ranges::count_if(group_.nodes, [](const CapacityNode& node) { return node.capacity != 0; }));
+        const std::uint32_t have = count_units(group_);
         // Nor does what nodes did while they sent each other data.
         const bool has_moved = history_.moves() && !group_.moves;
         if (have == have_ && !has_moved) return false;
@@ -148,14 +164,17 @@ private:
             return say(State::moving,
                        "no advice while partitions move" + (out_.down.empty() ? "" : ", and " + who_is_down()));
         out_.wanted = need_;
-        return say(State::moving, kit::text("needs ", nodes_text(need_), ", and ", leaving->name,
+        return say(State::moving, kit::text("needs ", nodes_text(need_), ", and ", unit_word(*leaving),
                                             " is leaving: ashlar cluster cancel brings it back"));
     }
 
     std::string who_is_down() const {
         const std::size_t all = group_.nodes.size(), heard = all - out_.down.size();
         if (heard * 2 <= all && all > 2) return kit::text("only ", heard, " of ", all, " nodes are heard");
-        const std::string& name = out_.down.front();
+        const CapacityNode& first = *std::ranges::find_if(group_.nodes, &CapacityNode::is_down);
+        const bool is_all_down = std::ranges::all_of(
+            group_.nodes, [&](const CapacityNode& node) { return node.is_down || node.machine != first.machine; });
+        const std::string name = is_all_down ? unit_word(first) : first.name;
         return kit::text(name, " is down. Start it, or give it up: ashlar cluster plan --dead ", name);
     }
 
@@ -187,7 +206,7 @@ private:
         if (brought_no_relief()) {
             const auto& before = *history_.before_growth();
             return say(State::no_relief,
-                       kit::text("the last new node did not help: nodes were ",
+                       kit::text("the last new ", unit(), " did not help: nodes were ",
                                  before.sample.load_milli / std::max(before.have, 1u) / 10, " % busy with ",
                                  before.sample.requests, " requests a second before, and are ", busy(now_) / 10,
                                  " % busy with ", now_.requests,
@@ -204,7 +223,7 @@ private:
         out_.wanted = std::max(least, have_ + 1);
         const std::string then =
             group_.waiting.empty()
-                ? kit::text("A new node would have its data in about ", time_text(back_))
+                ? kit::text("A new ", unit(), " would have its data in about ", time_text(back_))
                 : kit::text(group_.waiting.front(), " waits: ashlar cluster plan --join ", group_.waiting.front());
         return say(State::lacking, kit::text("needs ", nodes_text(out_.wanted), ", has ", have_, ": ", cause(now_),
                                              " for ", time_text(lacking), ". ", then));
@@ -256,11 +275,12 @@ private:
         // Data must have come to rest before the next ones go.
         out_.wanted = std::max(highest, have_ - std::max(have_ / 4, 1u));
         const CapacityNode& leaver = *leaver_of_largest_rack();
-        out_.leave = leaver.name;
-        return say(State::ample,
-                   kit::text(nodes_text(out_.wanted), " would do, has ", have_, ": at most ", busiest / 10,
-                             " % busy in ", time_text(ample_for_), ". ashlar cluster plan --leave ", leaver.name,
-                             " moves ", byte_text(leaver.data_bytes)));
+        out_.leave = unit_word(leaver);
+        std::uint64_t bytes = 0;
+        for (const CapacityNode& node : group_.nodes) bytes += unit_word(node) == out_.leave ? node.data_bytes : 0;
+        return say(State::ample, kit::text(nodes_text(out_.wanted), " would do, has ", have_, ": at most ",
+                                           busiest / 10, " % busy in ", time_text(ample_for_),
+                                           ". ashlar cluster plan --leave ", out_.leave, " moves ", byte_text(bytes)));
     }
 
     bool say_quiet(std::uint32_t spare) {
@@ -282,8 +302,9 @@ private:
 
     const CapacityGroup& group_;
     const CapacityHistory& history_;
-    const CapacityRules& rules_;
+    CapacityRules rules_;  ///< of one unit
     std::uint32_t have_;
+    std::uint32_t nodes_ = 0;  ///< in these units
     Duration window_;
     std::vector<CapacitySample> seen_;  ///< averages since the last change of the ring
     CapacitySample now_{};
@@ -294,6 +315,14 @@ private:
 };
 
 }  // namespace
+
+std::uint32_t count_units(const CapacityGroup& group) {
+    std::set<View> machines;
+    std::uint32_t out = 0;
+    for (const CapacityNode& node : group.nodes)
+        if (node.capacity != 0 && (node.machine.empty() || machines.insert(node.machine).second)) ++out;
+    return out;
+}
 
 std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, std::uint32_t replicas,
                               const CapacityRules& rules, std::uint32_t part_milli) {

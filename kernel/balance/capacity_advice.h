@@ -16,6 +16,7 @@ struct CapacityNode {
     std::string name;
     std::string datacentre;
     std::string rack;
+    std::string machine{};         ///< empty: it has one to itself
     std::uint32_t capacity = 1;    ///< in the wanted ring; 0: it leaves
     std::uint32_t busy_milli = 0;  ///< 0: it does not say
     std::uint32_t load_milli = 0;  ///< x 1000: 500: its clients wait too long
@@ -34,6 +35,10 @@ struct CapacityGroup {
     std::vector<std::string> waiting;  ///< new nodes there
     bool moves = false;                ///< partitions move, here or elsewhere
 };
+
+/// What has a share of the keys. Where some run several nodes these are machines, and all that the advice counts and
+/// names is whole machines.
+std::uint32_t count_units(const CapacityGroup& group);
 
 /// How many nodes a load needs. `part_milli`: the targets are so much lower.
 std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, std::uint32_t replicas,

@@ -5,6 +5,7 @@
 
 #include "access/rights.h"
 #include "balance/group_notes.h"
+#include "balance/named_machines.h"
 #include "balance/ring_plan.h"
 #include "kit/text.h"
 
@@ -13,14 +14,27 @@ namespace {
 
 constexpr std::size_t note_bytes_max = 64 * 1024;
 
-CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const std::string& datacentre,
-                         Instant now) {
+/// How many units (count_units) these members are: nodes, but those of one machine once.
+std::uint32_t units_among(const std::vector<Member>& members, const NamedMachines& machines,
+                          const std::string& datacentre) {
+    CapacityGroup group;
+    for (const Member& member : members) {
+        if (!datacentre.empty() && member.datacentre != datacentre) continue;
+        CapacityNode& node = group.nodes.emplace_back();
+        node.machine = machines.machine_of(member.node);
+        node.capacity = member.capacity;
+    }
+    return count_units(group);
+}
+
+CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const NamedMachines& machines,
+                         const std::string& datacentre, Instant now) {
+    const SharedDisks disks(members);
     CapacitySample out;
     out.at = now;
-    std::uint64_t nodes = 0, capacity = 0;
+    std::uint64_t capacity = 0;
     for (const Member& member : agreed.members()) {
         if (!datacentre.empty() && member.datacentre != datacentre) continue;
-        nodes += member.capacity == 0 ? 0 : 1;
         capacity += member.capacity;
         const wire::RosterEntry* entry = members.entry(member.node);
         const bool is_known = entry != nullptr && members.state(member.node) != PeerState::down;
@@ -30,10 +44,11 @@ CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& me
         out.requests += entry->requests;
         if (entry->disk_free_bytes == 0) continue;
         out.data_bytes += entry->data_bytes;
-        out.disk_bytes += entry->data_bytes + entry->disk_free_bytes;
+        out.disk_bytes += entry->data_bytes + disks.free_bytes(*entry);
     }
-    // What is needed are nodes of the average capacity.
-    out.load_milli = out.load_milli * nodes / std::max<std::uint64_t>(capacity, 1);
+    // What is needed are nodes, or machines, of the average capacity.
+    out.load_milli =
+        out.load_milli * units_among(agreed.members(), machines, datacentre) / std::max<std::uint64_t>(capacity, 1);
     return out;
 }
 
@@ -53,13 +68,14 @@ void CapacityWatch::pump(const port::Turn& turn) {
     const Ring& ring = agreed().ring;
     look_at_ = turn.now.steady + (ring.members.empty() ? seconds(1) : CapacityHistory::pause);
     if (ring.members.empty()) return;
-    std::map<std::string, std::uint32_t> have;
+    std::set<std::string> have;
     const bool is_divided = has_datacentres();
-    for (const Member& member : ring.members) have[is_divided ? member.datacentre : ""] += member.capacity == 0 ? 0 : 1;
+    for (const Member& member : ring.members) have.insert(is_divided ? member.datacentre : "");
     std::erase_if(watched_, [&have](const auto& one) { return !have.contains(one.first); });
-    for (const auto& [datacentre, nodes] : have)
-        watched_[datacentre].history.add(sample_of(agreed(), members_, datacentre, turn.now.steady), nodes,
-                                         agreed().move.any());
+    const NamedMachines machines(changes_, members_);
+    for (const std::string& datacentre : have)
+        watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
+                                         units_among(ring.members, machines, datacentre), agreed().move.any());
     for (const port::CapacityAdvice& advice : advice({})) tell(advice);
 }
 
@@ -92,6 +108,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     for (const auto& [name, replicas] : widest.per_datacentre)
         if (name == datacentre) out.replicas = replicas;
     const auto refused = members_.refused();
+    const NamedMachines machines(changes_, members_);
     for (const Member& member : agreed().members()) {
         if (!datacentre.empty() && member.datacentre != datacentre) continue;
         if (std::ranges::binary_search(agreed().move.dead, member.node)) continue;
@@ -100,6 +117,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         node.capacity = wanted == nullptr ? 0 : wanted->capacity;
         node.datacentre = member.datacentre;
         node.rack = member.rack;
+        node.machine = machines.machine_of(member.node);
         node.is_refused = refused.contains(member.node);
         node.is_down = !node.is_refused && members_.state(member.node) == PeerState::down;
         const wire::RosterEntry* entry = members_.entry(member.node);
@@ -113,8 +131,16 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
         const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);
         node.is_group_hot = hot != agreed().tables.end() && is_group(entry->hot_key, *hot);
     }
-    for (const wire::RosterEntry* entry : names_.waiting())
-        if (datacentre.empty() || entry->datacentre == datacentre) out.waiting.push_back(entry->name);
+    // More nodes on a machine of the cluster bring no more cores, and one that is not complete is not there yet.
+    const NamedMachines::Entries all = names_.waiting();
+    NamedMachines::Entries waiting;
+    for (const wire::RosterEntry* entry : all) {
+        if (!datacentre.empty() && entry->datacentre != datacentre) continue;
+        if (entry->machine.empty() ||
+            (machines.members_on(entry->machine).empty() && machines.is_complete(*entry, all)))
+            waiting.push_back(entry);
+    }
+    out.waiting = machines.words_for(waiting);
     return out;
 }
 

@@ -4,6 +4,8 @@
 #include <bit>
 #include <set>
 
+#include "ring/machines.h"
+
 namespace ashlar::balance {
 namespace {
 
@@ -51,7 +53,7 @@ ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<MeasuredNode>&
     Walk walk;
     out.partitions.resize(ring.claims.size());
     for (std::size_t i = 0; i < ring.claims.size(); ++i) {
-        owners.replicator.walk(ring, ring.claims[i].first, owners.replication, walk);
+        ring::place_replicas(owners.replicator, ring, ring.claims[i].first, owners.replication, walk);
         const std::vector<NodeId> all(walk.nodes.begin(),
                                       walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners));
         const auto heard = std::ranges::count_if(all, [&known](NodeId node) { return known.contains(node); });
@@ -77,7 +79,7 @@ std::map<NodeId, std::uint32_t> load_shares(const KeyOwners& owners, const Ring&
     std::uint64_t all = 0;
     Walk walk;
     for (const ring::CommonPart& part : ring::common_parts(cuts_of(measured), cuts_of(ring))) {
-        owners.replicator.walk(ring, ring.claims[part.to].first, owners.replication, walk);
+        ring::place_replicas(owners.replicator, ring, ring.claims[part.to].first, owners.replication, walk);
         for (std::uint32_t i = 0; i < walk.owners; ++i) {
             const std::uint64_t load = loads.partitions[part.from] / part.parts / walk.owners;
             sums[walk.nodes[i]] += load;

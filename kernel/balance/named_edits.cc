@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "port/machine.h"
 
 namespace ashlar::balance {
 namespace {
@@ -65,6 +66,9 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
                                                   "(`ashlar status --json`)"));
         found = &entry;
     }
+    // A node greets its seeds in its oldest protocol, which has neither formats nor machines.
+    if (found != nullptr && is_new && !agreed().machines.empty() && found->protocol_max >= 11 && found->formats.empty())
+        return fail(Code::unavailable, name + " has just started, and not said yet on which machine: try again");
     if (found != nullptr) return found;
     if (const std::string& refused = members_.newest_refusal(); is_new && refused.starts_with("node " + name + " ("))
         return fail(Code::unsupported, kit::text(refused, ". Make them agree, and restart ", name));
@@ -92,9 +96,6 @@ Result<NodeId> NamedEdits::find_staying(const std::string& name) const {
 }
 
 Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit& edit) const {
-    const auto member_of = [](const wire::RosterEntry& entry) {
-        return Member{entry.node, entry.datacentre, entry.rack, entry.capacity};
-    };
     std::set<std::string> taken;
     for (const Member& member : agreed().members()) taken.insert(name_of(member.node));
     for (const std::string& name : asked.join) {
@@ -111,7 +112,7 @@ Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit&
             return fail(Code::invalid_request, kit::text("a member is called ", (*entry)->name,
                                                          " already: give the new node "
                                                          "another node.name, or use --replace"));
-        edit.join.push_back(member_of(**entry));
+        edit.join.push_back(port::member_of(**entry));
     }
     for (const auto& [old_name, new_name] : asked.replace) {
         auto old = find_member(old_name);
@@ -124,7 +125,7 @@ Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit&
                         kit::text(old_name, " is down and cannot hand over its data: --dead ", old_name, " --join ",
                                   new_name, " takes it from the other replicas"));
         if (auto stays = find_staying(old_name); !stays) return stays.error();
-        edit.replace.emplace_back(*old, member_of(**entry));
+        edit.replace.emplace_back(*old, port::member_of(**entry));
     }
     return {};
 }

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "port/machine.h"
+#include "ring/machines.h"
+
 namespace ashlar::balance {
 namespace {
 
@@ -85,6 +88,7 @@ std::uint32_t losable(std::vector<std::uint32_t> groups, std::uint32_t needed) {
 void lower(port::Survival& least, const port::Survival& found) {
     least.nodes = std::min(least.nodes, found.nodes);
     least.racks = std::min(least.racks, found.racks);
+    if (found.machines) least.machines = std::min(least.machines.value_or(*found.machines), *found.machines);
 }
 
 /// Of one preference list at one level: the least over the groups that must answer.
@@ -93,17 +97,21 @@ port::Survival survival_of(const std::vector<NodeId>& owners, const Ring& ring, 
     port::Survival out{~std::uint32_t{0}, ~std::uint32_t{0}};
     for (const Need& need : needs) {
         std::map<std::pair<std::string, std::string>, std::uint32_t> racks;
+        std::map<std::pair<std::uint32_t, NodeId>, std::uint32_t> machines;
         std::uint32_t count = 0;
         for (const NodeId owner : owners) {
             const Member* member = ring.member(owner);
             if (member == nullptr || down.contains(owner)) continue;
             if (!need.datacentre.empty() && member->datacentre != need.datacentre) continue;
             ++racks[{member->datacentre, member->rack}];
+            ++machines[port::machine_key(*member)];
             ++count;
         }
-        std::vector<std::uint32_t> by_rack;
+        std::vector<std::uint32_t> by_rack, by_machine;
         for (const auto& [rack, owned] : racks) by_rack.push_back(owned);
-        lower(out, {losable(std::vector<std::uint32_t>(count, 1), need.count), losable(by_rack, need.count)});
+        for (const auto& [machine, owned] : machines) by_machine.push_back(owned);
+        lower(out, {losable(std::vector<std::uint32_t>(count, 1), need.count), losable(by_rack, need.count),
+                    losable(by_machine, need.count)});
     }
     return out;
 }
@@ -122,7 +130,7 @@ std::map<NodeId, std::uint32_t> held_shares(const PlacedTables& placed, const Da
         Walk walk;
         for (std::size_t at = 0; at < placed.ring.claims.size(); ++at) {
             const TokenRange tokens = placed.ring.range_of(at);
-            placed.replicator.walk(placed.ring, tokens.first, replication, walk);
+            ring::place_replicas(placed.replicator, placed.ring, tokens.first, replication, walk);
             for (const NodeId owner : owners(walk)) sums[owner] += spread.of(tokens) * weight;
         }
     }
@@ -157,13 +165,14 @@ port::Survival survival(const PlacedTables& placed, const std::string& datacentr
             if (!needs) continue;
             Walk walk;
             for (const Claim& claim : placed.ring.claims) {
-                placed.replicator.walk(placed.ring, claim.first, table.replication, walk);
+                ring::place_replicas(placed.replicator, placed.ring, claim.first, table.replication, walk);
                 lower(least, survival_of(owners(walk), placed.ring, *needs, down));
             }
         }
     }
     const auto all = static_cast<std::uint32_t>(placed.ring.members.size());
-    return {std::min(least.nodes, all), std::min(least.racks, all)};
+    if (!port::has_machines(placed.ring.members)) least.machines.reset();
+    return {std::min(least.nodes, all), std::min(least.racks, all), least.machines};
 }
 
 port::RingReport figures(const PlacedTables& now, const PlacedTables& then, const std::string& datacentre,
@@ -182,8 +191,8 @@ port::RingReport figures(const PlacedTables& now, const PlacedTables& then, cons
         for (auto cut = cuts.begin(); cut != cuts.end(); ++cut) {
             const auto next = std::next(cut);
             const TokenRange tokens{*cut, next == cuts.end() ? ~Token{0} : *next - 1};
-            now.replicator.walk(now.ring, tokens.first, change.now, old_walk);
-            then.replicator.walk(then.ring, tokens.first, change.then, new_walk);
+            ring::place_replicas(now.replicator, now.ring, tokens.first, change.now, old_walk);
+            ring::place_replicas(then.replicator, then.ring, tokens.first, change.then, new_walk);
             const std::vector<NodeId> old_owners = owners(old_walk), new_owners = owners(new_walk);
             const std::uint64_t weighed = spread.of(tokens) * change.weight;
             for (const NodeId node : new_owners)

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kit/text.h"
+#include "ring/machines.h"
 
 namespace ashlar::balance {
 namespace {
@@ -64,7 +65,7 @@ std::uint64_t in_one_rack(const PlacedTables& placed, const Replication& replica
     Walk walk;
     for (std::size_t at = 0; at < ring.claims.size(); ++at) {
         const TokenRange range = ring.range_of(at);
-        placed.replicator.walk(ring, range.first, replication, walk);
+        ring::place_replicas(placed.replicator, ring, range.first, replication, walk);
         std::set<std::pair<View, View>> used;
         for (std::uint32_t i = 0; i < walk.owners; ++i) {
             const Member* member = ring.member(walk.nodes[i]);

@@ -8,6 +8,7 @@
 #include "balance/cut_ring.h"
 #include "balance/imagined_nodes.h"
 #include "balance/load_plan.h"
+#include "balance/machine_risk.h"
 #include "balance/plan_figures.h"
 #include "balance/plan_risks.h"
 #include "balance/rack_risk.h"
@@ -30,7 +31,7 @@ bool is_imagined(const port::RingRequest& asked) {
 Result<RingChanges::Draft> RingChanges::draft(const port::RingRequest& asked,
                                               const std::vector<MeasuredNode>& measured) const {
     if (agreed().ring.claims.empty()) return fail(Code::unavailable, "there is no ring yet: `ashlar status` says why");
-    auto edit = names_.edit_of(asked);
+    auto edit = machines().edit_of(asked);
     if (!edit) return edit.error();
     if (is_imagined(asked))
         if (auto able = imagine(agreed().ring, asked.imagined_join, asked.imagined_leave, *edit); !able)
@@ -82,6 +83,7 @@ port::RingReport RingChanges::describe(const Draft& draft, bool balances) const 
     for (port::PlannedNode& node : out.nodes) {
         node.name = imagined_name(draft.edit, node.node);
         if (node.name.empty()) node.name = names_.name_of(node.node);
+        node.machine = machines().machine_of(node.node);
     }
     std::ranges::sort(out.nodes, {}, &port::PlannedNode::name);
     estimate_bytes(out, draft.copies);
@@ -112,6 +114,8 @@ Result<port::RingReport> RingChanges::plan(const port::RingRequest& asked, const
         if (is_offer) return safe.error();
         report.warnings.push_back(safe.error().detail);
     }
+    if (auto safe = check_machine_spread(now, then, asked.allow); !safe && is_offer) return safe.error();
+    for (std::string& warning : machine_warnings(then, report)) report.warnings.push_back(std::move(warning));
     if (!is_offer) return report;
     if (auto able = check(draft->edit, draft->spread, asked.allow); !able) return able.error();
     for (std::string& warning : warnings_of(*draft)) report.warnings.push_back(std::move(warning));
@@ -126,15 +130,16 @@ Result<port::RingReport> RingChanges::plan(const port::RingRequest& asked, const
     return report;
 }
 
-DiskUse RingChanges::disk_of(NodeId node) const {
+DiskUse RingChanges::disk_of(NodeId node, const SharedDisks& shared) const {
     const wire::RosterEntry* entry = parts_.members.entry(node);
     if (entry == nullptr || entry->disk_free_bytes == 0) return {node, 0, 0};
-    return {node, entry->data_bytes, entry->data_bytes + entry->disk_free_bytes};
+    return {node, entry->data_bytes, entry->data_bytes + shared.free_bytes(*entry)};
 }
 
 std::vector<DiskUse> RingChanges::disks() const {
     std::vector<DiskUse> out;
-    for (const Member& member : agreed().ring.members) out.push_back(disk_of(member.node));
+    const SharedDisks shared(parts_.members);
+    for (const Member& member : agreed().ring.members) out.push_back(disk_of(member.node, shared));
     return out;
 }
 
@@ -171,12 +176,13 @@ void RingChanges::estimate_bytes(port::RingReport& report, const CopyBytes& copi
     for (const auto& [table, size] : copies) one_copy += size;
     const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // x 1000
     std::uint64_t most = 0;
+    const SharedDisks shared(parts_.members);
     for (port::PlannedNode& node : report.nodes) {
         const std::uint64_t stored = by_share * node.receives / 1000;
         node.receives_bytes = one_copy == 0 ? stored : part_of(one_copy, node.receives);
         report.moved_bytes += node.receives_bytes;
         most = std::max(most, node.receives_bytes);
-        const DiskUse disk = disk_of(node.node);
+        const DiskUse disk = disk_of(node.node, shared);
         if (disk.size == 0) continue;
         node.disk_bytes = disk.size;
         // What comes is there before what goes is dropped.
@@ -352,7 +358,7 @@ port::RingReport RingChanges::status() const {
     out.partitions_joint = progress.joint;
     out.paused = progress.paused;
     out.waits_for = progress.waits_for;
-    for (const wire::RosterEntry* entry : names_.waiting()) out.waiting.push_back(entry->name);
+    out.waiting = machines().words_for(names_.waiting());
     return out;
 }
 

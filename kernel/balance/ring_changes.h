@@ -17,6 +17,7 @@
 #include "balance/load_plan.h"
 #include "balance/load_survey.h"
 #include "balance/named_edits.h"
+#include "balance/named_machines.h"
 #include "balance/plan_figures.h"
 #include "balance/ring_mover.h"
 #include "ledger/agreed.h"
@@ -64,7 +65,8 @@ private:
     PlacedTables then(const Draft& draft) const;
     port::RingReport describe(const Draft& draft, bool balances) const;
     Result<port::RingReport> plan(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured);
-    DiskUse disk_of(NodeId node) const;
+    DiskUse disk_of(NodeId node, const SharedDisks& shared) const;
+    NamedMachines machines() const { return {parts_.changes, parts_.members}; }
     std::vector<DiskUse> disks() const;
     std::vector<port::HotKeyReport> hot_keys() const;
     void estimate_bytes(port::RingReport& report, const CopyBytes& copies) const;

@@ -4,7 +4,9 @@
 
 #include "balance/cut_ring.h"
 #include "balance/named_edits.h"
+#include "balance/named_machines.h"
 #include "kit/text.h"
+#include "port/machine.h"
 
 namespace ashlar::balance {
 namespace {
@@ -89,15 +91,23 @@ void RingMover::pump(const port::Turn& turn) {
 /// Nodes with cluster.join: auto are taken in when nothing else moves.
 void RingMover::take_in_waiting(const port::Turn& turn) {
     std::vector<NodeId> waiting;
-    RingEdit edit;
+    NamedMachines::Entries entries;
     for (const member::MemberStatus& seen : parts_.members.standings()) {
         const wire::RosterEntry& entry = *seen.entry;
         if (entry.join != wire::JoinMode::automatic || entry.epoch.value != 0 || seen.state != PeerState::alive)
             continue;
         if (agreed().member(entry.node) != nullptr) continue;
-        waiting.push_back(entry.node);
-        edit.join.push_back(Member{entry.node, entry.datacentre, entry.rack, entry.capacity});
+        entries.push_back(&entry);
     }
+    const NamedMachines machines(parts_.changes, parts_.members);
+    RingEdit edit;
+    for (const wire::RosterEntry* entry : entries) {
+        // Data shall move only once.
+        if (!machines.is_complete(*entry, entries)) continue;
+        waiting.push_back(entry->node);
+        edit.join.push_back(port::member_of(*entry));
+    }
+    machines.add_machines(edit);
     if (waiting != waiting_) {
         waiting_ = std::move(waiting);
         waiting_since_ = turn.now.steady;

@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "balance/cut_ring.h"
+#include "balance/machine_risk.h"
 #include "balance/unserved_table.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
 #include "kit/text.h"
+#include "ledger/agreed_machines.h"
 #include "ring/rack_plan.h"
 
 namespace ashlar::balance {
@@ -62,6 +64,7 @@ std::uint64_t name_of(const ledger::Agreed& state, const WantedRing& wanted) {
     now.move = {};
     now.ring.epoch.value = 1;
     now.stamp = 0;
+    now.machines.clear();
     ledger::Agreed next = now;
     next.ring = wanted.ring;
     next.ring.epoch.value = 1;
@@ -108,6 +111,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
                              const ring::Replicators& replicators) {
     auto members = members_after(state, edit);
     if (!members) return members.error();
+    if (auto whole = check_machine_places(*members, edit.machines); !whole) return whole.error();
     auto named = replicator_after(state, edit, replicators);
     if (!named) return named.error();
     const Replicator& replicator = replicators.of(*named);
@@ -150,6 +154,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
                         kit::text("table '", unserved->name, "' could not be served with ", *named, ": ", unserved->why,
                                   ". Alter the table first (`ashlar table alter`)"));
     WantedRing out{std::move(*ring), edit.replication, edit.dead, 0, std::move(*named), replicators.name_of("")};
+    out.machines = edit.machines;
     std::ranges::sort(out.dead);
     // Odd: the number of what takes a plan back is even (ring_cancel.cc).
     out.plan = name_of(state, out);
@@ -259,6 +264,7 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
     state.ring = wanted.ring;
     state.ring.epoch = next;
     state.replicator = wanted.replicator;
+    ledger::name_machines(state, wanted.machines);
     port::join_spans(move);
     const std::size_t bytes = ledger::encode_agreed(state).size();
     if (bytes > ledger::agreed_bytes_max)

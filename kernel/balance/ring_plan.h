@@ -29,6 +29,7 @@ struct RingEdit {
     std::vector<ClaimLoad> loads;  ///< one for each claim of the wanted ring; empty: spread by capacity alone
     /// What the partitioner takes for the capacities of these members. The members keep theirs.
     std::vector<std::pair<NodeId, std::uint32_t>> weights;
+    std::vector<std::string> machines{};  ///< what those of new and changed members are called
 };
 
 struct WantedRing {
@@ -40,6 +41,7 @@ struct WantedRing {
     std::string replicator{};
     /// The same for rings that name none.
     std::string usual_replicator{};
+    std::vector<std::string> machines{};  ///< as RingEdit::machines
 };
 
 /// Of the table with most replicas of a key.

@@ -4,6 +4,7 @@
 
 #include "balance/data_spread.h"
 #include "balance/plan_figures.h"
+#include "ring/machines.h"
 
 namespace ashlar::balance {
 namespace {
@@ -19,7 +20,7 @@ struct Placing {
 
 std::vector<NodeId> owners_of(const Placing& placing, Token token, const Replication& replication) {
     Walk walk;
-    placing.replicator.walk(placing.ring, token, replication, walk);
+    ring::place_replicas(placing.replicator, placing.ring, token, replication, walk);
     return {walk.nodes.begin(), walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners)};
 }
 

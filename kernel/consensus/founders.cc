@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "consensus/acceptor.h"
+#include "port/machine.h"
 
 namespace ashlar::consensus {
 namespace {
@@ -48,6 +49,19 @@ std::string namesakes(const std::vector<PeerView>& sightings) {
     return out;
 }
 
+/// Founders that could not read a ring with machines, if it would have any.
+std::vector<std::string> too_old(const std::vector<PeerView>& sightings) {
+    constexpr std::uint8_t protocol_of_machines = 11;
+    std::vector<std::string> out;
+    bool has_machines = false;
+    for (const PeerView& seen : sightings) {
+        if (!counts(seen)) continue;
+        has_machines = has_machines || !seen.entry->machine.empty();
+        if (seen.entry->protocol_max < protocol_of_machines) out.push_back(called(*seen.entry));
+    }
+    return has_machines ? out : std::vector<std::string>();
+}
+
 }  // namespace
 
 Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t expect) {
@@ -65,7 +79,8 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
         if (entry.join != wire::JoinMode::unset) continue;  // it founds no ring
         ids.push_back(entry.node);
         names.push_back(called(entry));
-        out.founders.push_back(Member{entry.node, entry.datacentre, entry.rack, entry.capacity});
+        out.founders.push_back(port::member_of(entry));
+        out.machines.push_back(entry.machine);
         // A slow node votes like any other.
         all_well = all_well && seen.state <= PeerState::slow && !entry.stopping;
     }
@@ -78,8 +93,12 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
     if (out.formed.value != 0) return out;
     const std::vector<std::string> odd = at_odds(sightings, expect);
     const std::string shared = namesakes(sightings);
-    out.ready = out.complete && all_well && apart.empty() && odd.empty() && shared.empty();
-    if (!odd.empty()) {
+    const std::vector<std::string> older = too_old(sightings);
+    out.ready = out.complete && all_well && apart.empty() && odd.empty() && shared.empty() && older.empty();
+    if (!older.empty()) {
+        out.problem = kit::text("cannot form the first ring: some nodes have a node.machine, which the version of ",
+                                listed(older), " does not know: upgrade these");
+    } else if (!odd.empty()) {
         out.problem =
             kit::text("cannot form the first ring: ", listed(odd), ", this node ", expect,
                       ": set cluster.initial_size to the same number on all, and restart the nodes you change");

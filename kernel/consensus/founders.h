@@ -16,13 +16,14 @@
 namespace ashlar::consensus {
 
 struct Founders {
-    std::vector<Member> founders;  ///< sorted by node
-    std::uint64_t mark = 0;        ///< hash of the founders, complete or not
-    bool complete = false;         ///< as many as expected
-    bool ready = false;            ///< complete, none suspect, all see the same list
-    NodeId formed;                 ///< a node that already holds a ring; 0: none
-    std::string problem;           ///< what the operator must solve; empty: nothing
-    std::string apart;             ///< the nodes that report another list; may pass by itself
+    std::vector<Member> founders;       ///< sorted by node
+    std::vector<std::string> machines;  ///< of each
+    std::uint64_t mark = 0;             ///< hash of the founders, complete or not
+    bool complete = false;              ///< as many as expected
+    bool ready = false;                 ///< complete, none suspect, all see the same list
+    NodeId formed;                      ///< a node that already holds a ring; 0: none
+    std::string problem;                ///< what the operator must solve; empty: nothing
+    std::string apart;                  ///< the nodes that report another list; may pass by itself
 };
 
 Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t expect);

@@ -11,7 +11,10 @@ namespace {
 /// The new member in place of this one; none if it is in another data centre or rack.
 std::optional<NodeReplacement> place_of(const Member& member, const wire::RosterEntry& empty) {
     if (member.datacentre != empty.datacentre || member.rack != empty.rack) return std::nullopt;
-    return NodeReplacement{member.node, Member{empty.node, empty.datacentre, empty.rack, member.capacity}};
+    // Also its machine: with another one, keys would have other owners at once.
+    Member same = member;
+    same.node = empty.node;
+    return NodeReplacement{member.node, std::move(same)};
 }
 
 bool is_sighted(const std::vector<PeerView>& sightings, NodeId node) {

@@ -6,6 +6,7 @@
 #include "consensus/acceptor.h"
 #include "consensus/consensus.h"
 #include "kit/text.h"
+#include "ledger/agreed_machines.h"
 
 namespace ashlar::consensus {
 namespace {
@@ -139,10 +140,11 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
     proposal.kind = Proposal::Kind::found;
     proposal.founders = founders_;
     proposal.deadline = turn.now.steady + parts_.rules.usual_deadline;
-    proposal.edit = [this, members = seen.founders](ledger::Agreed& at) -> Result<void> {
+    proposal.edit = [this, members = seen.founders, machines = seen.machines](ledger::Agreed& at) -> Result<void> {
         auto first = parts_.first(members);
         if (!first) return first.error();
         at = std::move(*first);
+        ledger::name_machines(at, machines);
         return {};
     };
     proposal.then = [this](const port::Turn& later, const Result<void>& outcome) {

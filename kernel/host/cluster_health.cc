@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "host/machine_health.h"
 #include "kit/joined.h"
 #include "kit/text.h"
 
@@ -69,8 +70,19 @@ struct Causes {
 
 Causes causes_of(const std::vector<NodeStatus>& nodes) {
     Causes out;
+    const auto machines = machines_down(nodes);
+    for (const auto& [machine, names] : machines) {
+        out.down.push_back("machine " + machine);
+        out.warnings.push_back(
+            kit::text("machine ", machine, " is down (", first_few(names), "): start it, or check its network"));
+        out.about.push_back(names.front());
+    }
+    for (auto& [warning, node] : misplaced_nodes(nodes)) {
+        out.warnings.push_back(std::move(warning));
+        out.about.push_back(std::move(node));
+    }
     for (const NodeStatus& node : nodes) {
-        if (!node.member) continue;
+        if (!node.member || machines.contains(node.entry.machine)) continue;
         const std::string& name = node.entry.name;
         if (!node.refusal.empty()) {
             out.refused.push_back(name);

@@ -7,6 +7,7 @@
 #include "ashlar/version.h"
 #include "balance/group_notes.h"
 #include "host/cluster_health.h"
+#include "host/machine_health.h"
 #include "host/plugins/plugin_module.h"
 #include "kit/text.h"
 
@@ -229,6 +230,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.addresses = addresses_of(*at.node);
     out.state = state_of(facts);
     out.nodes = nodes_of(facts, at.node->ring(), state.node, at.clock.now().steady);
+    add_ring_machines(state.agreed, out.nodes);
     out.problem = facts.problem.empty() ? waiting_for(at, facts) : facts.problem;
     request::RefusedRequests refused = at.node->refused();
     CertificateNote certificate = at.security.certificate_note(at.clock.now().wall);

@@ -1,5 +1,7 @@
 #include "host/peer_transports.h"
 
+#include <sys/stat.h>
+
 #include "host/startup/advertised.h"
 #include "kit/text.h"
 #include "node/first_start.h"
@@ -40,6 +42,13 @@ wire::RosterEntry PeerTransports::self(const ledger::State& state, const std::st
     out.name = state.name;
     out.datacentre = node.text("datacentre");
     out.rack = node.text("rack");
+    out.machine = node.text("machine");
+    if (!out.machine.empty()) {
+        out.machine_nodes = static_cast<std::uint32_t>(node.integer("machine_nodes"));
+        struct stat engine {};
+        if (::stat((node.text("data_directory") + "/engine").c_str(), &engine) == 0)
+            out.disk_device = static_cast<std::uint32_t>(engine.st_dev ^ engine.st_dev >> 32);
+    }
     out.capacity = static_cast<std::uint32_t>(node.integer("capacity"));
     const std::string& join = setup_.config.section("cluster").text("join");
     if (join != "no") out.join = join == "auto" ? wire::JoinMode::automatic : wire::JoinMode::manual;

@@ -51,6 +51,8 @@ struct Agreed {
     Epoch placed;
     /// The last changes of operators, oldest first. Kept while the state has a setting that needs its format.
     std::vector<NotedChange> history;
+    /// What the machines of members are called (port/machine.h), sorted: gossip cannot tell it of one that is down.
+    std::vector<std::string> machines;
     // Both are 0 unless a table is serial.
     Epoch owned_since;       ///< from this epoch on its keys have had the owners that they have now
     WallTime purged_before;  ///< its tombstones may be purged up to then, and all that is written is later

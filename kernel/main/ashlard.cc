@@ -22,6 +22,7 @@
 #include "host/log/journal.h"
 #include "host/security/key_files.h"
 #include "host/service/service_manager.h"
+#include "host/startup/cores.h"
 #include "host/startup/data_check.h"
 #include "host/startup/descriptor_shares.h"
 #include "host/startup/hand_over.h"
@@ -82,6 +83,8 @@ int start(const Flags& flags) {
     if (!checks) service.emplace();
     auto setup = read_setup(flags);
     if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
+    // Before the first thread.
+    const std::string cores_note = checks ? "" : bind_to_cores(setup->config.section("node").text("cores"));
     const std::size_t descriptors = raise_descriptor_limit();
     const DescriptorShares shares = share_descriptors(setup->config, descriptors, setup->clustered);
     auto meter = std::make_shared<Metrics>();
@@ -106,7 +109,8 @@ int start(const Flags& flags) {
             LogLevel::warn,
             "listening beyond this machine without encryption or authentication, as listen.insecure_without_tls says");
     for (const std::string& note :
-         {shares.note, memory_note(memory_needed(setup->config, setup->clustered), memory_limit())})
+         {shares.note, cores_note,
+          memory_note(memory_needed(setup->config, setup->clustered), memory_share(setup->config))})
         if (!note.empty()) log.write(LogLevel::warn, note);
     ::umask(0077);
     auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,

@@ -292,7 +292,8 @@ Result<void> RunningNode::serve_ports() {
                kit::text("ashlard " ASHLAR_VERSION ": node ", state.name, " (", kit::hex16(state.node.value),
                          ") of cluster ", state.cluster, ", incarnation ", state.incarnation, ", ",
                          state.agreed.tables.size(), " tables in ", config_.section("node").text("data_directory")));
-    if (auto served = clients_.serve(); !served) return served;
+    const auto io_threads = static_cast<std::size_t>(config_.section("threads").integer("io"));
+    if (auto served = clients_.serve(io_threads); !served) return served;
     if (auto served = admin_.serve(); !served) return served;
     if (auto served = start_.http.serve(info_, calls_, [this] { return loop_.is_stopping(); }); !served) return served;
     log_.write(LogLevel::info, start_line(last_stop_, state.incarnation, node_->facts().engine, engine_->figures(),

@@ -60,7 +60,7 @@ std::string printable(View text) {
 }
 
 bool well_formed(const wire::RosterEntry& entry) {
-    for (const std::string* text : {&entry.name, &entry.datacentre, &entry.rack})
+    for (const std::string* text : {&entry.name, &entry.datacentre, &entry.rack, &entry.machine})
         if (text->size() > name_max) return false;
     for (const std::string* text : {&entry.clients_at, &entry.link_at, &entry.background_at, &entry.http_at})
         if (text->size() > address_max) return false;

@@ -23,12 +23,12 @@ std::size_t bytes_of(const wire::RosterEntry& entry) {
     std::size_t texts = entry.name.size() + entry.datacentre.size() + entry.rack.size() + entry.clients_at.size() +
                         entry.link_at.size() + entry.background_at.size() + entry.parts.size() +
                         entry.hot_key.key.size() + entry.settings.size() + entry.http_at.size() +
-                        entry.clients.reads.size() + entry.clients.writes.size();
+                        entry.clients.reads.size() + entry.clients.writes.size() + entry.machine.size();
     constexpr std::size_t group_bytes = 23;
     for (const wire::LargeGroup& group : entry.large_groups) texts += group_bytes + group.name.size();
     constexpr std::size_t kept_bytes = sizeof(NodeId) + 10;
     constexpr std::size_t format_bytes = 6;
-    return 170 + texts + entry.formats.size() * format_bytes + entry.accuses.size() * sizeof(NodeId) +
+    return 182 + texts + entry.formats.size() * format_bytes + entry.accuses.size() * sizeof(NodeId) +
            entry.kept.size() * kept_bytes;
 }
 
@@ -40,6 +40,11 @@ void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
     // A restart may have changed its plugins.
     if (newer.protocol_max >= 9 && newer.formats.empty() && newer.incarnation == known.incarnation)
         newer.formats = known.formats;
+    if (newer.machine.empty() && newer.incarnation == known.incarnation) {
+        newer.machine = known.machine;
+        newer.machine_nodes = known.machine_nodes;
+        newer.disk_device = known.disk_device;
+    }
     if (newer.disk != wire::DiskRoom::unsaid) return;
     newer.disk = known.disk;
     newer.disk_free_bytes = known.disk_free_bytes;

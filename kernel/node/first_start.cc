@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "kit/text.h"
+#include "ledger/agreed_machines.h"
+#include "port/machine.h"
 #include "ring/rack_plan.h"
 
 namespace ashlar::node {
@@ -101,10 +103,12 @@ Result<void> found_alone(ledger::State& state, const Identity& wanted, Random& r
                     "this node has voted for a first ring of several nodes, but cluster.initial_size is 1 now: set it "
                     "back, or start with an empty data directory");
     }
-    std::vector<Member> members{Member{state.node, wanted.datacentre, wanted.rack, wanted.capacity}};
+    std::vector<Member> members{
+        Member{state.node, wanted.datacentre, wanted.rack, wanted.capacity, port::machine_number(wanted.machine)}};
     auto first = first_agreed(wanted, members, random, partitioner);
     if (!first) return first.error();
     state.agreed = std::move(*first);
+    ledger::name_machines(state.agreed, {&wanted.machine, 1});
     return {};
 }
 
@@ -139,6 +143,7 @@ Result<ledger::Agreed> first_agreed(const Identity& wanted, std::span<const Memb
     if (!ring) return ring.error();
     if (ring->claims.empty()) return fail(Code::unsupported, "the partitioner planned a first ring without claims");
     agreed.ring = std::move(*ring);
+    agreed.ring.members.assign(members.begin(), members.end());
     return agreed;
 }
 

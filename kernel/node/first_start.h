@@ -3,8 +3,8 @@
 // incarnation.
 //
 // Blocking. The host calls prepare() after Ledger::open and before it makes the engine, so that no engine touches the
-// files of another one. It calls begin_life() after the engine and before the Node, so that a failed start uses up no
-// incarnation. Errors name both sides and say what to do.
+// files of another one. It calls start_incarnation() after the engine and before the Node, so that a failed start uses
+// up no incarnation. Errors name both sides and say what to do.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,7 @@ struct Identity {
     std::string name;
     std::string datacentre = "dc1";
     std::string rack = "rack1";
+    std::string machine{};  ///< empty: it has one to itself
     std::uint32_t capacity = 1;
     std::uint32_t expect = 1;  ///< cluster.initial_size; several nodes agree on the first ring (kernel/consensus)
     bool joins = false;        ///< cluster.join: it makes no ring, and waits to be taken into one

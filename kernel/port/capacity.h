@@ -44,6 +44,8 @@ struct CapacityAdvice {
     std::string leave;                 ///< ample: the node that could leave
     std::vector<std::string> down;     ///< members that were not given up, by name
     std::vector<std::string> leaving;  ///< members, by name
+    /// `have` and `wanted` count machines, and `waiting` and `leave` name whole ones (kit/machine_word.h).
+    bool counts_machines = false;
 };
 
 /// What `ashlar cluster autoscale` leaves with a node.

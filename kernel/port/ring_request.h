@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,7 +25,7 @@ struct RingRequest {
         note,    ///< autoscale leaves one
     };
     Action action = Action::status;
-    // plan; nodes by node.name or 16 hex digits
+    // plan; nodes by node.name or 16 hex digits, all of a machine by kit::machine_word()
     std::vector<std::string> join;
     std::vector<std::string> leave;
     std::vector<std::string> dead;                             ///< never come back: nobody waits for them
@@ -48,6 +49,7 @@ struct RingRequest {
 struct Survival {
     std::uint32_t nodes = 0;  ///< any so many may be lost, and each table still serves at its own levels
     std::uint32_t racks = 0;
+    std::optional<std::uint32_t> machines{};  ///< none: each node has one to itself
     bool operator==(const Survival&) const = default;
 };
 
@@ -57,6 +59,7 @@ struct PlannedNode {
     std::string name;
     std::string datacentre;
     std::string rack;
+    std::string machine;
     std::uint32_t held_now = 0;
     std::uint32_t held_then = 0;
     std::uint32_t receives = 0;

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "ring/machines.h"
+
 namespace ashlar::ring {
 namespace {
 
@@ -116,7 +118,7 @@ std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const 
     Walk walk;
     for (std::size_t at = 0; at < ring.claims.size(); ++at) {
         const TokenRange tokens = ring.range_of(at);
-        replicator.walk(ring, tokens.first, replication, walk);
+        place_replicas(replicator, ring, tokens.first, replication, walk);
         std::map<View, std::pair<std::size_t, std::set<View>>> used;  // owners and racks, by data centre
         for (std::uint32_t i = 0; i < walk.owners; ++i) {
             const Member* owner = ring.member(walk.nodes[i]);
@@ -133,9 +135,18 @@ std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const 
     return static_cast<std::uint32_t>(crowded * whole_ppm >> 40);
 }
 
-Result<Ring> plan_over_racks(const Partitioner& partitioner, const Replicator& replicator,
-                             const Replication& replication, const PlanRequest& request) {
-    Result<Ring> plain = partitioner.plan(request);
+namespace {
+
+/// Members as given: a module of an earlier release does not copy their machines.
+Result<Ring> plan_claims(const Partitioner& partitioner, const PlanRequest& request) {
+    Result<Ring> out = partitioner.plan(request);
+    if (out) out->members.assign(request.members.begin(), request.members.end());
+    return out;
+}
+
+Result<Ring> plan_by_racks(const Partitioner& partitioner, const Replicator& replicator, const Replication& replication,
+                           const PlanRequest& request) {
+    Result<Ring> plain = plan_claims(partitioner, request);
     if (!plain) return plain;
     const Racks racks(request.members);
     if (racks.capacity.size() < 2 || request.replicas < 2) return plain;
@@ -151,15 +162,23 @@ Result<Ring> plan_over_racks(const Partitioner& partitioner, const Replicator& r
         const std::vector<Member> members = weighed(request.members, racks, shares);
         if (members.empty()) continue;
         again.members = members;
-        Result<Ring> spread = partitioner.plan(again);
+        Result<Ring> spread = plan_claims(partitioner, again);
         const std::uint32_t left = spread ? crowded_ppm(*spread, replicator, replication) : crowded;
         if (left > crowded / 2) continue;
         crowded = left;
         plain = std::move(spread);
         if (crowded <= crowded_least) break;
     }
-    plain->members.assign(request.members.begin(), request.members.end());
     return plain;
+}
+
+}  // namespace
+
+Result<Ring> plan_over_racks(const Partitioner& partitioner, const Replicator& replicator,
+                             const Replication& replication, const PlanRequest& request) {
+    Result<Ring> out = plan_by_racks(partitioner, replicator, replication, MachinesAsRacks(request).request());
+    if (out) out->members.assign(request.members.begin(), request.members.end());
+    return out;
 }
 
 }  // namespace ashlar::ring

@@ -269,8 +269,11 @@ void roster_fields(Io& io, E& e) {
             one.u32(group.keys);
             one.number(group.bytes);
         });
+        io.text(e.machine);
+        io.u32(e.machine_nodes);
+        io.u32(e.disk_device);
     } else {
-        io.lacks(e.large_groups);
+        io.lacks(e.large_groups, e.machine, e.machine_nodes, e.disk_device);
     }
 }
 template <class Io, class M>

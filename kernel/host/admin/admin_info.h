@@ -35,7 +35,8 @@ struct NodeStatus {
     std::uint64_t owed_bytes = 0;
     std::uint64_t partitions_missed = 0;  ///< partitions with missed writes whose hints found no room
     bool member = false;
-    Duration clock_lead{0};  ///< how far its clock is ahead of this node's
+    Duration clock_lead{0};          ///< how far its clock is ahead of this node's
+    std::uint32_t ring_machine = 0;  ///< Member::machine, if it is a member
 };
 
 /// What an operator wants to know first (host/cluster_health.h).

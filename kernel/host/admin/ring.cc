@@ -14,6 +14,7 @@ thrift::PlannedNode described(const port::PlannedNode& from) {
     out.name = from.name;
     out.datacentre = from.datacentre;
     out.rack = from.rack;
+    if (!from.machine.empty()) out.__set_machine(from.machine);
     out.held_now_ppm = static_cast<std::int32_t>(from.held_now);
     out.held_then_ppm = static_cast<std::int32_t>(from.held_then);
     out.receives_ppm = static_cast<std::int32_t>(from.receives);
@@ -51,6 +52,7 @@ thrift::CapacityAdvice described(const port::CapacityAdvice& from) {
     out.leave = from.leave;
     out.down = from.down;
     out.leaving = from.leaving;
+    if (from.counts_machines) out.__set_counts_machines(true);
     return out;
 }
 
@@ -58,6 +60,7 @@ thrift::Survival described(const port::Survival& from) {
     thrift::Survival out;
     out.nodes = static_cast<std::int32_t>(from.nodes);
     out.racks = static_cast<std::int32_t>(from.racks);
+    if (from.machines) out.__set_machines(static_cast<std::int32_t>(*from.machines));
     return out;
 }
 

@@ -57,6 +57,7 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.state = member::name_of(from.state);
     out.datacentre = from.entry.datacentre;
     out.rack = from.entry.rack;
+    if (!from.entry.machine.empty()) out.__set_machine(from.entry.machine);
     out.address = from.entry.clients_at;
     out.incarnation = static_cast<std::int32_t>(ledger::incarnation_of(from.entry.incarnation));
     out.epoch = static_cast<std::int64_t>(from.entry.epoch.value);

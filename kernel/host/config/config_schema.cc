@@ -45,6 +45,16 @@ constexpr std::array node{
                 "Directory for all data of this node: an absolute path, not shared. Created if its parent exists."},
     SettingSpec{"datacentre", text, "dc1", 0, 0, nullptr, "Data centre of this node, for placing replicas."},
     SettingSpec{"rack", text, "rack1", 0, 0, nullptr, "Rack of this node: replicas are spread over racks."},
+    SettingSpec{"machine", text, "", 0, 0, nullptr,
+                "Name of the machine, where it runs several nodes: replicas are kept on different machines. `ashlar "
+                "machine setup` sets this and the next three. Empty: the node has a machine to itself."},
+    SettingSpec{"machine_nodes", integer, "1", 1, 256, nullptr,
+                "Number of nodes on node.machine. They are taken into a cluster together."},
+    SettingSpec{"cores", text, "", 0, 0, nullptr,
+                "Processors on which this node runs, such as 0-3,16-19. Empty: all that the system allows."},
+    SettingSpec{"memory_bytes", bytes, "0", 0, 65'536 * gib, nullptr,
+                "This node's share of the memory: default caches and buffers are lowered to fit, and the log warns of "
+                "settings that need more. 0: all that the system allows."},
     SettingSpec{"capacity", integer, "1", 0, 1000, nullptr,
                 "Weight: a node of capacity 2 owns twice as much data as one of 1; one of 0 owns none."},
     SettingSpec{
@@ -231,6 +241,9 @@ const MemberRows& member_rows() {
 constexpr std::array threads{
     SettingSpec{"read", integer, "4", 1, 256, nullptr, "Threads for reads and scans that need the disk.",
                 "read_threads"},
+    SettingSpec{"io", integer, "0", 0, 64, nullptr,
+                "Threads that read and write the sockets of clients, with their TLS. They relieve the event loop where "
+                "cores are idle. 0: the loop does it."},
 };
 
 constexpr std::array log_{

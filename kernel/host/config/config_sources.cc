@@ -96,6 +96,19 @@ Result<std::vector<WrittenSetting>> read_config_files(const std::string& file, s
     return written;
 }
 
+Result<void> add_node_file(const std::string& file, unsigned node, std::vector<WrittenSetting>& written) {
+    const auto own = std::filesystem::path(file).parent_path() / "nodes" / kit::text(node, ".yaml");
+    std::error_code unknown;
+    const bool is_missing =
+        std::filesystem::symlink_status(own, unknown).type() == std::filesystem::file_type::not_found;
+    if (node == 0 || (node == 1 && is_missing)) return {};
+    // Without it this would be the first node once more.
+    if (is_missing)
+        return fail(Code::not_found, kit::text(own.string(), ": this machine has no node ", node,
+                                               ": `ashlar machine setup` writes the files of its nodes"));
+    return add_file(own.string(), written);
+}
+
 void add_environment(const ConfigSources& sources, const ConfigSchema& schema, std::vector<WrittenSetting>& written) {
     auto add = [&](const std::string& name) {
         auto found = sources.environment.find(environment_name(name));

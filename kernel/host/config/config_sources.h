@@ -26,6 +26,9 @@ std::map<std::string, std::string> ashlar_environment();
 /// that may have been meant as a drop-in.
 Result<std::vector<WrittenSetting>> read_config_files(const std::string& file, std::vector<std::string>& passed_over);
 
+/// Adds what only one node of a machine has: nodes/NUMBER.yaml beside the file. The first needs none, and 0 has none.
+Result<void> add_node_file(const std::string& file, unsigned node, std::vector<WrittenSetting>& written);
+
 /// Adds the settings in the environment. Their names come from the schema.
 void add_environment(const ConfigSources& sources, const ConfigSchema& schema, std::vector<WrittenSetting>& written);
 

@@ -2,11 +2,15 @@
 
 #include "kit/text.h"
 
+#include <charconv>
+
 namespace ashlar::host {
 
 const char* const usage =
     "usage: ashlard [options]\n"
     "  --config FILE            read FILE and conf.d/*.yaml beside it (default: /etc/ashlar/ashlar.yaml if it exists)\n"
+    "  --node NUMBER            of a machine with several: also read nodes/NUMBER.yaml beside FILE (default: 1, if "
+    "any)\n"
     "  --set SECTION.KEY=VALUE  override one setting; may be repeated\n"
     "  --plugins DIR            the same as --set plugins.directory=DIR\n"
     "  --ready-file FILE        write the ready line to FILE once the node serves\n"
@@ -47,7 +51,7 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
         else {
             bool known = name == "--config" || name == "--check-config" || name == "--set" || name == "--plugins" ||
                          name == "--ready-file" || name == "--read-backup" || name == "--simulate-ring" ||
-                         name == "--give-to";
+                         name == "--give-to" || name == "--node";
             if (!known)
                 return fail(Code::invalid_request,
                             kit::text("unknown argument '", arguments[i], "'; ashlard --help lists all"));
@@ -57,7 +61,12 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
             if (name == "--check-config" && !joined && (is_last || arguments[i + 1].starts_with("--"))) continue;
             if (!joined && is_last) return fail(Code::invalid_request, kit::text(name, " needs a value"));
             if (!joined) value = arguments[++i];
-            if (name == "--set")
+            if (name == "--node") {
+                const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), flags.node);
+                if (error != std::errc{} || end != value.data() + value.size())
+                    return fail(Code::invalid_request,
+                                kit::text("--node ", value, " is no number: `ashlar machine status` lists the nodes"));
+            } else if (name == "--set")
                 flags.set.push_back(value);
             else if (name == "--plugins")
                 flags.set.push_back("plugins.directory=" + value);

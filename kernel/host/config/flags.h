@@ -24,6 +24,7 @@ struct Flags {
     Act act = Act::serve;
     std::string config_file;       ///< empty: none was named
     std::vector<std::string> set;  ///< "name=value", in order
+    unsigned node = 1;             ///< which of this machine's; 0: none, only what they share
     std::string ready_file;
     std::string backup_directory;  ///< read_backup
     std::string described;         ///< simulate_ring

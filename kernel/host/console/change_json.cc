@@ -34,11 +34,13 @@ Result<std::vector<std::string>> names_in(const json::object& object, const char
     return out;
 }
 
-json::object survival_json(const port::Survival& may) {
-    return {{"nodes", may.nodes}, {"racks", may.racks}};
-}
-
 }  // namespace
+
+json::object survival_json(const port::Survival& may) {
+    json::object out{{"nodes", may.nodes}, {"racks", may.racks}};
+    if (may.machines) out["machines"] = *may.machines;
+    return out;
+}
 
 Result<port::RingRequest> parse_change(const json::object& asked) {
     constexpr std::array<std::pair<View, Action>, 5> actions{{{"plan", Action::plan},
@@ -95,8 +97,12 @@ json::object change_json(const ConsoleFacts& facts) {
                           {"have", one.have},
                           {"wanted", one.wanted},
                           {"busy_milli", one.busy_milli}});
-    for (const NodeStatus& node : facts.status.nodes)
-        if (node.member) members.push_back({{"name", node.entry.name}, {"state", member::name_of(node.state)}});
+    for (const NodeStatus& node : facts.status.nodes) {
+        if (!node.member) continue;
+        json::object one{{"name", node.entry.name}, {"state", member::name_of(node.state)}};
+        if (!node.entry.machine.empty()) one["machine"] = node.entry.machine;
+        members.push_back(std::move(one));
+    }
     const std::vector<std::string>& waiting = facts.change.waiting;
     return {{"waiting", json::array(waiting.begin(), waiting.end())},
             {"advice", std::move(advice)},

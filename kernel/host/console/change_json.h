@@ -13,6 +13,7 @@ namespace ashlar::host {
 /// or pause, resume, cancel.
 Result<port::RingRequest> parse_change(const boost::json::object& asked);
 
+boost::json::object survival_json(const port::Survival& may);
 boost::json::object plan_json(const port::RingReport& plan);
 /// How far a change is, what waits to join, and whether the nodes are enough.
 boost::json::object change_json(const ConsoleFacts& facts);

@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "ashlar/version.h"
+#include "host/console/change_json.h"
 #include "host/console/request_guard.h"
 #include "host/names.h"
 #include "host/net/listen_address.h"
@@ -97,7 +98,7 @@ std::uint64_t kept_for(const ConsoleFacts& facts, const NodeStatus& node) {
 }
 
 std::vector<Column<NodeStatus>> ring_columns(const ConsoleFacts& facts) {
-    return {
+    std::vector<Column<NodeStatus>> columns{
         {"name", [](const NodeStatus& node) { return json::value(node.entry.name); }},
         {"datacentre", [](const NodeStatus& node) { return json::value(node.entry.datacentre); }},
         {"rack", [](const NodeStatus& node) { return json::value(node.entry.rack); }},
@@ -124,6 +125,9 @@ std::vector<Column<NodeStatus>> ring_columns(const ConsoleFacts& facts) {
          }},
         {"accused_by_count", [](const NodeStatus& node) { return json::value(node.accusers.size()); }},
     };
+    if (std::ranges::any_of(facts.status.nodes, [](const NodeStatus& node) { return !node.entry.machine.empty(); }))
+        columns.push_back({"machine", [](const NodeStatus& node) { return json::value(node.entry.machine); }});
+    return columns;
 }
 
 std::vector<const NodeStatus*> members_of(const ConsoleFacts& facts) {
@@ -302,7 +306,7 @@ json::object overview_json(const ConsoleFacts& facts) {
             {"health", name_of(status.verdict.health)},
             {"verdict", status.verdict.sentence},
             {"warnings", warnings_json(status)},
-            {"may_lose", {{"nodes", facts.ring.may_lose.nodes}, {"racks", facts.ring.may_lose.racks}}},
+            {"may_lose", survival_json(facts.ring.may_lose)},
             {"move", move_json(facts)},
             {"convergence_age_ms", oldest_ms},
             {"convergence_target_ms", status.convergence_target.us / 1000},
@@ -359,8 +363,8 @@ json::object nodes_json(const ConsoleFacts& facts, const Query& query) {
         down_now += node->state == PeerState::down ? 1 : 0;
         if (!only.empty() && entry.name != only) continue;
         if (!state.empty() && (state == "trouble" ? !wants_a_look(*node) : standing != state)) continue;
-        const std::string text =
-            lowered(kit::text(entry.name, " ", entry.datacentre, " ", entry.rack, " ", entry.clients_at));
+        const std::string text = lowered(
+            kit::text(entry.name, " ", entry.datacentre, " ", entry.rack, " ", entry.clients_at, " ", entry.machine));
         if (text.find(find) != std::string::npos) fits.push_back(node);
     }
     const std::string sort = find_text(query, "sort");

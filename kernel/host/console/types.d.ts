@@ -9,6 +9,8 @@ interface RingNode {
   name: string;
   datacentre: string;
   rack: string;
+  /** Only where some nodes share one; empty: it has one to itself. */
+  machine?: string;
   state: 'alive' | 'slow' | 'suspect' | 'down';
   since_s: number | null;
   held_ppm: number;
@@ -60,6 +62,7 @@ interface Unnamed {
 interface Survival {
   nodes: number;
   racks: number;
+  machines?: number;
 }
 interface Move {
   plan: string;
@@ -113,7 +116,7 @@ type Flow = [string, string, number];
 interface Change {
   waiting: string[];
   advice: {datacentre: string; state: string; text: string}[];
-  members: {name: string; state: string}[];
+  members: {name: string; state: string; machine?: string}[];
 }
 interface Plan extends Table {
   plan?: string;

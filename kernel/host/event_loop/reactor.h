@@ -60,6 +60,8 @@ public:
     void run_again() { again_ = true; }
     /// `woken` runs on the loop some time after wake().
     void on_wake(std::function<void()> woken) { woken_ = std::move(woken); }
+    /// The same beside that one, for the life of the reactor.
+    void on_wake_too(std::function<void()> woken) { woken_too_.push_back(std::move(woken)); }
     /// Any thread.
     void wake();
 
@@ -94,6 +96,7 @@ private:
     Instant alarm_ = no_alarm;
     std::function<void()> rung_;
     std::function<void()> woken_;
+    std::vector<std::function<void()>> woken_too_;
     std::atomic<bool> is_called_{false};   ///< wake() was called, and woken_ not since
     std::atomic<bool> is_waiting_{false};  ///< only the bell wakes the loop
     std::vector<std::function<void()>> ends_;

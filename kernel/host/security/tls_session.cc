@@ -76,6 +76,19 @@ struct TlsSession::Pipe {
     }
 };
 
+/// The other side's certificates, apart from the session, which another thread may be using.
+struct TlsSession::Shown {
+    explicit Shown(SSL* session) : certificate(SSL_get1_peer_certificate(session)) {
+        if (auto* more = SSL_get_peer_cert_chain(session)) chain = X509_chain_up_ref(more);
+    }
+    ~Shown() { sk_X509_pop_free(chain, X509_free); }
+    Shown(const Shown&) = delete;
+    Shown& operator=(const Shown&) = delete;
+
+    std::unique_ptr<X509, OpensslFree<X509_free>> certificate;
+    STACK_OF(X509) * chain = nullptr;
+};
+
 void TlsSession::Free::operator()(SSL* session) const {
     SSL_free(session);
 }
@@ -127,6 +140,7 @@ void TlsSession::judge_peer() {
         peer_.why_not = "no certificate was shown";
         return;
     }
+    shown_ = std::make_unique<Shown>(session_.get());
     peer_.certificate = read_certificate(*shown);
     const Certificate& it = peer_.certificate;
     // The command and the health check on the machine of this node have its key: they are let in also when its
@@ -164,11 +178,9 @@ void TlsSession::judge_peer() {
 }
 
 bool TlsSession::is_issued_by(const TlsKeys& keys) const {
-    X509* shown = SSL_get0_peer_certificate(session_.get());
-    if (shown == nullptr) return false;
+    if (!shown_) return false;
     const std::unique_ptr<X509_STORE_CTX, OpensslFree<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
-    X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(keys.context()), shown,
-                        SSL_get_peer_cert_chain(session_.get()));
+    X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(keys.context()), shown_->certificate.get(), shown_->chain);
     X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
     const bool out = X509_verify_cert(check.get()) == 1;
     ERR_clear_error();

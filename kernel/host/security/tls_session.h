@@ -58,11 +58,12 @@ public:
     /// After the handshake.
     const ProvenPeer& peer() const { return peer_; }
     /// Whether the authorities of these keys, which may be newer than the session's, have issued the other side's
-    /// certificate. Takes a tenth of a millisecond.
+    /// certificate. Takes a tenth of a millisecond. Like peer() it may be called while another thread reads and writes.
     bool is_issued_by(const TlsKeys& keys) const;
 
 private:
     struct Pipe;
+    struct Shown;
     struct Free {
         void operator()(ssl_st* session) const;
     };
@@ -73,6 +74,7 @@ private:
     std::shared_ptr<const TlsKeys> keys_;
     std::unique_ptr<ssl_st, Free> session_;
     std::unique_ptr<Pipe> pipe_;
+    std::unique_ptr<Shown> shown_;  ///< nullptr: no certificate was shown
     Bytes held_;                    ///< came with the end of the handshake
     std::size_t unproductive_ = 0;  ///< bytes received since there was plain text
     std::string why_;

@@ -54,6 +54,7 @@ Result<node::Identity> identity(const Setup& setup, const ledger::Ledger& ledger
     out.name = std::move(*name);
     out.datacentre = config.section("node").text("datacentre");
     out.rack = config.section("node").text("rack");
+    out.machine = config.section("node").text("machine");
     out.capacity = static_cast<std::uint32_t>(config.section("node").integer("capacity"));
     out.expect = static_cast<std::uint32_t>(config.section("cluster").integer("initial_size"));
     out.joins = config.section("cluster").text("join") != "no";
@@ -115,6 +116,15 @@ Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps,
         "the directory engine/ in node.data_directory is empty, but this node has stored entries in it: mount its disk "
         "or restore the whole data directory. If the data is lost, start with an empty data directory, not with parts "
         "of the old one: in a cluster the node then replaces itself, and the others send it its data");
+}
+
+std::optional<ledger::State> stored_node(const Config& config) {
+    auto disk = PosixDisk::on(config.section("node").text("data_directory"));
+    if (!disk) return std::nullopt;
+    ReadOnlyDisk dry(**disk);
+    const auto ledger = ledger::Ledger::open(dry);
+    if (!ledger || !(*ledger)->has_state()) return std::nullopt;
+    return (*ledger)->state();
 }
 
 Result<void> check_data(const Setup& setup, PluginSet& plugins, std::vector<std::string>& warnings) {

@@ -3,6 +3,7 @@
 // Main thread. The errors name the setting and what the data was made with.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,9 @@ Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKe
 
 /// Fails if the engine's directory is empty although the node has stored data there: its disk may not be mounted.
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine);
+
+/// What the ledger in the data directory says, if there is one that can be read. A node may be running there.
+std::optional<ledger::State> stored_node(const Config& config);
 
 /// Checks the data directory, if there is one, and changes nothing in it; a node may be running there. Problems of this
 /// machine only become `warnings`: the configuration may be meant for another one.

@@ -26,13 +26,15 @@ std::size_t number(const Config& config, const char* setting) {
 std::size_t descriptors_needed(const Config& config, bool clustered) {
     // Other nodes connect to two ports, and this node opens connections to them.
     const std::size_t peers = clustered ? for_accepted * number(config, "peer_connections") + background_speaking : 0;
-    return own + number(config, "connections") + number(config, "admin_connections") + peers + files_wanted;
+    const auto io = 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
+    return own + io + number(config, "connections") + number(config, "admin_connections") + peers + files_wanted;
 }
 
 DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clustered) {
     const std::size_t needed = descriptors_needed(config, clustered);
     if (needed <= limit) return {limit - needed + files_wanted, {}};
-    const std::size_t left = limit > own ? limit - own : 0;
+    const std::size_t fixed = own + 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
+    const std::size_t left = limit > fixed ? limit - fixed : 0;
 
     // Half for clients, three eighths for other nodes, and the rest for files.
     auto lower = [&](const char* setting, std::size_t most) {

@@ -21,6 +21,9 @@ constexpr std::uint64_t own_bytes = 96 * mebibyte;
 constexpr std::uint64_t tls_connection_bytes = 22 * 1024;
 constexpr std::uint64_t handshakes_bytes = 32 * mebibyte;
 
+/// What one of threads.io has received for the loop, in the three batches that they exchange (host/server/io_thread.h).
+constexpr std::uint64_t io_thread_bytes = 8 * mebibyte;
+
 /// Settings of storage engines that allow memory, and how many times. An engine of another maker counts if it uses the
 /// same names.
 struct EngineMemory {
@@ -48,6 +51,7 @@ std::uint64_t memory_needed(const Config& config, bool clustered) {
     const Settings& limits = config.section("limits");
     auto bytes = [&](const char* name) { return static_cast<std::uint64_t>(limits.integer(name)); };
     std::uint64_t out = own_bytes + bytes("buffer_bytes") + bytes("scan_bytes");
+    out += static_cast<std::uint64_t>(config.section("threads").integer("io")) * io_thread_bytes;
     const auto nodes = static_cast<std::uint64_t>(config.section("cluster").integer("initial_size"));
     if (clustered && nodes > 1) out += (nodes - 1) * bytes("peer_queue_bytes");
     if (config.section("security").text("mode") != "off")
@@ -71,6 +75,12 @@ MemoryLimit memory_limit(const std::string& root) {
         lower(number_in(directory + "/memory.limit_in_bytes"));
     }
     return out;
+}
+
+MemoryLimit memory_share(const Config& config) {
+    const MemoryLimit all = memory_limit();
+    const auto share = static_cast<std::uint64_t>(config.section("node").integer("memory_bytes"));
+    return share != 0 && share < all.bytes ? MemoryLimit{share, false, true} : all;
 }
 
 void fit_memory(Config& config, const MemoryLimit& limit) {
@@ -104,6 +114,10 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
 
 std::string memory_note(std::uint64_t needed, const MemoryLimit& limit) {
     if (needed <= limit.bytes) return {};
+    if (limit.is_share)
+        return kit::text("the settings allow ", needed / mebibyte, " MiB of memory, and node.memory_bytes is ",
+                         limit.bytes / mebibyte,
+                         " MiB: lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes");
     return kit::text("the settings allow ", needed / mebibyte, " MiB of memory, and ",
                      limit.is_of_cgroup ? "this process may have " : "this machine has ", limit.bytes / mebibyte,
                      " MiB: ", limit.is_of_cgroup ? "raise MemoryMax (systemctl edit ashlard), or " : "",

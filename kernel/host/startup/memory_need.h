@@ -15,10 +15,14 @@ std::uint64_t memory_needed(const Config& config, bool clustered);
 struct MemoryLimit {
     std::uint64_t bytes = 0;
     bool is_of_cgroup = false;  ///< otherwise the machine has no more
+    bool is_share = false;      ///< node.memory_bytes allows no more
 };
 
 /// Of this process. `root` is where the system's files are; tests have their own.
 MemoryLimit memory_limit(const std::string& root = "");
+
+/// The same, or node.memory_bytes if that is less.
+MemoryLimit memory_share(const Config& config);
 
 /// With less than 1 GiB, lowers caches and buffers that nobody has set, so that the kernel does not end the node.
 void fit_memory(Config& config, const MemoryLimit& limit);

@@ -45,6 +45,10 @@ Result<Written> read_written(const Flags& flags) {
         if (!files) return files.error();
         out.files = std::move(*files);
     }
+    if (!out.sources.file.empty() || flags.node > 1) {
+        const std::string file = out.sources.file.empty() ? default_config_file : out.sources.file;
+        if (auto added = add_node_file(file, flags.node, out.files); !added) return added.error();
+    }
     if (auto added = add_command_line(out.sources, out.flags); !added) return added.error();
     return out;
 }
@@ -90,7 +94,7 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
     auto config = Config::make(schema, written.all(schema));
     std::string mistakes = notes.mistakes;
     if (!config) return fail(Code::invalid_request, mistakes + config.error().detail);
-    fit_memory(*config, memory_limit());
+    fit_memory(*config, memory_share(*config));
     Setup setup{std::move(*config), std::move(registry)};
     setup.warnings = written.passed_over;
     setup.warnings.insert(setup.warnings.end(), notes.warnings.begin(), notes.warnings.end());

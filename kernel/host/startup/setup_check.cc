@@ -6,6 +6,7 @@
 #include "host/config/setting_value.h"
 #include "host/net/own_address.h"
 #include "host/plugins/plugin_module.h"
+#include "host/startup/cores.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -60,7 +61,7 @@ void judge_name(const Config& config, const char* section, const char* setting, 
     constexpr std::size_t name_max = 255;
     std::size_t size = config.section(section).text(setting).size();
     std::string name = kit::text(section, ".", setting);
-    judge.need(size != 0 || name == "node.name", name, "must not be empty");
+    judge.need(size != 0 || name == "node.name" || name == "node.machine", name, "must not be empty");
     judge.need(size <= name_max, name, kit::text("is longer than ", name_max, " bytes"));
 }
 
@@ -171,7 +172,12 @@ void judge_values(Setup& setup, SetupCheck& judge) {
     judge_name(config, "node", "name", judge);
     judge_name(config, "node", "datacentre", judge);
     judge_name(config, "node", "rack", judge);
+    judge_name(config, "node", "machine", judge);
     judge_name(config, "cluster", "name", judge);
+    const Settings& node = config.section("node");
+    judge.need(node.integer("machine_nodes") == 1 || !node.text("machine").empty(), "node.machine_nodes",
+               "needs node.machine, or replicas of a key could share this machine");
+    if (const auto cores = parse_cores(node.text("cores")); !cores) judge.against("node.cores", cores.error().detail);
     if (auto window = parse_window(config.section("repair").text("window")); !window)
         judge.against("repair.window", window.error().detail);
     const Settings& limits = config.section("limits");

@@ -1,6 +1,7 @@
 #include "host/startup/setup_json.h"
 
 #include "host/security/renewal.h"
+#include "host/startup/data_check.h"
 #include "host/startup/descriptor_shares.h"
 #include "host/startup/memory_need.h"
 #include "kit/text.h"
@@ -35,6 +36,10 @@ std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now) {
                          ", \"ends\": ", keys->first_to_end().ends.us / 1'000'000,
                          ", \"remedy\": ", json_text(note.is_problem ? note.remedy : ""), "}");
     }
+    if (const auto stored = stored_node(config))
+        out += kit::text(", \"stored\": {\"cluster\": ", json_text(stored->cluster),
+                         ", \"name\": ", json_text(stored->name), ", \"has_ring\": ", stored->agreed.epoch().value != 0,
+                         "}");
     out += ", \"settings\": {";
     bool is_first = true;
     for (const Config::Entry& entry : config.entries()) {

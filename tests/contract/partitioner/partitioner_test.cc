@@ -42,7 +42,10 @@ protected:
         request.replicas = replicas;
         Result<Ring> ring = partitioner_->plan(request);
         EXPECT_TRUE(ring) << ring.error().detail;
-        return ring ? *ring : Ring{};
+        if (!ring) return {};
+        // A module of an earlier release does not copy it, and the node sets it anew in any case.
+        for (Member& member : ring->members) member.machine = 0;
+        return *ring;
     }
     /// Claims alone, and all that a node holds as one of so many replicas.
     void expect_balanced(const Ring& ring, std::uint32_t replicas = 3) {

@@ -146,8 +146,9 @@ private:
     bool connected_ = false;
 };
 
-class ListenerTest : public ::testing::Test {
+class LoopListenerTest : public ::testing::Test {
 protected:
+    virtual std::size_t io_threads() const { return 0; }
     ListenerLimits limits_ = [] {
         ListenerLimits out;
         out.frame_bytes = 1 << 20;
@@ -162,7 +163,7 @@ protected:
         auto at = front_->bind(*parse_address("127.0.0.1:0"));
         ASSERT_TRUE(at.has_value());
         port_ = parse_address(*at)->port;
-        ASSERT_TRUE(front_->serve().has_value());
+        ASSERT_TRUE(front_->serve(io_threads()).has_value());
         reactor_.on_wake([this] {
             std::lock_guard lock(asked_mutex_);
             for (auto& ask : asked_) ask();
@@ -209,7 +210,32 @@ protected:
     std::vector<std::function<void()>> asked_;
 };
 
-TEST_F(ListenerTest, ARequestThatIsTooLongIsAnsweredAndPassedOver) {
+/// The same with and without threads.io.
+class ListenerTest : public LoopListenerTest, public ::testing::WithParamInterface<std::size_t> {
+    std::size_t io_threads() const override { return GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(Threads, ListenerTest, ::testing::Values(std::size_t{0}, std::size_t{2}));
+
+TEST_P(ListenerTest, LargeRequestsAndRepliesOfManyPeersArriveWhole) {
+    budget_.limit = 64 << 20;
+    serve();
+    std::vector<std::future<bool>> peers;
+    for (char letter = 'a'; letter < 'g'; ++letter)
+        peers.push_back(std::async(std::launch::async, [this, letter] {
+            Peer p = peer();
+            Bytes words;
+            for (int i = 0; words.size() < 900'000; ++i) words += letter + std::to_string(i);
+            // The last reply is still on its way when the client has said that it sends no more.
+            const bool is_echoed = p.ask(words) == words && p.ask("short") == "short" && p.frame(words);
+            p.end_output();
+            return is_echoed && p.reply() == words && p.closes();
+        }));
+    for (auto& one : peers) EXPECT_TRUE(one.get());
+    EXPECT_EQ(counted("sent_bytes"), counted("received_bytes"));
+    EXPECT_EQ(counted("closed_by_peer"), 6);
+}
+
+TEST_P(ListenerTest, ARequestThatIsTooLongIsAnsweredAndPassedOver) {
     limits_.frame_bytes = 1000;
     serve();
     Peer client(port_);
@@ -227,7 +253,7 @@ TEST_F(ListenerTest, ARequestThatIsTooLongIsAnsweredAndPassedOver) {
     EXPECT_TRUE(client.closes());
 }
 
-TEST_F(ListenerTest, AnswersFramesHoweverTheyArrive) {
+TEST_P(ListenerTest, AnswersFramesHoweverTheyArrive) {
     serve();
     Peer p = peer();
     EXPECT_EQ(p.ask("hello"), "hello");
@@ -236,7 +262,7 @@ TEST_F(ListenerTest, AnswersFramesHoweverTheyArrive) {
     EXPECT_EQ(p.ask(Bytes(900'000, 'a')), Bytes(900'000, 'a'));
 }
 
-TEST_F(ListenerTest, PipelinedRepliesKeepTheOrderOfTheRequests) {
+TEST_P(ListenerTest, PipelinedRepliesKeepTheOrderOfTheRequests) {
     serve();
     Peer p = peer();
     for (int i = 0; i < 2000; ++i) ASSERT_TRUE(p.frame(std::to_string(i)));
@@ -245,7 +271,7 @@ TEST_F(ListenerTest, PipelinedRepliesKeepTheOrderOfTheRequests) {
     for (const char* wanted : {"hold1", "now2", "hold3", "now4", "free"}) EXPECT_EQ(p.reply(), wanted);
 }
 
-TEST_F(ListenerTest, DepthIsBoundedAndTheRestWaitsUnread) {
+TEST_P(ListenerTest, DepthIsBoundedAndTheRestWaitsUnread) {
     serve();
     Peer p = peer();
     Peer other = peer();
@@ -262,7 +288,7 @@ TEST_F(ListenerTest, DepthIsBoundedAndTheRestWaitsUnread) {
     EXPECT_EQ(echo_.most_held(), 16u);
 }
 
-TEST_F(ListenerTest, ManyRequestsOfOnePeerDoNotStandBeforeTheOneOfAnother) {
+TEST_F(LoopListenerTest, ManyRequestsOfOnePeerDoNotStandBeforeTheOneOfAnother) {
     limits_.pipeline_depth = 1000;
     serve();
     Peer many = peer();
@@ -306,7 +332,7 @@ TEST(Reactor, ATurnEndsWhenItHasCarriedItsRequests) {
     EXPECT_EQ(turns, (std::vector<int>{3, 3, 3, 1, 0}));
 }
 
-TEST_F(ListenerTest, WhatIsNoFramedCallIsClosed) {
+TEST_P(ListenerTest, WhatIsNoFramedCallIsClosed) {
     serve();
     const Bytes noise[] = {"GET / HTTP/1.1\r\n\r\n",
                            Bytes("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11),         // a TLS hello
@@ -327,7 +353,7 @@ TEST_F(ListenerTest, WhatIsNoFramedCallIsClosed) {
     EXPECT_EQ(peer().ask("still"), "still");
 }
 
-TEST_F(ListenerTest, AClaimTakesNoMemory) {
+TEST_P(ListenerTest, AClaimTakesNoMemory) {
     limits_.frame_bytes = 1 << 30;
     serve();
     std::vector<Peer> peers;
@@ -345,7 +371,7 @@ TEST_F(ListenerTest, AClaimTakesNoMemory) {
     EXPECT_EQ(counted("closed_malformed"), 0);
 }
 
-TEST_F(ListenerTest, WhoeverBeginsToSpeakMustGoOnAndWhoeverIsSilentMayStay) {
+TEST_P(ListenerTest, WhoeverBeginsToSpeakMustGoOnAndWhoeverIsSilentMayStay) {
     limits_.handshake = milliseconds(50);
     limits_.frame = milliseconds(60'000);
     serve();
@@ -357,14 +383,14 @@ TEST_F(ListenerTest, WhoeverBeginsToSpeakMustGoOnAndWhoeverIsSilentMayStay) {
     EXPECT_EQ(mute.ask("at last"), "at last");
 }
 
-TEST_F(ListenerTest, PeersThatNeverSpeakAreIdle) {
+TEST_P(ListenerTest, PeersThatNeverSpeakAreIdle) {
     limits_.idle = milliseconds(50);
     serve();
     EXPECT_TRUE(peer().closes());
     EXPECT_EQ(counted("closed_idle"), 1);
 }
 
-TEST_F(ListenerTest, WhoeverWasSilentLongestMakesRoom) {
+TEST_P(ListenerTest, WhoeverWasSilentLongestMakesRoom) {
     limits_.connections = 2;
     limits_.handshake = milliseconds(20);
     serve();
@@ -381,7 +407,7 @@ TEST_F(ListenerTest, WhoeverWasSilentLongestMakesRoom) {
     EXPECT_EQ(waiting.reply(), "hold");
 }
 
-TEST_F(ListenerTest, AFrameMustBecomeWholeInTime) {
+TEST_P(ListenerTest, AFrameMustBecomeWholeInTime) {
     limits_.frame = milliseconds(50);
     serve();
     Peer p = peer();
@@ -391,7 +417,7 @@ TEST_F(ListenerTest, AFrameMustBecomeWholeInTime) {
     EXPECT_EQ(counted("closed_frame_timeout"), 1);
 }
 
-TEST_F(ListenerTest, IdlePeersAreClosedButNotThoseThatWaitForAnAnswer) {
+TEST_P(ListenerTest, IdlePeersAreClosedButNotThoseThatWaitForAnAnswer) {
     limits_.idle = milliseconds(50);
     serve();
     Peer waiting = peer();
@@ -404,7 +430,7 @@ TEST_F(ListenerTest, IdlePeersAreClosedButNotThoseThatWaitForAnAnswer) {
     EXPECT_EQ(waiting.reply(), "hold");
 }
 
-TEST_F(ListenerTest, ConnectionsAreCapped) {
+TEST_P(ListenerTest, ConnectionsAreCapped) {
     limits_.connections = 3;
     limits_.connections_per_address = 2;
     serve();
@@ -421,7 +447,7 @@ TEST_F(ListenerTest, ConnectionsAreCapped) {
     EXPECT_EQ(answer, "3");
 }
 
-TEST_F(ListenerTest, APeerThatTakesNoRepliesIsBoundedAndClosed) {
+TEST_P(ListenerTest, APeerThatTakesNoRepliesIsBoundedAndClosed) {
     limits_.frame = milliseconds(100);
     serve();
     Peer greedy = peer();
@@ -433,7 +459,7 @@ TEST_F(ListenerTest, APeerThatTakesNoRepliesIsBoundedAndClosed) {
     }
 }
 
-TEST_F(ListenerTest, AHalfClosedPeerStillGetsItsAnswers) {
+TEST_P(ListenerTest, AHalfClosedPeerStillGetsItsAnswers) {
     serve();
     Peer p = peer();
     ASSERT_TRUE(p.frame("hold") && p.frame("now"));
@@ -444,7 +470,7 @@ TEST_F(ListenerTest, AHalfClosedPeerStillGetsItsAnswers) {
     EXPECT_TRUE(p.closes());
 }
 
-TEST_F(ListenerTest, AnAnswerForAGoneConnectionHasNowhereToGo) {
+TEST_P(ListenerTest, AnAnswerForAGoneConnectionHasNowhereToGo) {
     serve();
     {
         Peer p = peer();
@@ -455,7 +481,7 @@ TEST_F(ListenerTest, AnAnswerForAGoneConnectionHasNowhereToGo) {
     EXPECT_EQ(peer().ask("free"), "free");
 }
 
-TEST_F(ListenerTest, OverTheBudgetNewPeersAreRefusedAndOldOnesGoOn) {
+TEST_P(ListenerTest, OverTheBudgetNewPeersAreRefusedAndOldOnesGoOn) {
     limits_.frame = milliseconds(200);
     budget_.limit = 200'000;
     serve();

@@ -19,18 +19,19 @@ function stone(from, to, low, high) {
 }
 
 /**
- * Where each stone lies: by data centre, rack and name, with wider joints between them.
+ * Where each stone lies: by data centre, rack, machine and name, with wider joints between them.
  * @typedef {{node: RingNode, from: number, to: number}} Stone
  * @type {(nodes: RingNode[]) => Stone[]}
  */
 function lay(nodes) {
   const sorted = [...nodes].sort(
-    (a, b) => inOrder(a.datacentre, b.datacentre) || inOrder(a.rack, b.rack) || inOrder(a.name, b.name),
+    (a, b) => inOrder(a.datacentre, b.datacentre) || inOrder(a.rack, b.rack) || inOrder(a.machine || '', b.machine || '') || inOrder(a.name, b.name),
   );
   const joint = Math.min(0.018, 0.9 / sorted.length);
   const joints = sorted.map((node, i) => {
     const next = sorted[(i + 1) % sorted.length];
-    return next.datacentre !== node.datacentre ? 0.11 : next.rack !== node.rack && sorted.length > 24 ? 3 * joint : joint;
+    const isApart = next.machine !== node.machine || (next.rack !== node.rack && sorted.length > 24);
+    return next.datacentre !== node.datacentre ? 0.11 : isApart ? 3 * joint : joint;
   });
   const mean = sorted.reduce((sum, node) => sum + node.held_ppm, 0) / sorted.length || 1;
   const weights = sorted.map(node => Math.max(node.held_ppm, 0.12 * mean));

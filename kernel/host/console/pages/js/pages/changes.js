@@ -27,7 +27,25 @@ const states = {
   'no-relief': 'warning',
 };
 /** @type {(may: Survival) => string} */
-const survives = may => (may.nodes ? `any ${many(may.nodes, 'node')}` : 'no node');
+const survives = may =>
+  (may.nodes ? `any ${many(may.nodes, 'node')}` : 'no node') +
+  (may.machines === undefined ? '' : may.machines ? `, any ${many(may.machines, 'machine')}` : ', no machine');
+
+/**
+ * Whether a word of a plan names this node, or its whole machine.
+ * @type {(word: string | undefined, node: {name: string, machine?: string}) => boolean}
+ */
+const names = (word, node) => word === node.name || (!!node.machine && word === `machine:${node.machine}`);
+
+/**
+ * What a plan can name of these members: the machines of which all `fit`, then the nodes that do.
+ * @type {(members: Change['members'], fit: (node: Change['members'][0]) => boolean) => string[]}
+ */
+function choices(members, fit) {
+  const machines = new Set(members.map(node => node.machine).filter(Boolean));
+  for (const node of members) if (!fit(node)) machines.delete(node.machine);
+  return [...[...machines].map(machine => `machine:${machine}`), ...members.filter(fit).map(node => node.name)];
+}
 
 /**
  * What a change is called while it runs, once it is done, and if the cluster has gone back.
@@ -41,11 +59,11 @@ const stories = {
 
 /**
  * How the change goes that was begun here: a ring of a later epoch, and nothing that moves, mean that it has ended.
- * @type {(begun: {action: string, node: string, epoch: number}, seen: Overview, members: {name: string}[]) => Item}
+ * @type {(begun: {action: string, node: string, epoch: number}, seen: Overview, members: Change['members']) => Item}
  */
 function progress({action, node, epoch}, seen, members) {
   const ended = seen.epoch > epoch && !seen.move;
-  const isMember = members.some(one => one.name === node),
+  const isMember = members.some(one => names(node, one)),
     isDone = action === 'balance' || isMember === (action === 'join');
   const [now, done, undone] = stories[action] || [];
   return h(
@@ -137,12 +155,7 @@ export const changes = {
     const state = view.state,
       mayChange = view.may('admin');
     const action = state.action || (waiting.length ? 'join' : 'leave'),
-      choice =
-        action === 'join'
-          ? waiting
-          : action === 'dead'
-            ? members.filter(node => node.state === 'down').map(node => node.name)
-            : members.map(node => node.name);
+      choice = action === 'join' ? waiting : choices(members, node => action !== 'dead' || node.state === 'down');
     const plan = async (/** @type {any} */ event) => {
       event.preventDefault();
       const node = event.target.node?.value;
@@ -265,7 +278,7 @@ export const changes = {
                 state.plan,
                 view,
                 answers.overview.epoch,
-                members.filter(node => node.state === 'down' && node.name !== state.planned?.node).map(node => node.name),
+                members.filter(node => node.state === 'down' && !names(state.planned?.node, node)).map(node => node.name),
               ) : !state.said && !state.begun && h('p', {class: 'quiet'}, 'Nothing changes until you begin it.'),
         ),
       ),

@@ -31,6 +31,9 @@ const bar = (part, high) =>
     share(part),
   );
 
+/** @type {(node: RingNode) => string} */
+const where = node => `${node.datacentre}, ${node.rack}${node.machine ? `, ${node.machine}` : ''}`;
+
 /** @type {(view: View) => string} */
 const asked = view =>
   `nodes?${query({find: view.params.find, state: view.params.state, sort: view.params.sort, down: view.params.down, limit: view.params.limit || 100})}`;
@@ -49,7 +52,7 @@ function one(node, here, others) {
       'dl',
       {class: 'facts'},
       [
-        ['Where', `${node.datacentre}, ${node.rack}`, node.address],
+        ['Where', where(node), node.address],
         ['Data', bytes(node.data_bytes), `disk ${share(used(node))} full, ${bytes(node.disk_free_bytes)} free`],
         down
           ? ['Hints pending', count(node.hints_pending), 'writes that it gets when it returns']
@@ -82,13 +85,14 @@ function one(node, here, others) {
         h(
           'ol',
           {class: 'steps'},
-          h('li', null, 'See on its machine why it stopped: ', command('systemctl status ashlard')),
-          h('li', null, 'Start it. It gets what it missed: ', command('sudo systemctl start ashlard')),
+          h('li', null, 'See on its machine why it stopped: ', command(node.machine ? 'sudo ashlar machine status' : 'systemctl status ashlard')),
+          h('li', null, 'Start it. It gets what it missed: ', command(`sudo systemctl start ${node.machine ? 'ashlar.target' : 'ashlard'}`)),
           h(
             'li',
             null,
             'If its disk is lost, start it with an empty one and the same name. If it never comes back: ',
             command(`ashlar cluster plan --dead ${quoted(node.name)}`),
+            !!node.machine && [' Or, if all of its machine is lost: ', command(`ashlar cluster plan --dead ${quoted(`machine:${node.machine}`)}`)],
           ),
         ),
       ),
@@ -161,7 +165,7 @@ export const nodes = {
             {key: node.name, class: standing(node)},
             h('th', {scope: 'row'}, h('a', {href: `#/nodes/${encodeURIComponent(node.name)}`}, node.name)),
             h('td', {'data-label': 'State'}, mark(standing(node), stateName(standing(node)))),
-            h('td', {'data-label': 'Where'}, `${node.datacentre}, ${node.rack}`),
+            h('td', {'data-label': 'Where'}, where(node)),
             h('td', {'data-label': 'Data', class: 'number'}, bytes(node.data_bytes)),
             h('td', {'data-label': 'Disk full', class: 'number'}, bar(used(node), 0.8)),
             node.state === 'down'

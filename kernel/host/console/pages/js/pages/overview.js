@@ -71,7 +71,7 @@ const verdict = (seen, old) =>
 
 /** @type {(may: Survival) => string} */
 const loses = may =>
-  may.nodes === 0 ? 'No further node' : `Any ${many(may.nodes, 'node')}${may.racks ? `, any ${many(may.racks, 'rack')}` : ''}`;
+  may.nodes === 0 ? 'No further node' : `Any ${many(may.nodes, 'node')}${may.machines ? `, any ${many(may.machines, 'machine')}` : ''}${may.racks ? `, any ${many(may.racks, 'rack')}` : ''}`;
 
 /**
  * Of all nodes.

@@ -24,6 +24,9 @@ const say = async (view, order) => {
   view.refresh();
 };
 
+/** @type {(node: RingNode, word: string | undefined) => boolean} */
+const isNamed = (node, word) => word === node.name || (!!node.machine && word === `machine:${node.machine}`);
+
 /** @type {Page} */
 export const playground = {
   title: 'Playground',
@@ -54,8 +57,8 @@ export const playground = {
     if (
       view.state.wanted &&
       (Date.now() > view.state.wanted.until ||
-        seen.dead.includes(view.state.wanted.kill) ||
-        nodes.some(node => node.name === view.state.wanted.start && node.state !== 'down'))
+        nodes.some(node => isNamed(node, view.state.wanted.kill) && seen.dead.includes(node.name)) ||
+        nodes.some(node => isNamed(node, view.state.wanted.start) && node.state !== 'down'))
     )
       view.state.wanted = null;
     const wanted = view.state.wanted || {};
@@ -131,6 +134,21 @@ export const playground = {
               },
               down.length ? `Start ${down[0].name}` : 'Kill a node',
             ),
+            !!nodes[0]?.machine &&
+              h(
+                'button',
+                {
+                  type: 'button',
+                  onclick: () =>
+                    say(
+                      view,
+                      down.length
+                        ? {start: `machine:${down[0].machine}`}
+                        : {kill: `machine:${nodes[Math.floor(Math.random() * nodes.length)].machine}`},
+                    ),
+                },
+                down.length ? `Start all of ${down[0].machine}` : 'Kill a machine',
+              ),
           ),
           h(
             'ol',

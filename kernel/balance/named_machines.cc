@@ -1,0 +1,171 @@
+#include "balance/named_machines.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kit/joined.h"
+#include "kit/machine_word.h"
+#include "kit/text.h"
+#include "ledger/agreed_machines.h"
+#include "port/machine.h"
+
+namespace ashlar::balance {
+
+std::string NamedMachines::machine_of(NodeId node) const {
+    const wire::RosterEntry* entry = members_.entry(node);
+    return entry != nullptr && !entry->machine.empty() ? entry->machine : ledger::machine_name(agreed(), node);
+}
+
+std::vector<NodeId> NamedMachines::members_on(View machine) const {
+    std::vector<NodeId> out;
+    for (const Member& member : agreed().members())
+        if (!std::ranges::binary_search(agreed().move.dead, member.node) && machine_of(member.node) == machine)
+            out.push_back(member.node);
+    return out;
+}
+
+std::vector<NodeId> NamedMachines::misplaced_on(View machine) const {
+    std::vector<NodeId> out;
+    for (const Member& member : agreed().ring.members) {
+        const wire::RosterEntry* entry = members_.entry(member.node);
+        if (entry != nullptr && entry->machine == machine && member.machine != port::machine_number(machine))
+            out.push_back(member.node);
+    }
+    return out;
+}
+
+bool NamedMachines::is_complete(const wire::RosterEntry& entry, const Entries& waiting) const {
+    if (entry.machine.empty()) return true;
+    const auto here = static_cast<std::size_t>(std::ranges::count(waiting, entry.machine, &wire::RosterEntry::machine));
+    return here >= entry.machine_nodes || here + members_on(entry.machine).size() >= entry.machine_nodes;
+}
+
+std::vector<std::string> NamedMachines::words_for(const Entries& waiting) const {
+    Names out;
+    for (const wire::RosterEntry* entry : waiting) {
+        const bool is_whole = !entry->machine.empty() && is_complete(*entry, waiting);
+        std::string word = is_whole ? kit::machine_word(entry->machine) : entry->name;
+        if (!is_whole || std::ranges::count(out, word) == 0) out.push_back(std::move(word));
+    }
+    return out;
+}
+
+std::string NamedMachines::machine_in(const std::string& word) const {
+    const View machine = kit::machine_in(word);
+    if (machine.empty()) return {};
+    for (const member::MemberStatus& seen : members_.standings())
+        if (seen.entry->name == word) return {};
+    return std::string(machine);
+}
+
+Result<NamedMachines::Names> NamedMachines::newcomers_on(const std::string& machine) const {
+    Entries waiting = names_.waiting();
+    std::erase_if(waiting, [&](const wire::RosterEntry* entry) { return entry->machine != machine; });
+    Names out;
+    for (const wire::RosterEntry* entry : waiting) out.push_back(entry->name);
+    if (waiting.empty() && misplaced_on(machine).empty())
+        return fail(Code::not_found, kit::text("no new node of a machine called ", machine,
+                                               " waits: `ashlar cluster status` lists those that do"));
+    if (waiting.empty() || is_complete(*waiting.front(), waiting)) return out;
+    return fail(Code::unavailable,
+                kit::text("machine ", machine, " is set up with ", waiting.front()->machine_nodes, " nodes, and only ",
+                          waiting.size() + members_on(machine).size(),
+                          " are members or wait: start the others there, or name those that shall join (",
+                          kit::joined(out), "), each by --join"));
+}
+
+Result<NamedMachines::Names> NamedMachines::nodes_of(const std::string& word, Who who) const {
+    const std::string machine = machine_in(word);
+    if (machine.empty()) return Names{word};
+    if (who == Who::joins) return newcomers_on(machine);
+    const std::vector<NodeId> members = members_on(machine);
+    if (members.empty())
+        return fail(Code::not_found,
+                    kit::text("no member runs on a machine called ", machine, ": `ashlar status` lists the machines"));
+    Names out;
+    for (const NodeId node : members)
+        if (who == Who::is_member || agreed().ring.member(node) != nullptr) out.push_back(names_.name_of(node));
+    if (out.empty())
+        return fail(Code::invalid_request,
+                    kit::text("machine ", machine, " is leaving already: `ashlar cluster status` shows how far it is"));
+    std::ranges::sort(out);
+    return out;
+}
+
+Result<port::RingRequest> NamedMachines::spelled_out(const port::RingRequest& asked) const {
+    port::RingRequest out = asked;
+    for (const auto& [list, who] :
+         {std::pair{&out.join, Who::joins}, {&out.leave, Who::stays}, {&out.dead, Who::is_member}}) {
+        for (const std::string& word : std::exchange(*list, {})) {
+            const auto nodes = nodes_of(word, who);
+            if (!nodes) return nodes.error();
+            list->insert(list->end(), nodes->begin(), nodes->end());
+        }
+    }
+    const auto spell = [this](auto& values) -> Result<void> {
+        for (const auto& [word, value] : std::exchange(values, {})) {
+            const auto nodes = nodes_of(word, Who::stays);
+            if (!nodes) return nodes.error();
+            for (const std::string& node : *nodes) values.emplace_back(node, value);
+        }
+        return {};
+    };
+    for (const Result<void>& spelled : {spell(out.capacity), spell(out.rack), spell(out.datacentre)})
+        if (!spelled) return spelled.error();
+    for (const auto& [old_word, new_word] : std::exchange(out.replace, {})) {
+        const auto old = nodes_of(old_word, Who::stays), fresh = nodes_of(new_word, Who::joins);
+        if (!old || !fresh) return (old ? fresh : old).error();
+        if (old->size() != fresh->size())
+            return fail(Code::invalid_request,
+                        kit::text(old_word, " has ", old->size(), " nodes and ", new_word, " has ", fresh->size(),
+                                  ", so they cannot change places: --leave ", old_word, " --join ", new_word));
+        for (std::size_t i = 0; i < old->size(); ++i) out.replace.emplace_back((*old)[i], (*fresh)[i]);
+    }
+    return out;
+}
+
+void NamedMachines::add_machines(RingEdit& edit) const {
+    std::set<std::string> machines(edit.machines.begin(), edit.machines.end());
+    for (const Member& member : edit.join) machines.insert(machine_of(member.node));
+    for (const auto& [old, fresh] : edit.replace) machines.insert(machine_of(fresh.node));
+    for (const Member& member : edit.change) machines.insert(machine_of(member.node));
+    machines.erase("");
+    edit.machines.assign(machines.begin(), machines.end());
+    const auto goes = [&edit](NodeId node) {
+        return std::ranges::count(edit.leave, node) + std::ranges::count(edit.dead, node) +
+                   std::ranges::count(edit.replace, node, &std::pair<NodeId, Member>::first) !=
+               0;
+    };
+    for (const std::string& machine : machines) {
+        for (const NodeId node : misplaced_on(machine)) {
+            if (goes(node)) continue;
+            const auto known = std::ranges::find(edit.change, node, &Member::node);
+            Member& changed =
+                known != edit.change.end() ? *known : edit.change.emplace_back(*agreed().ring.member(node));
+            changed.machine = port::machine_number(machine);
+        }
+    }
+}
+
+Result<RingEdit> NamedMachines::edit_of(const port::RingRequest& asked) const {
+    const auto nodes = spelled_out(asked);
+    if (!nodes) return nodes.error();
+    auto edit = names_.edit_of(*nodes);
+    if (!edit) return edit;
+    for (const std::string& word : asked.join) edit->machines.push_back(machine_in(word));
+    add_machines(*edit);
+    return edit;
+}
+
+SharedDisks::SharedDisks(const member::Members& members) {
+    for (const member::MemberStatus& seen : members.standings())
+        if (!seen.entry->machine.empty() && seen.state != PeerState::down)
+            ++nodes_[{seen.entry->machine, seen.entry->disk_device}];
+}
+
+std::uint64_t SharedDisks::free_bytes(const wire::RosterEntry& entry) const {
+    const auto sharing = nodes_.find({entry.machine, entry.disk_device});
+    return sharing == nodes_.end() ? entry.disk_free_bytes : entry.disk_free_bytes / sharing->second;
+}
+
+}  // namespace ashlar::balance

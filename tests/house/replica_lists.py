@@ -1,0 +1,19 @@
+#!/usr/bin/env python3
+"""The kernel asks a replicator for a preference list only through ring::place_replicas, which keeps machines apart: with a list
+from elsewhere one part of a node would take other nodes for the owners of a key than the rest.
+
+    replica_lists.py ROOT
+"""
+import pathlib
+import re
+import sys
+
+# The second describes clusters without machines, and wraps the replicator itself.
+EXCUSED = {"ring/machines.cc", "balance/ring_simulation.cc"}
+
+kernel = pathlib.Path(sys.argv[1], "kernel")
+found = [f"kernel/{path.relative_to(kernel)}:{number}: call ring::place_replicas instead"
+         for path in sorted(kernel.rglob("*.[ch]*")) if path.suffix in (".cc", ".h") and str(path.relative_to(kernel)) not in EXCUSED
+         for number, line in enumerate(path.read_text().splitlines(), 1) if re.search(r"(?i)replicator\w*(\(.*\))?(\.|->)walk\(", line)]
+print("\n".join(found))
+sys.exit(1 if found else 0)

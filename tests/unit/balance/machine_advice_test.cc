@@ -1,0 +1,68 @@
+// Where machines run several nodes, the advice counts and names whole machines.
+#include <gtest/gtest.h>
+
+#include "balance/capacity_advice.h"
+
+namespace ashlar::balance {
+namespace {
+
+/// Machines m1 and so on, with four nodes and a GB on each of these.
+struct Machines {
+    explicit Machines(int count) {
+        group.replicas = 3;
+        for (int i = 0; i < 4 * count; ++i) {
+            CapacityNode& node = group.nodes.emplace_back();
+            node.name = "n" + std::to_string(i + 1);
+            node.machine = "m" + std::to_string(i / 4 + 1);
+            node.data_bytes = 1'000'000'000;
+        }
+    }
+    port::CapacityAdvice after_an_hour(std::uint32_t busy_milli, std::uint64_t requests = 0) {
+        CapacityHistory history;
+        const std::uint32_t units = count_units(group);
+        for (CapacityNode& node : group.nodes) node.busy_milli = busy_milli;
+        for (Instant now{0}; now < Instant{0} + seconds(3600); now = now + CapacityHistory::pause)
+            history.add({now + seconds(1000), std::uint64_t{busy_milli} * units, requests, 0, 0, true}, units, false);
+        return advise(group, history, rules);
+    }
+    CapacityGroup group;
+    port::CapacityRules rules;
+};
+
+TEST(MachineAdvice, AsksForWholeMachines) {
+    Machines three(3);
+    EXPECT_EQ(three.after_an_hour(500).sentence, "3 machines are enough: 50 % busy");
+    three.group.waiting = {"machine:m4"};
+    const port::CapacityAdvice advice = three.after_an_hour(700);
+    EXPECT_TRUE(advice.counts_machines);
+    EXPECT_EQ(std::pair(advice.have, advice.wanted), std::pair(3u, 4u));
+    EXPECT_TRUE(advice.sentence.starts_with("needs 4 machines, has 3: 70 % busy")) << advice.sentence;
+    EXPECT_TRUE(advice.sentence.ends_with("ashlar cluster plan --join machine:m4")) << advice.sentence;
+}
+
+TEST(MachineAdvice, ATargetOfRequestsIsStillThatOfOneNode) {
+    Machines three(3);
+    three.rules.requests = 1000;
+    EXPECT_EQ(three.after_an_hour(100, 12'000).wanted, 3u);
+    const port::CapacityAdvice advice = three.after_an_hour(100, 18'000);
+    EXPECT_EQ(advice.wanted, 5u);
+    EXPECT_NE(advice.sentence.find("1500 requests a second for each node"), std::string::npos) << advice.sentence;
+}
+
+TEST(MachineAdvice, LetsAWholeMachineGoAndKeepsAsManyAsReplicas) {
+    const port::CapacityAdvice advice = Machines(4).after_an_hour(50);
+    EXPECT_EQ(advice.leave, "machine:m4");
+    EXPECT_TRUE(advice.sentence.ends_with("--leave machine:m4 moves 4000 MB")) << advice.sentence;
+    EXPECT_EQ(Machines(3).after_an_hour(50).state, port::CapacityAdvice::State::steady);
+}
+
+TEST(MachineAdvice, NamesAMachineOnlyWhenAllItsNodesAreDown) {
+    Machines three(3);
+    three.group.nodes[4].is_down = true;
+    EXPECT_TRUE(three.after_an_hour(500).sentence.ends_with("--dead n5"));
+    for (std::size_t i = 4; i < 8; ++i) three.group.nodes[i].is_down = true;
+    EXPECT_TRUE(three.after_an_hour(500).sentence.ends_with("--dead machine:m2"));
+}
+
+}  // namespace
+}  // namespace ashlar::balance
