@@ -18,6 +18,11 @@ std::string name_of(const thrift::CapacityAdvice& advice) {
     return advice.datacentre.empty() ? "the cluster" : advice.datacentre;
 }
 
+/// "4 nodes", or machines where the advice counts these.
+std::string units_text(const thrift::CapacityAdvice& advice, std::int32_t count) {
+    return std::to_string(count) + (advice.counts_machines ? " machine" : " node") + (count == 1 ? "" : "s");
+}
+
 /// The machine of a node that has left.
 Step remove_step(const Seen& seen, const std::string& name) {
     Step out;
@@ -195,7 +200,7 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
 }
 
 void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out) {
-    const std::string needs = "needs " + std::to_string(advice.wanted) + " nodes, has " + std::to_string(advice.have);
+    const std::string needs = "needs " + units_text(advice, advice.wanted) + ", has " + std::to_string(advice.have);
     if (advice.wanted > rules_.most)
         say(out, advice.datacentre, name_of(advice) + " " + needs + ", and --most is " + std::to_string(rules_.most));
     const std::int32_t missing = std::min(advice.wanted, rules_.most) - advice.have;
@@ -231,8 +236,7 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
     step.datacentre = advice.datacentre;
     step.nodes = {advice.leave};
     const std::int32_t enough = std::max(advice.wanted, rules_.least);
-    step.sentence = std::to_string(enough) + (enough == 1 ? " node" : " nodes") + " would do in " + name_of(advice) +
-                    ": " + advice.leave + " leaves";
+    step.sentence = units_text(advice, enough) + " would do in " + name_of(advice) + ": " + advice.leave + " leaves";
     out.push_back(std::move(step));
 }
 

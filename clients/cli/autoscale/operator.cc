@@ -92,7 +92,8 @@ std::optional<Seen> Operator::look() {
         return std::nullopt;
     }
     if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
-    const std::vector<Step> steps = next_.next(*seen, now());
+    machines_ = WholeMachines(*seen);
+    const std::vector<Step> steps = next_.next(machines_.seen(), now());
     if (wanted_.dry_run) {
         only_tell(steps);
         return *seen;
@@ -101,7 +102,7 @@ std::optional<Seen> Operator::look() {
         say(step.sentence);
         carry_out(step);
     }
-    leave_note(*seen);
+    leave_note(machines_.seen());
     return *seen;
 }
 
@@ -186,8 +187,9 @@ void Operator::change_members(const Step& step) {
     thrift::ChangeRingRequest request;
     request.action = "plan";
     const bool leaves = step.kind == Step::Kind::leave;
-    (leaves ? request.leave : request.join) = step.nodes;
-    if (!step.dead.empty()) request.dead = {step.dead};
+    for (const std::string& name : step.nodes)
+        (leaves ? request.leave : request.join).push_back(machines_.word_for(name));
+    if (!step.dead.empty()) request.dead = {machines_.word_for(step.dead)};
     auto planned = change(session_, request);
     if (planned) {
         request = thrift::ChangeRingRequest();

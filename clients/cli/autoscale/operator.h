@@ -12,6 +12,7 @@
 
 #include "autoscale/machine_commands.h"
 #include "autoscale/next_step.h"
+#include "autoscale/whole_machines.h"
 #include "connection/session.h"
 
 namespace ashlar::cli::autoscale {
@@ -57,6 +58,7 @@ private:
     Say say_;
     Return give_back_;
     Autoscale next_;
+    WholeMachines machines_;  ///< of the last look
     /// Its own clock and the time of day at one moment, so that the same memory always has the same text.
     const std::pair<std::int64_t, std::int64_t> clocks_;
     MachineCommands commands_;

@@ -8,6 +8,7 @@
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "output/machine_column.h"
 
 namespace ashlar::cli {
 namespace {
@@ -28,11 +29,14 @@ std::string minutes(std::int64_t seconds) {
 }
 
 std::string survives(const thrift::Survival& survival) {
-    return loss_text(survival.nodes, survival.racks);
+    return loss_text(survival.nodes, survival.racks,
+                     survival.__isset.machines ? std::optional<std::int64_t>(survival.machines) : std::nullopt);
 }
 
 json::object json_survival(const thrift::Survival& survival) {
-    return {{"nodes", survival.nodes}, {"racks", survival.racks}};
+    json::object out{{"nodes", survival.nodes}, {"racks", survival.racks}};
+    if (survival.__isset.machines) out["machines"] = survival.machines;
+    return out;
 }
 
 json::array json_hot_keys(const std::vector<thrift::HotKey>& hot_keys) {
@@ -51,7 +55,7 @@ json::array json_hot_keys(const std::vector<thrift::HotKey>& hot_keys) {
 
 json::array json_advice(const std::vector<thrift::CapacityAdvice>& advice) {
     json::array out;
-    for (const thrift::CapacityAdvice& one : advice)
+    for (const thrift::CapacityAdvice& one : advice) {
         out.push_back({{"datacentre", one.datacentre},
                        {"state", one.state},
                        {"have", one.have},
@@ -60,6 +64,8 @@ json::array json_advice(const std::vector<thrift::CapacityAdvice>& advice) {
                        {"sentence", one.sentence},
                        {"waiting", json::array(one.waiting.begin(), one.waiting.end())},
                        {"leave", one.leave}});
+        if (one.counts_machines) out.back().as_object()["counts_machines"] = true;
+    }
     return out;
 }
 
@@ -75,7 +81,7 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
     }
     if (is_plan) {
         json::array nodes;
-        for (const auto& node : ring.nodes)
+        for (const auto& node : ring.nodes) {
             nodes.push_back({{"node", node.node},
                              {"name", node.name},
                              {"datacentre", node.datacentre},
@@ -91,6 +97,8 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
                              {"load_then_ppm", node.load_then_ppm},
                              {"data_now_bytes", node.data_now_bytes},
                              {"data_then_bytes", node.data_then_bytes}});
+            if (node.__isset.machine) nodes.back().as_object()["machine"] = node.machine;
+        }
         document["nodes"] = std::move(nodes);
         document["moved_bytes"] = ring.moved_bytes;
         document["least_bytes"] = ring.least_bytes;
@@ -156,11 +164,14 @@ void print_ending(const thrift::ChangeRingResponse& ring, Session& session) {
 }
 
 void print_balance(const thrift::ChangeRingResponse& ring, Session& session) {
-    Grid grid({"NODE", "RACK", "REQUESTS NOW", "THEN", "DISK USED NOW", "THEN", "RECEIVES"});
+    const MachineColumn machines(ring.nodes, 2);
+    Grid grid(machines.head({"NODE", "RACK", "REQUESTS NOW", "THEN", "DISK USED NOW", "THEN", "RECEIVES"}));
     for (const auto& node : ring.nodes)
-        grid.add({escape(node.name), escape(node.datacentre) + "/" + escape(node.rack), share(node.load_now_ppm),
-                  share(node.load_then_ppm), disk_used(node, node.data_now_bytes),
-                  disk_used(node, node.data_then_bytes), received(node)});
+        grid.add(
+            machines.row({escape(node.name), escape(node.datacentre) + "/" + escape(node.rack),
+                          share(node.load_now_ppm), share(node.load_then_ppm), disk_used(node, node.data_now_bytes),
+                          disk_used(node, node.data_then_bytes), received(node)},
+                         node.machine));
     grid.print(session.out);
     session.out.line("");
     session.out.line("requests to replicas: " + grouped(ring.requests_a_minute) +
@@ -176,11 +187,13 @@ void print_balance(const thrift::ChangeRingResponse& ring, Session& session) {
 }
 
 void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
-    Grid grid({"NODE", "RACK", "HOLDS NOW", "THEN", "RECEIVES", "GIVES", "DISK USED MEANWHILE"});
+    const MachineColumn machines(ring.nodes, 2);
+    Grid grid(machines.head({"NODE", "RACK", "HOLDS NOW", "THEN", "RECEIVES", "GIVES", "DISK USED MEANWHILE"}));
     for (const auto& node : ring.nodes) {
-        grid.add({escape(node.name), escape(node.datacentre) + "/" + escape(node.rack), share(node.held_now_ppm),
-                  share(node.held_then_ppm), received(node), share(node.gives_ppm),
-                  disk_used(node, node.disk_used_then_bytes)});
+        grid.add(machines.row({escape(node.name), escape(node.datacentre) + "/" + escape(node.rack),
+                               share(node.held_now_ppm), share(node.held_then_ppm), received(node),
+                               share(node.gives_ppm), disk_used(node, node.disk_used_then_bytes)},
+                              node.machine));
     }
     grid.print(session.out);
     session.out.line("");
@@ -260,6 +273,7 @@ void describe_plan(Verb& plan, thrift::ChangeRingRequest& request) {
         plan.option(name, &typed, about);
         plan.check([&typed, &out, name, example](const Common&) { return finish_pairs(typed, name, example, out); });
     };
+    plan.footer = "In the place of a node, machine:NAME stands for all nodes of that machine.";
     auto& balance = plan.keep<std::string>();
     plan.option("balance", &balance, "Move load off the busiest nodes, by the requests of the last minutes")
         .one_of({"balance"});

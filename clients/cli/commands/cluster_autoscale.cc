@@ -34,7 +34,9 @@ Exit run(const autoscale::Wanted& wanted, Session& session) {
 void add_cluster_autoscale(Verb& ashlar) {
     Verb& verb = ashlar.verb("cluster").verb("autoscale", "Run on, and keep as many nodes as the traffic needs");
     auto& asked = verb.does<autoscale::Wanted>(run);
-    verb.number("--most", asked.most, "Nodes in each data centre, never passed", 1, 4096).required();
+    verb.number("--most", asked.most, "Nodes in each data centre, never passed; machines, where these run several", 1,
+                4096)
+        .required();
     capacity_options(verb, asked.rules);
     verb.check([&asked](const Common&) -> std::optional<Failure> {
         if (asked.rules.least > asked.most) return misused("--least must not be above --most");

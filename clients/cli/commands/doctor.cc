@@ -18,6 +18,7 @@ using doctor::Checks;
 
 struct Doctor {
     std::string config, daemon;  ///< empty: those that a start would take
+    unsigned node = 1;
 };
 
 /// The keys of --keys, else those of the node itself, where they can be read.
@@ -48,7 +49,7 @@ std::optional<thrift::StatusResponse> ask_node(const doctor::NodeSettings& setti
 Checks all_checks(const Doctor& wanted, const Session& session) {
     Checks out;
     const std::string ashlard = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
-    doctor::Service service = doctor::read_service();
+    doctor::Service service = doctor::read_service(wanted.node);
     const auto settings = doctor::read_settings(ashlard, wanted.config, service, out);
     if (settings) doctor::find_process(*settings, service);
     out.insert(out.begin(), doctor::check_service(service));
@@ -68,6 +69,7 @@ Checks all_checks(const Doctor& wanted, const Session& session) {
     const bool is_seed_reached = settings->clustered && doctor::check_seeds(*settings, out);
     if (settings->clustered) doctor::check_callers(*settings, out);
     if (status) doctor::check_others(*status, is_seed_reached, out);
+    if (status) doctor::check_neighbours(*settings, *status, out);
     return out;
 }
 
@@ -121,6 +123,7 @@ void add_doctor(Verb& ashlar) {
         "Run it where the node runs or will run, as root to see all. It changes nothing. Exit 1 if something hurts.";
     verb.option("--config", &asked.config, "The node's configuration (default: what ashlard reads)")
         .offers(Offers::files);
+    verb.number("--node", asked.node, "Which one, on a machine with several", 1, 256).shows_default();
     verb.daemon(asked.daemon);
 }
 

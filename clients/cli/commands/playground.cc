@@ -13,9 +13,11 @@
 #include "forming.h"
 #include "free_ports.h"
 #include "kit/joined.h"
+#include "kit/machine_word.h"
 #include "output/byte_text.h"
 #include "output/columns.h"
 #include "output/json_output.h"
+#include "output/machine_column.h"
 #include "watch.h"
 
 namespace ashlar::cli {
@@ -98,6 +100,12 @@ Result<Layout> layout_in(const std::string& directory, const Playground& wanted)
             return misused(directory + " holds a playground " + (wanted.secure ? "without" : "with") +
                            " --secure: say so, or take another directory");
         }
+        const std::size_t machines = layout.nodes.front().machine.empty() ? 0 : nodes / layout.together();
+        if (machines != static_cast<std::size_t>(wanted.machines)) {
+            return misused(directory + " holds a playground " +
+                           (machines == 0 ? "without --machines" : "with --machines " + std::to_string(machines)) +
+                           ": say so, or take another directory");
+        }
         if (nodes != static_cast<std::size_t>(wanted.nodes) || layout.datacentres != wanted.datacentres ||
             (all - nodes != static_cast<std::size_t>(wanted.waiting) && !wanted.any_waiting)) {
             return misused(directory + " holds a playground with --nodes " + std::to_string(nodes) + " --dcs " +
@@ -151,14 +159,25 @@ void show_what_to_try(const Layout& layout, const Daemons& daemons, const thrift
     out.line("  ashlar key explain cup                      # which nodes store it, when it was written");
     out.line("  ashlar status                               # the nodes, their state, pending hints");
     const std::size_t members = layout.founders();
-    if (members > 2) {
+    if (members > 2 && layout.together() > 1) {
+        std::string kill = "  kill -9";
+        for (std::size_t i = members - layout.together(); i < members; ++i)
+            kill += " " + std::to_string(daemons.process(i));
+        kill.resize(std::max<std::size_t>(kill.size() + 1, 46), ' ');
+        out.line(kill + "# all of machine " + layout.nodes[members - 1].machine + "; put, get and status go on");
+        out.line("  ashlard --config $PLAYGROUND/" + layout.nodes[members - 1].name +
+                 "/ashlar.yaml &    # one of them is back and gets its hints");
+    } else if (members > 2) {
         std::string kill = "  kill -9 " + std::to_string(daemons.process(members - 1));
         kill.resize(46, ' ');
         out.line(kill + "# put, get and status go on; a while later it is down");
         out.line("  ashlard --config $PLAYGROUND/" + layout.nodes[members - 1].name +
                  "/ashlar.yaml &    # it is back and gets its hints");
     }
-    if (members < layout.nodes.size())
+    if (members < layout.nodes.size() && !layout.nodes[members].machine.empty())
+        out.line("  ashlar cluster plan --join " + kit::machine_word(layout.nodes[members].machine) +
+                 "       # what it would move, and how to begin");
+    else if (members < layout.nodes.size())
         out.line("  ashlar cluster plan --join " + layout.nodes[members].name +
                  "               # what it would move, and how to begin");
 }
@@ -167,15 +186,18 @@ void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, cons
           const Playground& wanted, Output& out) {
     const std::size_t waiting = layout.nodes.size() - layout.founders();
     out.line(out.paint(Colour::bold, counted(layout.founders(), "node")) +
+             (wanted.machines == 0 ? "" : " on " + counted(layout.founders() / layout.together(), "machine")) +
              (waiting == 0 ? "" : " and " + std::to_string(waiting) + " that wait") + " in " +
              counted(static_cast<std::size_t>(layout.datacentres), "data centre") + ", ring epoch " +
              std::to_string(epoch) + ", in " + layout.directory);
     out.line("");
-    Grid grid({"NODE", "DATACENTRE", "CLIENTS", "ADMIN", "HTTP", "PROCESS"});
+    const MachineColumn machines(layout.nodes, 2);
+    Grid grid(machines.head({"NODE", "DATACENTRE", "CLIENTS", "ADMIN", "HTTP", "PROCESS"}));
     for (std::size_t i = 0; i < layout.nodes.size(); ++i) {
         const NodePlace& node = layout.nodes[i];
-        grid.add({node.name, node.datacentre, node.clients.text(), node.admin.text(), node.http.text(),
-                  std::to_string(daemons.process(i))});
+        grid.add(machines.row({node.name, node.datacentre, node.clients.text(), node.admin.text(), node.http.text(),
+                               std::to_string(daemons.process(i))},
+                              node.machine));
     }
     grid.print(out);
     out.line("");
@@ -242,6 +264,9 @@ void add_playground(Verb& ashlar) {
     verb.number("--dcs", typed.datacentres, "Data centres; with several each holds all replicas", 1,
                 playground_nodes_max)
         .shows_default();
+    verb.number("--machines", typed.machines,
+                "The nodes of each data centre stand on so many machines, and replicas on different ones", 1,
+                playground_nodes_max);
     verb.number("--waiting", typed.waiting,
                 "More nodes in each data centre, which wait to be taken in (ashlar cluster plan --join n4)", 0,
                 playground_nodes_max);

@@ -14,8 +14,9 @@ std::string ratio_text(std::int64_t milli) {
     return std::to_string((milli + 5) / 1000) + "." + (hundredths.size() < 2 ? "0" : "") + hundredths;
 }
 
-std::string loss_text(std::int64_t nodes, std::int64_t racks) {
-    return losable_text(nodes, "node") + ", " + losable_text(racks, "rack");
+std::string loss_text(std::int64_t nodes, std::int64_t racks, std::optional<std::int64_t> machines) {
+    return losable_text(nodes, "node") + ", " + (machines ? losable_text(*machines, "machine") + ", " : "") +
+           losable_text(racks, "rack");
 }
 
 }  // namespace ashlar::cli

@@ -7,6 +7,7 @@
 #include "kit/joined.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "output/machine_column.h"
 
 namespace ashlar::cli {
 namespace {
@@ -67,6 +68,7 @@ json::array json_nodes(const thrift::StatusResponse& status) {
                        {"clock_ahead_ms", node.clock_ahead_ms},
                        {"disk", node.disk},
                        {"disk_free_bytes", node.disk_free_bytes}});
+        if (node.__isset.machine) out.back().as_object()["machine"] = node.machine;
     }
     return out;
 }
@@ -159,7 +161,9 @@ std::string age_text(std::int64_t ms) {
 
 /// Who is there, who is in doubt and on whose word, and what this node owes to whom.
 void print_nodes(const thrift::StatusResponse& status, Output& out) {
-    Grid grid({"NODE", "NAME", "STATE", "ADDRESS", "DATACENTRE", "RACK", "HEARD", "HINTS PENDING", "PROBLEM"});
+    const MachineColumn machines(status.nodes, 6);
+    Grid grid(
+        machines.head({"NODE", "NAME", "STATE", "ADDRESS", "DATACENTRE", "RACK", "HEARD", "HINTS PENDING", "PROBLEM"}));
     for (const auto& node : status.nodes) {
         bool self = node.node == status.node;
         std::string why = kit::joined(node.against);
@@ -173,8 +177,10 @@ void print_nodes(const thrift::StatusResponse& status, Output& out) {
         const std::string heard = node.heard_ms_ago < 0 ? "not yet"
                                   : self                ? "here"
                                                         : std::to_string(node.heard_ms_ago) + " ms ago";
-        grid.add({escape(node.node), escape(node.name), state, escape(node.address), escape(node.datacentre),
-                  escape(node.rack), heard, std::to_string(node.hints_owed), escape(why)});
+        grid.add(
+            machines.row({escape(node.node), escape(node.name), state, escape(node.address), escape(node.datacentre),
+                          escape(node.rack), heard, std::to_string(node.hints_owed), escape(why)},
+                         node.machine));
     }
     grid.print(out);
 }

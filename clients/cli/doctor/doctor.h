@@ -54,8 +54,10 @@ struct NodeSettings {
 /// What the system allows the service, and the process of the node.
 struct Service {
     std::map<std::string, std::string> properties;  ///< of systemd's unit, by their names there
-    bool is_installed = false;                      ///< as a unit of systemd
-    uid_t user = 0;                                 ///< as whom the node runs
+    unsigned node = 1;                              ///< which of this machine's
+    std::string unit = "ashlard";
+    bool is_installed = false;  ///< as a unit of systemd
+    uid_t user = 0;             ///< as whom the node runs
     gid_t group = 0;
     pid_t process = 0;  ///< 0: it does not run, or only root can tell
     std::uint64_t descriptors = 0;
@@ -65,7 +67,7 @@ struct Service {
     const std::string& property(const std::string& name) const;
 };
 
-Service read_service();
+Service read_service(unsigned node = 1);
 /// Runs ashlard on the configuration, as the service's user; `file` may be empty. A configuration it refuses is a check
 /// of its own, and there are no settings then.
 std::optional<NodeSettings> read_settings(const std::string& ashlard, const std::string& file, const Service& service,
@@ -92,5 +94,7 @@ bool check_seeds(const NodeSettings& settings, Checks& checks);
 void check_callers(const NodeSettings& settings, Checks& checks);
 /// What a running node knows of the others.
 void check_others(const thrift::StatusResponse& status, bool is_seed_reached, Checks& checks);
+/// And of those that share a machine. Nothing where none do.
+void check_neighbours(const NodeSettings& settings, const thrift::StatusResponse& status, Checks& checks);
 
 }  // namespace ashlar::cli::doctor

@@ -89,15 +89,17 @@ const std::string& Service::property(const std::string& name) const {
     return found == properties.end() ? none : found->second;
 }
 
-Service read_service() {
+Service read_service(unsigned node) {
     Service out;
+    out.node = node;
+    if (node != 1) out.unit += "@" + std::to_string(node);
     std::istringstream shown(
         run_program(
             {"systemctl", "show",
              "--property=LoadState,ActiveState,SubState,Result,ExecMainStatus,StatusText,User,Group,LimitNOFILE,"
              "MemoryMax,MemorySwapMax,ProtectSystem,ProtectHome,ReadWritePaths,BindPaths,StateDirectory,"
              "AmbientCapabilities",
-             "ashlard"})
+             out.unit})
             .out);
     for (std::string line; std::getline(shown, line);)
         if (const std::size_t equals = line.find('='); equals != std::string::npos)
@@ -141,13 +143,14 @@ Check check_service(const Service& service) {
     } else if (state == "failed") {
         out.measured = "failed: " + why_failed(service);
         out.harm = "No node runs here.";
-        out.remedy = "mend what it names (more: sudo journalctl -u ashlard -n 50), then sudo systemctl restart ashlard";
+        out.remedy = "mend what it names (more: sudo journalctl -u " + service.unit +
+                     " -n 50), then sudo systemctl restart " + service.unit;
     } else if (state == "activating" && service.property("Result") != "success") {
         out.measured = "tries again and again: " + why_failed(service);
         out.harm = "No node serves here.";
         out.remedy = "mend what it names; the next try is soon";
     } else if (state == "inactive") {
-        out.measured = "installed, and stopped: sudo systemctl start ashlard";
+        out.measured = "installed, and stopped: sudo systemctl start " + service.unit;
     } else {
         out.measured = (state == "active" ? "runs" : state) + (status.empty() ? "" : "; " + status);
     }

@@ -15,6 +15,7 @@ namespace json = boost::json;
 Printed ask_daemon(const std::string& ashlard, const std::string& file, const char* flag, const Service& service) {
     std::vector<std::string> words{ashlard};
     if (!file.empty()) words.insert(words.end(), {"--config", file});
+    if (service.node != 1) words.insert(words.end(), {"--node", std::to_string(service.node)});
     words.emplace_back(flag);
     constexpr int not_run = 126;  // and 127: there is no such program
     if (::geteuid() == 0 && service.user != 0) {

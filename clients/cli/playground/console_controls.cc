@@ -7,6 +7,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "kit/machine_word.h"
+
 namespace ashlar::cli::play {
 namespace {
 
@@ -48,8 +50,12 @@ std::optional<double> ConsoleControls::look(double rate) {
         if (order.load) rate_ = std::max(*order.load, 1.0);
         for (std::size_t i = 0; i < layout_.nodes.size(); ++i) {
             const std::string& name = layout_.nodes[i].name;
-            if (name == order.kill && daemons_.kill(i)) note(noted_at_, name + " was killed");
-            if (name == order.start && daemons_.launch_again(i))
+            const std::string& machine = layout_.nodes[i].machine;
+            const auto is_meant = [&](const std::string& word) {
+                return word == name || (!machine.empty() && kit::machine_in(word) == machine);
+            };
+            if (is_meant(order.kill) && daemons_.kill(i)) note(noted_at_, name + " was killed");
+            if (is_meant(order.start) && daemons_.launch_again(i))
                 note(noted_at_, name + " is back, and gets what it missed");
         }
     }

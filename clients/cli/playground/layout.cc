@@ -51,6 +51,11 @@ Layout lay_out(const Playground& wanted, const std::string& directory, const std
         node.name = "n" + std::to_string(i + 1);
         node.datacentre = "dc" + std::to_string(number / of + 1);
         node.rack = "r" + std::to_string(number % of + 1 + (node.waits ? wanted.nodes : 0));
+        if (wanted.machines != 0) {
+            // One rack, so that it is the machines that keep replicas apart.
+            node.rack = "r1";
+            node.machine = "m" + std::to_string(i / (wanted.nodes / wanted.machines) + 1);
+        }
         std::uint16_t usual = usual_port;
         for (Endpoint* end : {&node.clients, &node.admin, &node.peers, &node.background, &node.http}) {
             end->host = wanted.addresses.empty() ? "127.0.0.1" : wanted.addresses[static_cast<std::size_t>(i)];
@@ -74,6 +79,10 @@ std::string config_of(const Layout& layout, const NodePlace& node,
     set(tree, "node.data_directory", node.directory + "/data");
     set(tree, "node.datacentre", node.datacentre);
     set(tree, "node.rack", node.rack);
+    if (!node.machine.empty()) {
+        set(tree, "node.machine", node.machine);
+        set(tree, "node.machine_nodes", std::to_string(layout.together()));
+    }
     set(tree, "listen.clients", node.clients.text());
     set(tree, "listen.admin", node.admin.text());
     set(tree, "listen.http", node.http.text());
@@ -108,6 +117,11 @@ std::size_t Layout::founders() const {
     return static_cast<std::size_t>(std::ranges::count(nodes, false, &NodePlace::waits));
 }
 
+std::size_t Layout::together() const {
+    const std::string& first = nodes.front().machine;
+    return first.empty() ? 1 : static_cast<std::size_t>(std::ranges::count(nodes, first, &NodePlace::machine));
+}
+
 json::object json_layout(const Layout& layout) {
     json::array nodes;
     for (const NodePlace& node : layout.nodes) {
@@ -124,6 +138,7 @@ json::object json_layout(const Layout& layout) {
                          {"log", node.log},
                          {"command", {layout.program, "--config", node.config}}});
         if (node.waits) nodes.back().as_object()["waits"] = true;
+        if (!node.machine.empty()) nodes.back().as_object()["machine"] = node.machine;
     }
     json::object out = {{"directory", layout.directory},
                         {"cluster", layout.cluster},
@@ -165,6 +180,7 @@ std::optional<Layout> parse_layout(const json::value& value) try {
             node.*member = endpoint->front();
         }
         node.waits = entry.contains("waits");
+        if (entry.contains("machine")) node.machine = text(entry, "machine");
         node.http = {node.clients.host, 0};
         if (!entry.contains("http")) {
             out.nodes.push_back(std::move(node));

@@ -22,6 +22,7 @@ struct NodePlace {
     Endpoint http;                       ///< port 0: the playground was made before nodes had it
     std::string directory, config, log;  ///< absolute
     bool waits = false;                  ///< not in the first ring: it waits to be taken in
+    std::string machine = {};            ///< empty: it stands for one of its own
     bool operator==(const NodePlace&) const = default;
 };
 
@@ -34,6 +35,8 @@ struct Layout {
     bool operator==(const Layout&) const = default;
     /// Nodes of the first ring.
     std::size_t founders() const;
+    /// Nodes on each machine.
+    std::size_t together() const;
 };
 
 /// The table every playground has.

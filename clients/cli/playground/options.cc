@@ -10,9 +10,18 @@ namespace ashlar::cli {
 std::optional<Failure> finish_playground(const TypedPlayground& typed, Playground& out) {
     // Whoever only says --open sees the cluster grow and shrink, as far as there is room.
     const bool shows_all = typed.open && !typed.waiting && typed.addresses.empty() && typed.datacentres > 0;
-    constexpr int shown_waiting = 3;
-    const int waiting = shows_all ? std::clamp(playground_nodes_max / typed.datacentres - typed.nodes, 0, shown_waiting)
-                                  : typed.waiting.value_or(0);
+    if (typed.machines != 0 && (typed.nodes < typed.machines || typed.nodes % typed.machines != 0))
+        return misused("--machines " + std::to_string(typed.machines) + " cannot share " + std::to_string(typed.nodes) +
+                       " nodes evenly: say --nodes " + std::to_string(2 * typed.machines));
+    const int together = typed.machines == 0 ? 1 : typed.nodes / typed.machines;
+    const int shown_waiting = std::max(3, together);
+    const int waiting =
+        shows_all
+            ? std::clamp(playground_nodes_max / typed.datacentres - typed.nodes, 0, shown_waiting) / together * together
+            : typed.waiting.value_or(0);
+    if (waiting % together != 0)
+        return misused("--waiting counts nodes, and each machine has " + std::to_string(together) +
+                       ": take a multiple");
     const std::int64_t each = std::int64_t{typed.nodes} + waiting;
     if (typed.nodes < 1 || typed.datacentres < 1 || waiting < 0 || each > playground_nodes_max ||
         each * typed.datacentres > playground_nodes_max) {
@@ -47,14 +56,15 @@ std::optional<Failure> finish_playground(const TypedPlayground& typed, Playgroun
             return misused("--set " + setting + " is not like sync.mode=interval");
         }
         std::string name = setting.substr(0, sign);
-        for (std::string_view own :
-             {"cluster.seeds", "cluster.initial_size", "cluster.expect", "node.name", "node.data_directory",
-              "node.datacentre", "node.rack", "listen.clients", "listen.admin", "listen.peers", "listen.background"}) {
+        for (std::string_view own : {"cluster.seeds", "cluster.initial_size", "cluster.expect", "node.name",
+                                     "node.data_directory", "node.datacentre", "node.rack", "node.machine",
+                                     "listen.clients", "listen.admin", "listen.peers", "listen.background"}) {
             if (name == own) return misused("--set " + name + ": the playground itself decides it for each node");
         }
         out.settings.emplace_back(name, setting.substr(sign + 1));
     }
     out.nodes = typed.nodes;
+    out.machines = typed.machines;
     out.waiting = waiting;
     out.any_waiting = typed.open && !typed.waiting && typed.scale.empty();
     out.scales = !typed.scale.empty() || (shows_all && waiting > 0);

@@ -15,8 +15,9 @@ struct Playground {
     int waiting = 0;           ///< more of them there, which wait to be taken in
     bool any_waiting = false;  ///< as many as a kept directory has, should there be one
     int datacentres = 1;
-    std::string keep;                    ///< the directory to use and leave; empty: a new one, removed at the end
-    std::vector<std::string> addresses;  ///< one for each node; empty: loopback and free ports
+    int machines = 0;  ///< in each data centre, which share its `nodes`; 0: each node stands for a machine
+    std::string keep;  ///< the directory to use and leave; empty: a new one, removed at the end
+    std::vector<std::string> addresses;                         ///< one for each node; empty: loopback and free ports
     std::vector<std::pair<std::string, std::string>> settings;  ///< of every node
     std::string daemon;                                         ///< empty: the one that belongs to this program
     bool prepare = false;                                       ///< write everything, start nothing
@@ -32,6 +33,7 @@ inline constexpr int playground_nodes_max = 32;
 /// A playground, as typed: settings are NAME=VALUE.
 struct TypedPlayground {
     int nodes = 3, datacentres = 1;
+    int machines = 0;
     std::optional<int> waiting;
     std::string keep, addresses, daemon, scale;
     std::vector<std::string> settings;

@@ -17,12 +17,13 @@ bool is_brief(const std::string& state) {
 
 autoscale::Wanted rules_of(const Layout& layout, bool acts) {
     autoscale::Wanted out;
-    const auto datacentres = static_cast<std::size_t>(layout.datacentres);
-    out.most = static_cast<int>(layout.nodes.size() / datacentres);
+    // Both limits count machines, in each data centre.
+    const std::size_t each = static_cast<std::size_t>(layout.datacentres) * layout.together();
+    out.most = static_cast<int>(layout.nodes.size() / each);
     out.dry_run = !acts;
     out.rules.load_percent = out.rules.disk_percent = 100;
     out.rules.requests = requests_each;
-    out.rules.least = static_cast<std::int32_t>(layout.founders() / datacentres);
+    out.rules.least = static_cast<std::int32_t>(layout.founders() / each);
     out.rules.short_for_s = short_for_s;
     out.rules.ample_for_s = ample_for_s;
     out.rules.machine_time_s = 0;
@@ -59,7 +60,7 @@ Scaling::~Scaling() {
 
 std::size_t Scaling::least() const {
     const auto datacentres = static_cast<std::size_t>(layout_.datacentres);
-    return std::max(layout_.founders(), std::min(layout_.nodes.size(), 3 * datacentres));
+    return std::max(layout_.founders(), std::min(layout_.nodes.size(), 3 * datacentres * layout_.together()));
 }
 
 void Scaling::run() {

@@ -46,7 +46,8 @@ double rate_each(const Layout& layout) {
 /// The fewest nodes that the applications shall need.
 double least_needed(const Layout& layout) {
     const auto founders = static_cast<double>(layout.founders());
-    return layout.founders() == layout.nodes.size() ? founders * 0.3 : founders - 0.6;
+    return layout.founders() == layout.nodes.size() ? founders * 0.3
+                                                    : founders - 0.6 * static_cast<double>(layout.together());
 }
 
 class Watch {
@@ -129,7 +130,7 @@ private:
         for (const auto& [who, sentence] : news.said) tell(who, sentence);
         for (const std::string& left : news.left) {
             for (std::size_t i = 0; i < layout_.nodes.size(); ++i)
-                if (layout_.nodes[i].name == left) daemons_.renew(i);
+                if (layout_.nodes[i].name == left || layout_.nodes[i].machine == left) daemons_.renew(i);
         }
     }
 

@@ -1,0 +1,62 @@
+// Nodes that share a machine: whether all of this one run, and whether the cluster knows who shares one.
+#include <algorithm>
+#include <map>
+
+#include "doctor/doctor.h"
+#include "kit/joined.h"
+
+namespace ashlar::cli::doctor {
+namespace {
+
+Check check_own_machine(const NodeSettings& settings, const thrift::StatusResponse& status) {
+    const std::string& machine = settings.text("node.machine");
+    const std::uint64_t wanted = settings.number("node.machine_nodes");
+    const auto up =
+        static_cast<std::uint64_t>(std::ranges::count_if(status.nodes, [&](const thrift::NodeStanding& node) {
+            return node.machine == machine && node.state != "down";
+        }));
+    Check out{
+        "machine", machine + ": " + std::to_string(up) + " of " + std::to_string(wanted) + " nodes are up", {}, {}};
+    if (up < wanted) {
+        out.harm = "Cores of this machine are idle, and keys lack a replica.";
+        out.remedy = "`ashlar machine status` shows which are stopped, `ashlar doctor --node NUMBER` why";
+    } else if (up > wanted) {
+        out.harm = "Another machine has this name, or this node has not been restarted since more were set up.";
+        out.remedy = "give each machine its own: `ashlar machine setup --name NAME`, and restart its nodes";
+    }
+    return out;
+}
+
+/// Nodes with one address that the cluster takes to fail apart.
+void check_shared_hosts(const thrift::StatusResponse& status, Checks& checks) {
+    std::map<std::string, std::vector<const thrift::NodeStanding*>> hosts;
+    for (const thrift::NodeStanding& node : status.nodes) {
+        const std::string host = node.address.substr(0, node.address.rfind(':'));
+        const bool is_trial = host.empty() || host.starts_with("127.") || host == "[::1]" || host == "localhost";
+        if (!is_trial && node.state != "down") hosts[host].push_back(&node);
+    }
+    for (const auto& [host, nodes] : hosts) {
+        const thrift::NodeStanding& first = *nodes.front();
+        std::vector<std::string> names;
+        bool are_apart = false;
+        for (const thrift::NodeStanding* node : nodes) {
+            names.push_back(node->name);
+            are_apart = are_apart || node->machine != first.machine || node->rack != first.rack;
+        }
+        if (are_apart)
+            checks.push_back({"nodes at " + host, kit::joined(names) + " differ in node.machine or node.rack",
+                              "If they run on one machine, its loss can take several replicas of a key.",
+                              "give them one node.machine and one rack, restart them, and run `ashlar cluster plan "
+                              "--join machine:NAME`"});
+    }
+}
+
+}  // namespace
+
+void check_neighbours(const NodeSettings& settings, const thrift::StatusResponse& status, Checks& checks) {
+    if (settings.values.contains("node.machine") && !settings.text("node.machine").empty())
+        checks.push_back(check_own_machine(settings, status));
+    check_shared_hosts(status, checks);
+}
+
+}  // namespace ashlar::cli::doctor
