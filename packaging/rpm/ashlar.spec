@@ -102,13 +102,25 @@ if [ ! -e /var/lib/ashlar ]; then install -d -o ashlar -g ashlar -m 700 /var/lib
 if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
 
 %preun server
-if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl --no-reload disable --now ashlard.service || :; fi
+if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
+  systemctl stop 'ashlard@*.service' || :
+  systemctl --no-reload disable ashlard@.service || :
+  systemctl --no-reload disable --now ashlard.service ashlar.target || :
+fi
 
 # An upgrade restarts a running node once, when the new programs are in place.
 %postun server
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
   if [ "$1" -ge 1 ]; then systemctl try-restart ashlard.service || :; fi
+fi
+
+# The further nodes of this machine that run, one after the other.
+%posttrans server
+if [ -d /run/systemd/system ]; then
+  for unit in $(systemctl list-units --plain --no-legend --state=active 'ashlard@*.service' | cut -d' ' -f1); do
+    systemctl try-restart "$unit" || :
+  done
 fi
 
 %files
@@ -136,7 +148,9 @@ fi
 %dir %(dirname %{plugins})
 %dir %{plugins}
 @PLUGIN_FILES@
+%{_unitdir}/ashlar.target
 %{_unitdir}/ashlard.service
+%{_unitdir}/ashlard@.service
 %{_sysusersdir}/ashlar.conf
 %{_mandir}/man8/ashlard.8*
 
