@@ -5,6 +5,7 @@
 #include "ashlar/plugin.h"
 #include "kit/text.h"
 #include "merging.h"
+#include "port/machine.h"
 #include "scaling.h"
 #include "world.h"
 
@@ -50,12 +51,14 @@ Cluster::Cluster(const Plan& plan)
 void Cluster::draw() {
     persistent_ = (capabilities_of(PluginKind::storage_engine, plan_.recipe.engine) & persistent) != 0;
     swarm_ = draw_swarm(random_, persistent_);
-    storm_ = draw_storm(random_, plan_.nodes);
+    storm_ = draw_storm(random_, plan_.machines && plan_.nodes == 0 ? 3 * nodes_a_machine : plan_.nodes);
+    if (plan_.machines) keep_to_one_site(storm_);
     if (is_outside(PluginKind::replicator, plan_.recipe.replicator)) keep_to_one_site(storm_);
     draw_more(storm_, swarm_, more_, plan_.recipe.partitioner);
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
     if (plan_.rights || plan_.serial) storm_.older = 0;  // beside one of them nobody is granted anything, and no table is serial
+    if (plan_.machines) storm_.older = 0;  // they could not read such a ring
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
     if (!plan_.scales && std::ranges::count(plan_.without, "haste") == 0)
         draw_haste(storm_, swarm_, SeededRandom(plan_.seed ^ 0x6861737465));
@@ -95,6 +98,10 @@ void Cluster::build() {
     for (std::uint32_t i = 0; i < storm_.nodes; ++i) founders[i].datacentre = datacentre(storm_.site_of(i));
     if (storm_.other_replicators)
         for (std::uint32_t i = 0; i < storm_.nodes; ++i) founders[i].rack = kit::text("rack", i % 2);
+    for (std::uint32_t i = 0; plan_.machines && i < storm_.nodes; ++i) {
+        founders[i].rack = rack_of_machine(i);
+        founders[i].machine = port::machine_number(machine_of(i));
+    }
     std::uint64_t founding_seed = random_.next();
     std::uint64_t bad_disk = random_.below(storm_.nodes);
     Recipe recipe = plan_.recipe;
@@ -149,6 +156,7 @@ Seat Cluster::seat_of(std::uint32_t place, const std::vector<Member>& founders, 
         seat.seeds.push_back(Network::background_address(i));
     seat.datacentre = datacentre(storm_.site_of(place));
     if (storm_.other_replicators) seat.rack = kit::text("rack", place % 2);
+    if (plan_.machines) seat_on_machine(place, seat);
     seat.replication.replicas = storm_.replicas;
     for (std::size_t site = 0; site < storm_.by_site.size(); ++site)
         seat.replication.per_datacentre.emplace_back(datacentre(site), storm_.by_site[site]);
@@ -195,6 +203,7 @@ Verdict Cluster::run() {
         schedule(milliseconds(700), &Cluster::change_rights);
         schedule(milliseconds(40), &Cluster::use_rights);
     }
+    if (plan_.machines && std::ranges::count(plan_.without, "crash") == 0) schedule(seconds(15), &Cluster::crash_machine);
     make_crowd();
     if (serial_) make_serial_table();
     if (storm_.alters) schedule(Duration{storm_.ring_change_every.us / 2}, &Cluster::alter);

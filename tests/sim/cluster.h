@@ -107,6 +107,17 @@ private:
     void strike_after_answer();
     void judge_serial();
 
+    // cluster_machines.cc
+    static constexpr std::uint32_t nodes_a_machine = 2;
+    static std::string machine_of(std::size_t place);
+    std::string rack_of_machine(std::size_t place) const;
+    void seat_on_machine(std::uint32_t place, Seat& seat) const;
+    std::vector<Machine*> nodes_beside(std::size_t place) const;
+    void crash_machine();
+    void name_whole_machines(port::RingRequest& request) const;
+    void check_leaving_machines(const port::RingRequest& request, const port::RingReport& plan);
+    void let_machine_die();
+
     // cluster_crowd.cc
     void draw_crowd(SeededRandom random);
     void make_crowd();

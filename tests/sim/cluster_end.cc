@@ -75,6 +75,7 @@ void Cluster::heal() {
     if (!wrong() && !ttls() && first != second) complain("two reads at level all differ");
     if (!wrong()) compare_replicas();
     if (!wrong()) read_all(Consistency{Level::one, 0}, true);
+    if (!wrong() && plan_.machines) let_machine_die();
     if (!wrong()) let_one_die();
     if (!wrong()) let_two_return();
     if (!wrong()) verify_writes();

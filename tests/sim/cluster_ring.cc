@@ -48,6 +48,7 @@ void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
     // A plan must reckon with an owner that is being refilled. Here only one machine loses data, so nothing may be lost.
     order.ring.allow.emplace_back("lost-writes");
+    if (plan_.machines) order.ring.allow.push_back("few-machines");
     if (allows_loss_) order.ring.allow.push_back("data-loss");
     if (order.ring.action == port::RingRequest::Action::cancel) note_cancel();
     ring_busy_ = true;
@@ -108,6 +109,7 @@ void Cluster::change_ring() {
     auto request = draw_ring_change(machine);
     // It may have been given an empty disk just now, to come back as a new node.
     if (!request || !machine.up()) return;
+    if (plan_.machines && operator_.one_in(2)) name_whole_machines(*request);
     send_ring_request(place, *request, [this, place, request = *request](const OwnedAnswer& answer) {
         ring_planned(place, request, answer);
     });
@@ -118,6 +120,7 @@ void Cluster::ring_planned(std::uint32_t place, const port::RingRequest& request
     if (!answer.ring || answer.ring->nodes.empty() || !posts_[place]->machine->up() ||
         posts_[place]->machine->stopping())
         return;
+    if (plan_.machines) check_leaving_machines(request, *answer.ring);
     if (!request.dead.empty()) check_given_up(*posts_[place]->machine);
     port::RingRequest commit;
     commit.action = port::RingRequest::Action::commit;

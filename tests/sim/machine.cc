@@ -60,6 +60,7 @@ node::Identity Machine::identity() const {
     identity.replicator = recipe_.replicator;
     identity.replicators = plugin_names(PluginKind::replicator);
     identity.rack = seat_.rack;
+    identity.machine = seat_.machine;
     identity.engine = recipe_.engine;
     identity.default_resolver = recipe_.resolver;
     identity.resolvers = {recipe_.resolver, "serial"};

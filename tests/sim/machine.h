@@ -113,6 +113,9 @@ struct Seat {
     std::vector<std::string> seeds;  ///< background addresses
     std::string datacentre = node::Identity{}.datacentre;
     std::string rack = node::Identity{}.rack;
+    std::string machine;  ///< node.machine: to the simulator each node is a Machine, also where several share one
+    std::uint32_t machine_nodes = 0;
+    std::vector<std::string> founders_machines;
     Replication replication;
     std::uint32_t expect = 1;         ///< nodes of the first ring
     NodeId node;                      ///< its name for life; drawn by itself where a vote makes the first ring

@@ -3,7 +3,9 @@
 #include <cstdlib>
 
 #include "kit/text.h"
+#include "ledger/agreed_machines.h"
 #include "machine.h"
+#include "ring/machines.h"
 #include "tables/deduplicating_resolver.h"
 
 namespace ashlar::sim {
@@ -47,6 +49,7 @@ void Machine::found_without_vote() {
     auto agreed = node::first_agreed(identity(), seat_.founders, random, *partitioner_);
     if (!agreed) std::abort();
     state.agreed = std::move(*agreed);
+    ledger::name_machines(state.agreed, seat_.founders_machines);
     // Founders who vote have heard of each other first.
     for (std::size_t place = 0; place < seat_.founders.size(); ++place)
         if (place != place_)
@@ -69,6 +72,8 @@ wire::RosterEntry Machine::described() const {
     self.name = seat_.name;
     self.datacentre = seat_.datacentre;
     self.rack = seat_.rack;
+    self.machine = seat_.machine;
+    self.machine_nodes = seat_.machine_nodes;
     self.clients_at = kit::text("m", place_, ":7311");
     self.link_at = Network::link_address(place_);
     self.background_at = Network::background_address(place_);
@@ -193,7 +198,7 @@ Result<Machine::Held> Machine::held(const std::string& name, View key, WallTime 
     const auto& tables = node_->tables();
     auto table = std::find_if(tables.begin(), tables.end(), [&](const port::Table& one) { return one.name == name; });
     if (table == tables.end()) return fail(Code::not_found, "no table " + name);
-    replicator(agreed().replicator).walk(node_->ring(), token, table->replication, walk);
+    ring::place_replicas(replicator(agreed().replicator), node_->ring(), token, table->replication, walk);
     auto last = walk.nodes.begin() + walk.owners;
     out.owner = std::find(walk.nodes.begin(), last, self_.node) != last;
     auto found = engine_->snapshot()->get(EntryKey{token, table->id, key});

@@ -4,8 +4,12 @@
 #include <utility>
 
 #include "access/guard.h"
+#include "kit/machine_word.h"
 #include "kit/setting_text.h"
+#include "kit/text.h"
 #include "machine.h"
+#include "port/machine.h"
+#include "ring/machines.h"
 
 namespace ashlar::sim {
 namespace {
@@ -52,6 +56,10 @@ void Machine::bend(wire::Message& message) {
                 answer->sums.clear();
             }
             return;
+        case Sabotage::forget_machines:
+            if (auto* delta = std::get_if<wire::GossipDelta>(&message))
+                for (wire::RosterEntry& entry : delta->entries) entry.machine.clear();
+            return;
         case Sabotage::count_returned:
             if (auto* answer = std::get_if<wire::HintsResponse>(&message)) answer->none = true;
             return;
@@ -86,7 +94,7 @@ bool Machine::is_next_owner(NodeId node, const EntryKey& key) const {
         return false;
     const auto owns = [&](const Ring& ring, const std::string& named) {
         Walk walk;
-        replicator(named).walk(ring, key.token, table->replication, walk);
+        ring::place_replicas(replicator(named), ring, key.token, table->replication, walk);
         return std::ranges::count(walk.nodes.begin(), walk.nodes.begin() + walk.owners, node) != 0;
     };
     const port::FormerRing& former = move.former[span_at(move, key.token).layout];
@@ -143,6 +151,11 @@ void Machine::bend(port::AdminRequest& order) {
     port::RingRequest& asked = change->ring;
     if (recipe_.sabotage == Sabotage::wait_for_dead)
         for (std::string& name : std::exchange(asked.dead, {})) asked.leave.push_back(std::move(name));
+    if (recipe_.sabotage == Sabotage::leave_one_of_machine)
+        for (std::string& word : asked.leave)
+            for (const Member& member : agreed().ring.members)
+                if (member.machine != 0 && member.machine == port::machine_number(kit::machine_in(word)))
+                    word = kit::hex16(member.node.value);
     if (recipe_.sabotage == Sabotage::lose_silently) asked.allow.emplace_back("data-loss");
     const bool cancels = asked.action == port::RingRequest::Action::cancel && moves();
     if (recipe_.sabotage != Sabotage::cancel_tables || !cancels) return;
@@ -164,7 +177,7 @@ void Machine::forget_protocols() {
 bool Machine::owns_alone(NodeId node, const port::Table& table) const {
     Walk walk;
     return std::ranges::any_of(agreed().ring.claims, [&](const Claim& claim) {
-        replicator(agreed().replicator).walk(agreed().ring, claim.first, table.replication, walk);
+        ring::place_replicas(replicator(agreed().replicator), agreed().ring, claim.first, table.replication, walk);
         return walk.owners == 1 && walk.nodes.front() == node;
     });
 }

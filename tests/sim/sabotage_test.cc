@@ -167,6 +167,29 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInRights,
                                          Planted{Sabotage::inherit_rights, "inherit_rights", 4}),
                          [](const auto& param) { return std::string(param.param.name); });
 
+class PlantedInMachines : public testing::TestWithParam<Planted> {};
+
+Verdict run_with_machines(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan;
+    plan.seed = seed;
+    plan.recipe.engine = "lsm";
+    plan.recipe.sabotage = sabotage;
+    plan.cluster = plan.machines = true;
+    return run(plan);
+}
+
+TEST_P(PlantedInMachines, IsCaughtByASeedThatIsCleanWithoutIt) {
+    const auto seed = noticing_seed(GetParam(), run_with_machines);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    const Verdict honest = run_with_machines(*seed, Sabotage::none);
+    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedInMachines,
+                         testing::Values(Planted{Sabotage::forget_machines, "forget_machines", 4},
+                                         Planted{Sabotage::leave_one_of_machine, "leave_one_of_machine", 8}),
+                         [](const auto& param) { return std::string(param.param.name); });
+
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
     EXPECT_EQ(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3002, Sabotage::none).trace_hash);
     EXPECT_NE(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3003, Sabotage::none).trace_hash);
