@@ -2,7 +2,7 @@
 # tests/process/run.py [PATTERN]
 process_python = find_program('/usr/bin/python3')
 # ThreadSanitizer looks at what threads share: the loop and the lanes of an engine (calls, crowds, crashes, full disks and
-# damaged ones), the two roads and the threads of ZeroMQ and of names (clusters that serve, fail and meet strangers), TLS handshakes, healing
+# damaged ones), the two roads and the threads of ZeroMQ and of names (clusters that serve, fail and meet strangers), TLS handshakes, threads.io, healing
 # beside all that, and the command's import. What is one thread's business runs in the other builds only: words
 # and options of the command line, limits, a node's start, the second protocol, data centres, other detectors and cut
 # cables, which take the same ways through the same threads.
@@ -11,7 +11,7 @@ process_python = find_program('/usr/bin/python3')
 process_cases = []
 if get_option('b_sanitize').contains('address')
   foreach name : ['backup', 'calls', 'centres', 'cli', 'cluster', 'cluster_strangers', 'crash', 'crdt', 'disk', 'elastic',
-                  'flood', 'frames', 'hostile', 'import', 'network', 'repair', 'restore', 'tls']
+                  'flood', 'frames', 'hostile', 'import', 'io_threads', 'network', 'repair', 'restore', 'tls']
     process_cases += 'cases_' + name
   endforeach
 endif
@@ -25,6 +25,7 @@ if get_option('b_sanitize') == 'thread'
     'cases_crash',
     'cases_disk',
     'cases_hostile',
+    'cases_io_threads',
     'cases_tls',
     'cases_wiped.Rot',
   ]
