@@ -1,4 +1,8 @@
 // get and exists: one key.
+#include <algorithm>
+#include <chrono>
+
+#include "arguments/duration.h"
 #include "arguments/verb.h"
 #include "commands/printed_value.h"
 #include "commands/siblings.h"
@@ -14,6 +18,7 @@ struct Get {
     bool show_context = false;
     bool strict = false;
     std::size_t sibling = 0;  ///< print only this one, raw; 0: all
+    std::int64_t touch_s = 0;
 };
 struct Exists {
     std::string table, key;
@@ -51,10 +56,30 @@ void print_json(const Get& get, const thrift::GetResponse& answer, Session& sess
     session.document(document);
 }
 
+/// A node answers a touch that it could not make like any get. `asked`: before the request was sent.
+void check_touched(const Get& get, const thrift::GetResponse& answer, std::chrono::system_clock::time_point asked,
+                   Session& session) {
+    // A second for the difference of clocks.
+    const std::int64_t least_s =
+        std::chrono::duration_cast<std::chrono::seconds>(asked.time_since_epoch()).count() + get.touch_s - 1;
+    const auto is_short = [least_s](const thrift::VersionValue& version) {
+        return version.__isset.expires_us && version.expires_us / 1'000'000 < least_s;
+    };
+    if (get.touch_s == 0 || std::ranges::none_of(answer.values, is_short)) return;
+    session.out.remark("not touched: it expires in less than " + written_seconds(get.touch_s) +
+                       ". Too few replicas took the write, the table is read-only, or a member runs a version before "
+                       "0.8.0");
+}
+
 Exit run(const Get& get, Session& session) {
-    auto answer = ask_of_key<thrift::GetRequest, thrift::GetResponse>(
-        get, session, [](auto& client, auto& out, const auto& request) { client.get(out, request); });
+    const auto asked = std::chrono::system_clock::now();
+    auto answer =
+        ask_of_key<thrift::GetRequest, thrift::GetResponse>(get, session, [&](auto& client, auto& out, auto request) {
+            if (get.touch_s != 0) request.__set_touch_s(get.touch_s);
+            client.get(out, request);
+        });
     if (!answer) return session.fail(answer.failure());
+    check_touched(get, *answer, asked, session);
     bool several = answer->values.size() > 1;
     if (session.json) {
         print_json(get, *answer, session);
@@ -106,6 +131,13 @@ void add_get(Verb& ashlar) {
     get.option("--show-context", &got.show_context, "Also print the context, for put --context");
     get.option("--strict", &got.strict, "Exit 6 when there are siblings");
     get.number("--sibling", got.sibling, "Print only this one of the siblings, counted from 1", 1);
+    const auto touch = [&got](const std::string& typed) -> std::optional<Failure> {
+        const auto seconds = parse_seconds(typed);
+        if (!seconds) return misused("--touch " + typed + " is not a time in whole seconds, such as 30s, 1h30m or 7d");
+        got.touch_s = *seconds;
+        return std::nullopt;
+    };
+    get.parsed("--touch", touch, "A value that expires lives at least so much longer: 30s, 1h30m, 7d").called("TIME");
     get.request_options(got.options, Verb::Requests::read);
 }
 

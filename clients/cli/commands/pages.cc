@@ -27,4 +27,10 @@ Result<Done> each_page(Session& session, thrift::ScanRequest& request,
     }
 }
 
+void KeyRange::fill(thrift::ScanRequest& request) const {
+    if (!prefix.empty()) request.__set_prefix(prefix);
+    if (!from.empty()) request.__set_from_key(from);
+    if (!to.empty()) request.__set_to_key(to);
+}
+
 }  // namespace ashlar::cli

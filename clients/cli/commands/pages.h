@@ -13,4 +13,16 @@ namespace ashlar::cli {
 Result<Done> each_page(Session& session, thrift::ScanRequest& request,
                        const std::function<bool(const thrift::ScanResponse&)>& take);
 
+/// Which keys of a table are meant; what is empty says nothing.
+struct KeyRange {
+    std::string prefix;
+    std::string from, to;  ///< the first that is meant, and the lowest that is not
+
+    void fill(thrift::ScanRequest& request) const;
+    /// Nodes before API version 7 ignore `from` and `to`, so each key that comes is looked at.
+    bool holds(const std::string& key) const {
+        return key.starts_with(prefix) && from <= key && (to.empty() || key < to);
+    }
+};
+
 }  // namespace ashlar::cli

@@ -2,6 +2,7 @@
 #include "arguments/argument_values.h"
 #include "arguments/verb.h"
 #include "commands/crdt_operation.h"
+#include "commands/remove_prefix.h"
 #include "commands/value_source.h"
 #include "import/patience.h"
 #include "output/byte_text.h"
@@ -30,6 +31,8 @@ struct Remove {
     std::string table, key;
     std::optional<std::string> context;
     thrift::RequestOptions options;
+    bool is_prefix = false, sure = false;
+    std::string from, to;  ///< of a prefix
 };
 
 /// What became of a write, for a person at a terminal; a script gets silence, or JSON.
@@ -132,6 +135,9 @@ Exit run(const Update& update, Session& session) {
 }
 
 Exit run(const Remove& remove, Session& session) {
+    if (remove.is_prefix)
+        return remove_prefix({remove.table, {remove.key, remove.from, remove.to}, remove.options, remove.sure},
+                             session);
     thrift::RemoveRequest request;
     request.__set_table(remove.table);
     request.__set_key(remove.key);
@@ -248,12 +254,24 @@ void add_put(Verb& ashlar) {
     describe_put(ashlar.verb("put", "Store a value, replacing the present one"));
     describe_update(ashlar.verb("update", "Change a value that merges (resolver crdt): counter, set, register, map"));
 
-    Verb& remove = ashlar.verb("remove", "Remove a key");
+    Verb& remove = ashlar.verb("remove", "Remove a key, or all that begin with it");
     auto& asked = remove.does<Remove>(run);
     remove.key(asked.key);
     remove.table(asked.table);
     remove.base64("--context", asked.context, "Remove only what the read with this context saw (base64)");
+    remove.option("--prefix", &asked.is_prefix, "Remove all keys that begin with KEY, as those of a group")
+        .excludes("--context");
+    remove.bytes("--from", asked.from, "With --prefix: only this key and those above it", "bound");
+    remove.bytes("--to", asked.to, "With --prefix: only keys below this one", "bound");
+    remove.option("--yes", &asked.sure, "With --prefix: also if it names no group");
     remove.request_options(asked.options, Verb::Requests::write_one_key);
+    remove.check([&asked](const Common&) -> std::optional<Failure> {
+        if (!asked.is_prefix && (asked.sure || !asked.from.empty() || !asked.to.empty()))
+            return misused("--from, --to and --yes go with --prefix");
+        if (asked.is_prefix && asked.key.empty())
+            return misused("the prefix is empty: to remove all keys of a table, drop it and create it again");
+        return std::nullopt;
+    });
 }
 
 }  // namespace ashlar::cli

@@ -10,11 +10,13 @@ namespace ashlar::cli {
 namespace {
 
 struct Scan {
-    std::string table, prefix;
+    std::string table;
+    KeyRange keys;
     std::optional<std::string> page;
     std::uint64_t limit = 100;  ///< entries in all; 0: the whole table
     bool reverse = false;
     bool keys_only = false;
+    bool count = false;
     thrift::RequestOptions options;
 };
 
@@ -41,14 +43,34 @@ void print_entry(const Scan& scan, const thrift::ScanEntry& entry, Session& sess
     session.out.line(line);
 }
 
+Exit count_keys(const Scan& scan, thrift::ScanRequest& request, Session& session) {
+    request.__set_keys_only(true);
+    std::int64_t keys = 0;
+    auto walked = each_page(session, request, [&](const thrift::ScanResponse& page) {
+        keys += std::ranges::count_if(page.entries, [&](const auto& entry) { return scan.keys.holds(entry.key); });
+        return true;
+    });
+    if (!walked) return session.fail(walked.failure());
+    if (!session.json) {
+        session.out.line(std::to_string(keys));
+        return Exit::ok;
+    }
+    auto document = json_document();
+    document["table"] = scan.table;
+    document["count"] = keys;
+    session.document(document);
+    return Exit::ok;
+}
+
 Exit run(const Scan& scan, Session& session) {
     thrift::ScanRequest request;
     request.__set_table(scan.table);
     if (scan.page) request.__set_page(*scan.page);
-    if (!scan.prefix.empty()) request.__set_prefix(scan.prefix);
+    scan.keys.fill(request);
     if (scan.reverse) request.__set_reverse(true);
     if (scan.keys_only) request.__set_keys_only(true);
     request.__set_options(scan.options);
+    if (scan.count) return count_keys(scan, request, session);
     // The node cuts what is over its page bound; a page never holds more than is still wanted.
     constexpr std::uint64_t call_max = 1000;
     std::uint64_t left = scan.limit;
@@ -59,9 +81,10 @@ Exit run(const Scan& scan, Session& session) {
         more = page.__isset.page;
         next = page.page;
         for (const auto& entry : page.entries) {
+            if (!scan.keys.holds(entry.key)) continue;
             print_entry(scan, entry, session);
+            if (left != 0) --left;
         }
-        left -= std::min<std::uint64_t>(left, page.entries.size());
         if (scan.limit != 0) request.__set_limit(static_cast<std::int32_t>(std::min(left, call_max)));
         return !session.out.gone() && (scan.limit == 0 || left > 0);
     });
@@ -75,14 +98,17 @@ Exit run(const Scan& scan, Session& session) {
 }  // namespace
 
 void add_scan(Verb& ashlar) {
-    Verb& scan = ashlar.verb("scan", "List entries in the order of the ring");
+    Verb& scan = ashlar.verb("scan", "List entries: of a group in the order of their keys, else of the ring");
     auto& asked = scan.does<Scan>(run);
     scan.table(asked.table);
-    scan.bytes("--prefix", asked.prefix, "Only keys that begin with it", "prefix");
+    scan.bytes("--prefix", asked.keys.prefix, "Only keys that begin with it", "prefix");
+    scan.bytes("--from", asked.keys.from, "Only this key and those above it", "bound");
+    scan.bytes("--to", asked.keys.to, "Only keys below this one", "bound");
     scan.number("--limit", asked.limit, "Entries in all; 0: the whole table").shows_default();
     scan.base64("--page", asked.page, "Go on where an earlier scan ended (base64)");
     scan.option("--reverse", &asked.reverse, "From the end");
     scan.option("--keys-only", &asked.keys_only, "Without values");
+    scan.option("--count", &asked.count, "Print only how many keys there are").excludes("--limit");
     scan.request_options(asked.options, Verb::Requests::read);
 }
 

@@ -1,0 +1,97 @@
+#include "commands/remove_prefix.h"
+
+#include <algorithm>
+#include <atomic>
+#include <deque>
+
+#include "arguments/argument_values.h"
+#include "backup/side_by_side.h"
+#include "import/patience.h"
+#include "output/byte_text.h"
+#include "output/json_output.h"
+
+namespace ashlar::cli {
+namespace {
+
+/// Removes at a time: they share the syncs of the owners.
+constexpr std::size_t removal_lanes = 8;
+
+/// `ann` would take `anna/...` along, and in a table without groups any prefix reads all of it.
+Result<Done> check_names_group(const PrefixRemoval& removal, Session& session) {
+    auto ring = session.data.ask(Repeat::elsewhere, [](auto& client) {
+        thrift::RingResponse out;
+        client.ring(out, thrift::RingRequest());
+        return out;
+    });
+    if (!ring) return ring.failure();
+    const auto table = std::ranges::find(ring->tables, removal.table, &thrift::RingTable::name);
+    const std::string separator = table == ring->tables.end() ? "" : table->group_by;
+    const std::size_t at = separator.empty() ? 0 : removal.keys.prefix.find(separator);
+    if (at != 0 && at != std::string::npos) return Done{};
+    const std::string prefix = "\"" + session.shown(removal.keys.prefix) + "\"";
+    return misused("nothing removed: " + prefix + " names no group of table " + escape(removal.table) +
+                   (separator.empty() ? "" : ", which ends with \"" + session.shown(separator) + "\"") +
+                   ". To remove every key that begins so, say --yes");
+}
+
+Result<Done> remove_listed(const PrefixRemoval& removal, const thrift::ScanEntry& entry, Session& session) {
+    thrift::RemoveRequest request;
+    request.__set_table(removal.table);
+    request.__set_key(entry.key);
+    request.__set_context(entry.context);
+    request.__set_options(removal.options);
+    for (import::Patience patience;;) {
+        auto answer = session.data.ask(Repeat::never, [&](auto& client) {
+            thrift::RemoveResponse out;
+            client.remove(out, request);
+            return out;
+        });
+        if (answer) return Done{};
+        const auto wait_ms = answer.failure().retry_after_ms;  // as at the limit of a table
+        if (!wait_ms || !patience.wait(*wait_ms)) return answer.failure();
+    }
+}
+
+}  // namespace
+
+Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
+    if (!removal.sure)
+        if (auto named = check_names_group(removal, session); !named) return session.fail(named.failure());
+    thrift::ScanRequest request;
+    request.__set_table(removal.table);
+    removal.keys.fill(request);
+    request.__set_keys_only(true);
+    request.__set_options(removal.options);
+    // A level for writes only.
+    if (request.options.consistency.level == level_of("any")) request.options.__isset.consistency = false;
+    std::deque<Session> lanes(removal_lanes, session);
+    std::atomic<std::uint64_t> removed = 0;
+    Result<Done> outcome = Done{};
+    const auto walked = each_page(session, request, [&](const thrift::ScanResponse& page) {
+        outcome = backup::side_by_side(page.entries.size(), lanes.size(), [&](std::size_t i, std::size_t lane) {
+            if (!removal.keys.holds(page.entries[i].key)) return Result<Done>(Done{});
+            auto done = remove_listed(removal, page.entries[i], lanes[lane]);
+            if (done) ++removed;
+            return done;
+        });
+        return static_cast<bool>(outcome);
+    });
+    const std::string told = "removed " + std::to_string(removed) + (removed == 1 ? " key" : " keys");
+    if (!walked || !outcome) {
+        Failure failure = walked ? outcome.failure() : walked.failure();
+        if (removed != 0) failure.sentence += "; " + told + " before: run it again for the rest";
+        return session.fail(failure);
+    }
+    if (session.json) {
+        auto document = json_document();
+        document["table"] = removal.table;
+        add_bytes(document, "prefix", removal.keys.prefix);
+        document["removed"] = removed.load();
+        session.document(document);
+    } else {
+        session.out.line(told);
+    }
+    return removed == 0 ? Exit::not_found : Exit::ok;
+}
+
+}  // namespace ashlar::cli
