@@ -9,6 +9,7 @@ import urllib.request
 
 from browser import ENTER, RIGHT, Browser, is_installed
 from cases_playground import Playing
+from cases_groups import create, fill, listed
 from client import PutRequest
 from cluster import WholeCluster
 from harness import PATIENCE_S, WAS_PAUSED, Cli, Workspace, wait_until
@@ -193,6 +194,36 @@ class Looking(Browsed):
         self.assertEqual(self.cli("remove", markup, "-t", name).returncode, 0)
         browser.click("form button")
         browser.until("It was removed", ".lead")
+
+    def test_a_group_is_listed_counted_and_removed(self):
+        create(self.cluster, "carts", "--group-by", "/")
+        with self.cluster.store(0) as store:
+            fill(store, "carts", ["bob/1", *("ann/%03d" % number for number in range(70))])
+        self.assertEqual(self.api("list", {"table": "carts"})[0], 403)
+        self.assertEqual(self.api("remove", {"table": "carts", "hex": "626f622f31"}, Authorization="Bearer " + self.ticket())[0], 400)
+        browser = self.browser
+
+        def click(text):
+            button = "[...document.querySelectorAll('#list button')].find(one => one.textContent.startsWith(%s))" % json.dumps(text)
+            browser.wait(button)
+            browser.run(button + ".click()")
+        browser.open(self.site)
+        browser.run("location.hash = 'ticket=%s'" % self.ticket())
+        browser.until("All is well", "h1")
+        browser.open(self.site + "#/keys?table=carts")
+        browser.until("List a group")
+        browser.type("input[name=prefix]", "ann/" + ENTER)
+        browser.wait("document.querySelectorAll('#list tbody tr').length === 50")
+        click("Show more")
+        browser.until("ann/069", "#list")
+        click("ann/069")
+        browser.until("One value")
+        click("Count")
+        browser.until("70 keys.", "#list")
+        click("Remove all")
+        click("Remove 70 keys for good")
+        browser.until("Removed 70 keys.", "#list")
+        self.assertEqual(listed(self.cli, "carts"), ["bob/1"])
 
     def test_old_figures_say_so_and_come_back(self):
         browser = self.browser

@@ -11,7 +11,7 @@ process_python = find_program('/usr/bin/python3')
 process_cases = []
 if get_option('b_sanitize').contains('address')
   foreach name : ['backup', 'calls', 'centres', 'cli', 'cluster', 'cluster_strangers', 'crash', 'crdt', 'disk', 'elastic',
-                  'flood', 'frames', 'hostile', 'import', 'io_threads', 'network', 'repair', 'restore', 'tls']
+                  'flood', 'frames', 'groups', 'hostile', 'import', 'io_threads', 'network', 'repair', 'restore', 'tls']
     process_cases += 'cases_' + name
   endforeach
 endif

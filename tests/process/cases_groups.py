@@ -1,0 +1,192 @@
+"""Keys in groups and touches on real nodes: the command, the API, the console, exports, backups, repair and the status."""
+
+import re
+import subprocess
+import time
+import unittest
+
+from client import *  # noqa: F403
+from cluster import QUICK, Cluster, WholeCluster
+from harness import Cli, OneNode, Workspace, manual_section, plugin_directory, wait_until
+from traffic import ALL
+
+DAYS = ["ann/2026-11-30", "ann/2026-12-01", "ann/2026-12-02", "ann/2026-12-24"]
+
+
+def create(cluster, name, *words):
+    made = Cli(cluster.daemons[0])("table", "create", name, *words)
+    assert made.returncode == 0, made.stderr
+    cluster.wait_table(name)
+
+
+def fill(store, table, keys, value=b"value"):
+    for first in range(0, len(keys), 500):
+        items = [PutItem(key=key.encode(), value=value, overwrite=True) for key in keys[first:first + 500]]
+        wait_until("all writes", lambda: not any(
+            item.error_code for item in store.multi_put(MultiPutRequest(table=table, items=items, options=ALL)).items))
+
+
+def miss_one_of(cluster, keys):
+    """The table orders gets a group of so many keys, and one more that n3 loses. The nodes keep in memory what is not synced."""
+    create(cluster, "orders", "--group-by", "/")
+    with cluster.store(0) as store:
+        fill(store, "orders", ["ann/%05d" % number for number in range(1, keys)], b"v" * 1000)
+        store.put(PutRequest(table="orders", key=b"ann/00000", value=b"v", options=RequestOptions(ALL.consistency, sync=constants.SYNC_ALWAYS)))
+        fill(store, "orders", ["ann/missed"], b"v" * 1000)
+    cluster.kill(2)
+    cluster.heal()
+
+
+def listed(cli, table, *words):
+    done = cli("scan", "-t", table, "--keys-only", "--limit", "0", *words)
+    assert done.returncode == 0, done.stderr
+    return done.stdout.decode().split()
+
+
+def left_s(store, key, table="default", **more):
+    return store.get(GetRequest(table=table, key=key, **more)).values[0].expires_us / 1e6 - time.time()
+
+
+class Groups(WholeCluster):
+    settings = dict(limits__group_keys_warn=3000, repair__convergence_target="6s")
+
+    def setUp(self):
+        super().setUp()
+        self.cli = Cli(self.cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in self.cluster.daemons))
+
+    def shop(self, name, separator="/"):
+        create(self.cluster, name, "--group-by", separator)
+        with self.cluster.store(0) as store:
+            fill(store, name, ["ann", "anna/2026-12-01", "bob/2026-12-01", *DAYS])
+
+    def test_a_group_is_listed_counted_and_removed(self):
+        self.shop("listed")
+        self.assertEqual(listed(self.cli, "listed", "--prefix", "ann/"), DAYS)
+        self.assertEqual(listed(self.cli, "listed", "--prefix", "ann/2026-12", "--reverse"), DAYS[:0:-1])
+        self.assertEqual(listed(self.cli, "listed", "--from", DAYS[1], "--to", DAYS[3]), DAYS[1:3])
+        self.assertEqual(sorted(listed(self.cli, "listed", "--prefix", "ann")), ["ann", *DAYS, "anna/2026-12-01"])
+        first = self.cli("scan", "-t", "listed", "--prefix", "ann/", "--limit", "3")
+        self.assertEqual(listed(self.cli, "listed", "--prefix", "ann/", "--page", re.search(r"--page (\S+),", first.stderr.decode())[1]), DAYS[3:])
+        self.assertEqual(self.cli("scan", "-t", "listed", "--prefix", "ann/", "--count").stdout, b"4\n")
+
+        refused = self.cli("remove", "-t", "listed", "--prefix", "ann")
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn(b"names no group", refused.stderr)
+        self.assertEqual(self.cli.json("remove", "-t", "listed", "--prefix", "ann/", "--to", DAYS[1])[1]["removed"], 1)
+        self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "ann/").stdout, b"removed 3 keys\n")
+        self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "ann/").returncode, 5)
+        self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "bo", "--yes").stdout, b"removed 1 key\n")
+        self.assertEqual(sorted(listed(self.cli, "listed")), ["ann", "anna/2026-12-01"])
+
+    def test_both_protocols_list_alike_and_the_ring_names_the_separator(self):
+        create(self.cluster, "binary", "--group-by", "0x00")
+        with self.cluster.store(0) as store, self.cluster.store(1, protocol="compact") as compact:
+            fill(store, "binary", ["ann\0a", "ann\0b", "ann\0c", "ann\1a"])
+            request = ScanRequest(table="binary", prefix=b"ann\0", from_key=b"ann\0b", limit=1, options=ALL)
+            page = store.scan(request)
+            self.assertEqual(([entry.key for entry in page.entries], page), ([b"ann\0b"], compact.scan(request)))
+            self.assertIn(RingTable(name="binary", group_by=b"\0"), store.ring(RingRequest()).tables)
+            self.assertNotIn("default", [table.name for table in store.ring(RingRequest()).tables])
+
+    def test_the_separator_is_one_byte_and_stays(self):
+        self.assertIn(b"one byte", self.cli("table", "create", "odd", "--group-by", "::").stderr)
+        self.shop("fixed", "0x2f")
+        self.assertEqual(self.cli.json("table", "describe", "fixed")[1]["group_by"], "/")
+        with self.cluster.operator(0) as operator, self.assertRaises(StoreError):
+            operator.set_table(admin.SetTableRequest(name="fixed", settings=[admin.Fact("group-by", ":")]))
+        self.assertEqual(self.cluster.terminate(1), 0)
+        self.cluster.heal()
+        tokens = {self.cli.json("key", "explain", key, "-t", "fixed")[1]["token"] for key in ("ann", *DAYS)}
+        self.assertEqual(len(tokens), 1)
+        self.assertEqual(listed(Cli(self.cluster.daemons[1]), "fixed", "--prefix", "ann/", "--level", "one"), DAYS)
+
+    def test_exports_and_backups_keep_the_groups(self):
+        self.shop("kept")
+        exported, backups = self.workspace.file("kept.jsonl"), self.workspace.file("backups")
+        plugins = {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
+        for words in (("export", "-t", "kept", "--output", exported), ("import", exported, "-t", "imported", "--create-table"),
+                      ("backup", "create", "--to", backups), ("backup", "restore", "--from", backups, "--table", "kept", "--into", "restored")):
+            done = self.cli(*words, **plugins)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        for table in ("imported", "restored"):
+            self.assertEqual(self.cli.json("table", "describe", table)[1]["group_by"], "/")
+            self.assertEqual(listed(self.cli, table, "--prefix", "ann/"), DAYS)
+        self.assertEqual(self.cli("backup", "get", DAYS[2], "--from", backups, "--table", "kept", **plugins).stdout, b"value")
+
+    def test_the_status_names_a_group_that_is_large_or_hot(self):
+        create(self.cluster, "large", "--group-by", "/")
+        self.addCleanup(self.cli, "table", "drop", "large", "--yes")
+
+        def warns(words):
+            return any(words in warning for warning in self.cluster.status(2).warnings)
+        with self.cluster.store(0) as store:
+            fill(store, "large", ["zoe/%d" % number for number in range(3200)])
+            wait_until("the large group", lambda: warns("group 'zoe/' of table large has 3200 keys"))
+            wait_until("the advice", lambda: any("divides group 'zoe/'" in advice for advice in self.cluster.status(2).advice))
+
+            def is_hot():
+                for _ in range(200):
+                    store.scan(ScanRequest(table="large", prefix=b"zoe/", limit=2))
+                return warns("group 'zoe/' of table large gets")
+            wait_until("the hot group", is_hot)
+        self.assertEqual(self.cli("remove", "-t", "large", "--prefix", "zoe/1").stdout, b"removed 1111 keys\n")
+        wait_until("no warning", lambda: not warns("of table large has"))
+
+    def test_a_touched_value_outlives_its_time_and_a_node(self):
+        self.assertEqual(self.cli("put", "session", "ann", "--ttl", "1h").returncode, 0)
+        touched = self.cli("get", "session", "--touch", "1d")
+        self.assertEqual((touched.stdout, touched.stderr), (b"ann", b""))
+        self.cluster.kill(0)
+        with self.cluster.store(1) as store, self.cluster.store(2, protocol="compact") as compact:
+            self.assertGreater(left_s(store, b"session"), 86_400)
+            self.assertGreater(left_s(compact, b"session", touch_s=200_000), 200_000)
+            for wrong in (-1, 1 << 62):
+                with self.assertRaises(StoreError) as refused:
+                    store.get(GetRequest(table="default", key=b"session", touch_s=wrong))
+                self.assertIn("touch_s", refused.exception.detail)
+        self.cluster.kill(1)
+        alone = Cli(self.cluster.daemons[2])("get", "session", "--touch", "30d", "--level", "one")
+        self.assertEqual(alone.stdout, b"ann")
+        self.assertIn(b"not touched", alone.stderr)
+
+
+class RepairInAGroup(unittest.TestCase):
+    def test_one_missed_write_in_twenty_thousand_moves_few_bytes(self):
+        with Workspace() as workspace:
+            # What is acknowledged stays in memory, so that kill -9 makes a node lose it.
+            cluster = Cluster(workspace, 3, repair__convergence_target="400 d", sync__mode="never", sync__write_interval="1 h").start()
+            miss_one_of(cluster, 20_000)
+            cli = Cli(cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in cluster.daemons))
+            wait_until("equal replicas", lambda: cli("repair") and cli("verify").returncode == 0)
+            moved = sum(cluster.counter(number, name) for number in range(3) for name in ("repair_bytes_given", "repair_bytes_fetched"))
+            self.assertTrue(0 < moved <= 64_000, moved)
+
+
+class KeysInOrder(unittest.TestCase):
+    def test_a_scan_reads_only_its_prefix_and_groups_are_refused(self):
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, 3, partitioner__use="ordered", **QUICK).start()
+            cli = Cli(cluster.daemons[0])
+            self.assertIn(b"keeps all keys in order", cli("table", "create", "carts", "--group-by", "/").stderr)
+            keys = sorted("%s%s:%d" % (first, second, number) for first in "acmz" for second in "amz" for number in range(300))
+            with cluster.store(0) as store:
+                fill(store, "default", keys)
+                for reverse in (False, True):
+                    page = store.scan(ScanRequest(table="default", prefix=b"mz:29", reverse=reverse))
+                    self.assertEqual((len(page.entries), page.page), (11, None), "in one page")
+            self.assertEqual(listed(cli, "default", "--from", "cm:5", "--to", "ma:2"), [key for key in keys if "cm:5" <= key < "ma:2"])
+            self.assertEqual(listed(cli, "default", "--to", "am", "--reverse"), keys[299::-1])
+
+
+class TheManualsShop(OneNode):
+    def test_its_commands_print_what_the_page_says(self):
+        """A comment at the end of a line is the first word that the command prints."""
+        lines = [line.strip() for title in ("Model a shop", "List a group", "Keep what is used")
+                 for line in manual_section("keys", title).splitlines() if line.startswith("    ashlar ")]
+        self.assertGreater(len(lines), 12)
+        for line in lines:
+            command, _, said = line.partition("  # ")
+            done = subprocess.run(self.cli.program + command[len("ashlar"):], shell=True, capture_output=True, env=self.cli.environment)
+            self.assertEqual(done.returncode, 0, (line, done.stderr))
+            if said:
+                self.assertEqual(done.stdout.decode().split()[0], said.split()[0].rstrip(","), line)
