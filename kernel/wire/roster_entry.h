@@ -125,9 +125,9 @@ struct RosterEntry {
     std::vector<LoadedFormat> formats;  ///< of all its conflict resolvers; none: it does not say
     // Since protocol 11.
     std::vector<LargeGroup> large_groups;  ///< the largest
-    std::string machine;              ///< empty: it has one to itself, or does not say
-    std::uint32_t machine_nodes = 0;  ///< that are set up to run there; 0: it does not say
-    std::uint32_t disk_device = 0;    ///< equal for nodes of a machine that share a disk
+    std::string machine;                   ///< empty: it has one to itself, or does not say
+    std::uint32_t machine_nodes = 0;       ///< that are set up to run there; 0: it does not say
+    std::uint32_t disk_device = 0;         ///< equal for nodes of a machine that share a disk
 };
 
 }  // namespace ashlar::wire

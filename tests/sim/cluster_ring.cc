@@ -46,7 +46,8 @@ void Cluster::send_ring_request(std::uint32_t place, port::RingRequest request,
                                 std::function<void(const OwnedAnswer&)> answered) {
     port::ChangeRing order{std::move(request)};
     if (!scaling_) order.ring.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk", "empty-datacentre"};
-    // A plan must reckon with an owner that is being refilled. Here only one machine loses data, so nothing may be lost.
+    // A plan must reckon with an owner that is being refilled. Here only one machine loses data, so nothing may be
+    // lost.
     order.ring.allow.emplace_back("lost-writes");
     if (plan_.machines) order.ring.allow.push_back("few-machines");
     if (allows_loss_) order.ring.allow.push_back("data-loss");
