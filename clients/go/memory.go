@@ -104,8 +104,10 @@ func (t *memoryTable) hasChanged(cell *memoryCell, context []byte) bool {
 }
 
 func (t *memoryTable) touch(cell *memoryCell, life int64) error {
-	if t.resolver == crdt || t.resolver == serial {
-		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a table with the resolver " + t.resolver + " takes no touch"}
+	if t.resolver == crdt {
+		return rejected("values that merge never expire: get them without a touch")
+	} else if t.resolver == serial {
+		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a serial table takes no touch"}
 	}
 	now := time.Now().UnixMicro()
 	for at, one := range cell.alive() {

@@ -39,6 +39,12 @@ CASES = {
     "many": [do("put_many", items=[["a", "1"], ["b", "2"], ["a", "3"]]), do("get_many", keys=["b", "a", "c", "b"]), do("scan", prefix="a"),
              do("keys", prefix="b"), do("remove_many", keys=["a", "b", "c"]), do("get_many", keys=["a"]), do("scan", prefix="a"),
              do("put_many", items=[]), do("get_many", keys=[])],
+    "groups": [do("put_many", items=[[key, key] for key in ("c", "a", "e", "b", "d")], table="carts"), *(
+        do(name, table="carts", prefix="", **more) for name, more in (
+            ("scan", {}), ("keys", {"reverse": True, "limit": 2}), ("keys", {"from_key": "b", "to_key": "d"}), ("page", {"limit": 3}),
+            ("page", {"limit": 9, "reverse": True}), ("count", {"from_key": "b"}), ("remove_all", {"to_key": "c"}), ("scan", {})))],
+    "touch": [do("get", touch_s=800), do("put", value="tea", ttl_s=1000), do("get", touch_s=800), do("get", touch_s=1600), do("save", value="milk"), GET,
+              do("put", value="tea"), do("get", touch_s=800), do("get", table="hits", touch_s=800)],
     "serial": [{**one, "table": "seats"} for one in (
         GET, do("create", value="ann", ttl_s=100), do("create", value="bob"), GET, do("update", add="+"), do("save", value="x"), do("save_if_unchanged"),
         do("remove", entry=True), GET, do("save", value="eve"), do("remove", entry=True), do("remove"), GET, do("put", value="tea"), do("save", value="x"),
@@ -75,7 +81,7 @@ def named(command, case):
     def of(key):
         return key or "" if not key else "%s/%s" % (case, key)
     out = dict(command)
-    out["key"] = of(out["key"])
+    out.update({name: of(out[name]) for name in ("key", "from_key", "to_key") if name in out})
     for name in ("keys", "items"):
         if name in out:
             out[name] = [of(one) if name == "keys" else [of(one[0]), one[1]] for one in out[name]]
@@ -91,6 +97,8 @@ def timeless(answer):
     if not isinstance(answer, dict):
         return answer
     out = {name: timeless(one) for name, one in answer.items() if name not in ("detail", "written_ms", "expires_ms")}
+    if "next" in answer:
+        out["next"] = bool(answer["next"])
     if "expires_ms" in answer:
         out["lives_s"] = 10 * round((answer["expires_ms"] - answer["written_ms"]) / 10000)
     return out
@@ -110,7 +118,7 @@ class Memory(unittest.TestCase):
         self.addCleanup(program.stop)
         program.ask("connect", nodes=nodes, timeout_ms=30_000, **options)
         for table, more in (("t", {}), ("hits", {"resolver": "crdt"}), ("latest", {"resolver": "last_write_wins"}), ("short", {"ttl_s": 1000}),
-                            ("seats", {"resolver": "serial"})):
+                            ("carts", {"group_by": "/"}), ("seats", {"resolver": "serial"})):
             program.ask("create_table", name=table, admin=self.node.admin_endpoint, **more)
         out = {}
         for case, commands in CASES.items():
@@ -119,7 +127,7 @@ class Memory(unittest.TestCase):
                 answer = program.told(asked)
                 if one["do"] == "lock" and "ok" in answer:
                     answer = {"ok": answer["ok"] > 0}
-                unordered = one["do"] in ("scan", "keys") and "ok" in answer
+                unordered = one["do"] in ("scan", "keys") and "ok" in answer and one.get("table") != "carts"
                 out[case, at, one["do"], str(one)[:200]] = sorted(answer["ok"]) if unordered else timeless(answer)
         return out
 

@@ -126,6 +126,25 @@ class Framework:
         self.request(ann, add="cart")
         self.assertGreater(self.stored(ann).written, written.written)
 
+    def near_its_end(self):
+        ann = self.visitor(add="name")
+        self.table.save(self.stored(ann), ttl=600)
+        return ann
+
+    def test_a_request_lengthens_its_life_without_another_version(self):
+        ann = self.near_its_end()
+        before = self.stored(ann)
+        self.assertEqual(self.request(ann), {"name": "x"})
+        after = self.stored(ann)
+        self.assertEqual(after.written, before.written)
+        self.assertGreater((after.expires - before.written).total_seconds(), 1.25 * 3600 - 1)
+
+    def test_a_slow_request_that_lengthens_its_life_does_not_undo_a_logout(self):
+        ann = self.near_its_end()
+        other, third = self.client(ann), self.client(ann)
+        self.request(other, wait=lambda: self.request(ann, end=True))
+        self.assertEqual(self.request(third), {})
+
     def test_a_node_is_killed(self):
         visitors = [self.visitor(add="name") for _ in range(20)]
         cluster.kill(1)

@@ -103,7 +103,8 @@ class Kept {
 
   /** @param {Cell} cell @param {bigint} seconds */
   touch(cell, seconds) {
-    if (['crdt', 'serial'].includes(this.resolver)) throw refused(`a table with the resolver ${this.resolver} takes no touch`, CODES.UNSUPPORTED)
+    if (this.resolver === 'crdt') throw refused('values that merge never expire: get them without a touch')
+    if (this.resolver === 'serial') throw refused('a serial table takes no touch', CODES.UNSUPPORTED)
     for (const one of cell.alive()) {
       if (one.expires && one.expires < now() + seconds * 1_000_000n) one.expires = now() + seconds * BigInt(SPARE * 1_000_000)
     }

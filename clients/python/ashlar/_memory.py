@@ -164,7 +164,7 @@ class Place:
 
     def touch(self, table: Table, cell: Cell, life: int) -> None:
         if table.resolver in ("crdt", "serial"):
-            raise Refused(UNSUPPORTED, f"a table with the resolver {table.resolver} takes no touch")
+            raise Refused(UNSUPPORTED if table.resolver == "serial" else INVALID_REQUEST, f"a table with the resolver {table.resolver} takes no touch")
         now = int(time.time() * 1e6)
         for one in cell.alive():
             if 0 < one.expires < now + life:
