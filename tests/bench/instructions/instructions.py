@@ -27,6 +27,8 @@ SKIPPED = 77  # what Meson takes for a test that could not be run
 KEYS = 100
 VALUE = b"v" * 1000
 ROUNDS = 5
+# A node under load asks them once a millisecond, so what they add to a request depends on the speed of the machine.
+RESTING_TIMERS = "ashlar::node::Node::Components::*_resting(*"
 # glibc has a memcpy for each kind of processor: without these features all take the same.
 ONE_PROCESSOR = "glibc.cpu.hwcaps=-AVX,-AVX2,-AVX512F,-AVX512VL,-AVX512BW,-ERMS,-FSRM,-BMI2,-SSSE3,-SSE4_1,-SSE4_2,-AVX_Fast_Unaligned_Load"
 
@@ -50,6 +52,7 @@ class Counted:
         for daemon in daemons:
             # What comes before the first count runs four times faster when it is not counted.
             daemon.command = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--separate-threads=yes",
+                              "--toggle-collect=" + RESTING_TIMERS, "--collect-atstart=yes",
                               "--callgrind-out-file=" + os.path.join(folder, daemon.name), *daemon.command]
             daemon.environment["GLIBC_TUNABLES"] = ONE_PROCESSOR
 

@@ -54,7 +54,11 @@ public:
         if (rotten_hints != 0) return std::make_shared<Rotten>(inner_->snapshot(), rotten_hints);
         return inner_->snapshot();
     }
-    std::unique_ptr<Work> maintain(std::uint64_t, WallTime) noexcept override { return nullptr; }
+    std::uint32_t maintains = 0;  ///< times that the engine was asked for such work
+    std::unique_ptr<Work> maintain(std::uint64_t, WallTime) noexcept override {
+        ++maintains;
+        return nullptr;
+    }
     std::unique_ptr<Work> checkpoint(const std::string& directory) noexcept override {
         return inner_->checkpoint(directory);
     }

@@ -1,0 +1,59 @@
+// Under load most timers are not asked in each turn. The engine's maintenance stands for them here: it asks the engine
+// for work whenever it is asked itself, and 10 ms have passed.
+#include <gtest/gtest.h>
+
+#include "test_node.h"
+
+namespace ashlar::test {
+namespace {
+
+class RestingTimers : public testing::Test {
+protected:
+    /// All timers were asked just now, and maintenance would act in 200 us.
+    void SetUp() override {
+        ASSERT_TRUE(stage.put("k", "v").ok());
+        stage.pass(milliseconds(50));
+        stage.step(port::Woken{});
+        stage.settle();
+        stage.pass(microseconds(9'800));
+        stage.step(port::Woken{});
+        before = stage.engine->maintains;
+        stage.pass(microseconds(500));
+    }
+    bool were_asked() const { return stage.engine->maintains != before; }
+
+    TestNode stage;
+    std::uint32_t before = 0;
+};
+
+TEST_F(RestingTimers, AreNotAskedAfterReadsAndSyncedWrites) {
+    EXPECT_EQ(stage.get("k").value(), "v");
+    EXPECT_EQ(stage.put("other", "w").item.achieved.synced, 1u);
+    stage.settle();
+    EXPECT_FALSE(were_asked());
+}
+
+TEST_F(RestingTimers, AreAskedEachMillisecondWhileRequestsGoOn) {
+    stage.pass(microseconds(500));
+    EXPECT_EQ(stage.get("k").value(), "v");
+    stage.settle();
+    EXPECT_TRUE(were_asked());
+}
+
+TEST_F(RestingTimers, AreAskedSoonAfterTheLastRequest) {
+    EXPECT_EQ(stage.get("k").value(), "v");
+    stage.settle();
+    ASSERT_LE(stage.woken_at, stage.now.steady + milliseconds(20));
+    stage.pass(stage.woken_at - stage.now.steady);
+    stage.step(port::Woken{});
+    EXPECT_TRUE(were_asked());
+}
+
+TEST_F(RestingTimers, AreAskedAtOnceAfterAnythingElse) {
+    stage.step(port::LinkLost{NodeId{7}});
+    stage.settle();
+    EXPECT_TRUE(were_asked());
+}
+
+}  // namespace
+}  // namespace ashlar::test
