@@ -46,6 +46,26 @@ TEST(Placement, KnowsHowFarTheSameNodesOwn) {
     for (auto [partition, times] : replicator.asked) EXPECT_EQ(times, 1) << "for partition " << partition;
 }
 
+TEST(Placement, KeepsEqualListsOnceAndFindsUnequalPartitions) {
+    auto ring = std::make_shared<Ring>();
+    const std::vector<Token> firsts{0, 5, Token{1} << 63, (Token{1} << 63) + 1, ~Token{0} - 1, ~Token{0}};
+    for (const Token first : firsts) ring->claims.push_back(Claim{first, {ring->claims.size() % 3 + 1}});
+    Neighbours replicator;
+    Placement placement(ring, replicator, {}, {});
+    for (std::size_t partition = 0; partition < firsts.size(); ++partition) {
+        Walk expected;
+        replicator.walk(*ring, firsts[partition], {}, expected);
+        EXPECT_EQ(placement.walk(ring->range_of(partition).first).nodes, expected.nodes) << partition;
+        EXPECT_EQ(placement.walk(ring->range_of(partition).last).nodes, expected.nodes) << partition;
+    }
+
+    auto even = std::make_shared<Ring>();
+    for (std::uint64_t owner : {1, 2, 1, 3}) even->claims.push_back(Claim{even->claims.size() << 62, {owner}});
+    Placement shared(even, replicator, {}, {});
+    EXPECT_EQ(&shared.walk(0), &shared.walk(Token{1} << 62));
+    EXPECT_NE(&shared.walk(0), &shared.walk(Token{2} << 62));
+}
+
 /// Each claim's owner alone.
 class Owner final : public Replicator {
 public:
