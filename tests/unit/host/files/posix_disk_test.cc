@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <vector>
 
@@ -102,6 +103,34 @@ TEST(PosixDisk, ReservedRoomIsZerosBehindTheLastAppend) {
     ASSERT_TRUE((*file)->reserve(10).has_value()) << "room enough is there already";
     ASSERT_EQ(::stat((scratch / "log").c_str(), &after), 0);
     EXPECT_EQ(after.st_size, before.st_size);
+}
+
+/// Bytes that this thread has handed to write calls; 0 where the kernel does not count them.
+std::uint64_t bytes_written() {
+    std::ifstream counts("/proc/thread-self/io");
+    std::string name;
+    for (std::uint64_t count = 0; counts >> name >> count;)
+        if (name == "wchar:") return count;
+    return 0;
+}
+
+TEST(PosixDisk, ZerosAreWrittenOnlyAheadOfSmallSyncs) {
+    constexpr std::uint64_t room = 200'000;
+    Scratch scratch;
+    auto disk = disk_on(scratch);
+    auto file = disk->create("log");
+    const auto zeros_after = [&](std::uint64_t syncs) {
+        for (std::uint64_t sync = 0; sync < syncs; ++sync)
+            EXPECT_TRUE((*file)->append(Bytes(room / syncs, 'x')).has_value() && (*file)->sync().has_value());
+        const std::uint64_t before = bytes_written();
+        EXPECT_TRUE((*file)->reserve(room).has_value());
+        const std::uint64_t written = bytes_written() - before;
+        EXPECT_EQ(all_of(*disk, "log"), Bytes((*file)->size(), 'x') + Bytes(room, '\0'));
+        return written;
+    };
+    const std::vector<std::uint64_t> zeros{zeros_after(4), zeros_after(1), zeros_after(1), zeros_after(4)};
+    if (bytes_written() == 0) GTEST_SKIP() << "this kernel does not count what a thread writes";
+    EXPECT_EQ(zeros, (std::vector<std::uint64_t>{room, 0, 0, room}));
 }
 
 TEST(PosixDisk, NamesFollowTheContract) {
