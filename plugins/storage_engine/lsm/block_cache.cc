@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace ashlar::lsm {
 namespace {
@@ -29,7 +30,10 @@ private:
 BlockCache::BlockCache(std::uint64_t budget_bytes, std::uint64_t block_bytes)
     : shard_budget_(budget_bytes / shard_count), shards_(shard_count) {
     std::uint64_t expected = std::clamp<std::uint64_t>(shard_budget_ / (block_bytes + slot_overhead), 8, 1u << 20);
-    for (Shard& shard : shards_) shard.buckets.assign(std::bit_ceil(static_cast<std::size_t>(expected)), 0);
+    for (Shard& shard : shards_) {
+        shard.buckets.assign(std::bit_ceil(static_cast<std::size_t>(expected)), 0);
+        shard.refused.assign(shard.buckets.size(), 0);
+    }
 }
 
 std::uint64_t BlockCache::hash(std::uint64_t file, std::uint64_t offset) {
@@ -61,7 +65,7 @@ BlockPtr BlockCache::find(std::uint64_t file, std::uint64_t offset) noexcept {
     return slot->block;
 }
 
-void BlockCache::keep(std::uint64_t file, std::uint64_t offset, BlockPtr block) noexcept {
+void BlockCache::keep(std::uint64_t file, std::uint64_t offset, const BlockPtr& block, bool is_wanted) noexcept {
     std::uint64_t cost = block->capacity() + slot_overhead;
     if (cost > shard_budget_) return;
     std::uint64_t h = hash(file, offset);
@@ -69,6 +73,10 @@ void BlockCache::keep(std::uint64_t file, std::uint64_t offset, BlockPtr block) 
     std::vector<BlockPtr> leaving;  // declared before the guard, so freed after it
     Hold hold(shard.taken);
     if (!hold || find_in(shard, h, file, offset) != nullptr) return;
+    if (!is_wanted && shard.bytes + cost > shard_budget_) {
+        const auto mark = static_cast<std::uint16_t>(h >> 40 | 1);
+        if (std::exchange(shard.refused[h & (shard.refused.size() - 1)], mark) != mark) return;
+    }
     make_room(shard, cost, leaving);
     if (shard.free.empty()) {
         shard.slots.emplace_back();
@@ -77,7 +85,7 @@ void BlockCache::keep(std::uint64_t file, std::uint64_t offset, BlockPtr block) 
     std::uint32_t index = shard.free.back();
     shard.free.pop_back();
     std::uint32_t& bucket = shard.buckets[h & (shard.buckets.size() - 1)];
-    shard.slots[index] = Slot{file, offset, std::move(block), bucket, false};
+    shard.slots[index] = Slot{file, offset, block, bucket, false};
     bucket = index + 1;
     shard.bytes += cost;
     bytes_.fetch_add(cost, std::memory_order_relaxed);

@@ -2,7 +2,9 @@
 //
 // Shared by the loop and the lanes. A shard is guarded by a flag that is only ever tried: who finds it taken
 // goes on without the cache (the loop then sends the read to a lane, a lane reads the disk), so nobody waits.
-// Shards are found by hash, blocks leave by the clock rule (a hit buys one more round).
+// Shards are found by hash, blocks leave by the clock rule (a hit buys one more round). A full shard takes a block
+// only when it is offered for the second time: most reads of data much larger than the cache find nothing there anyway,
+// and would each push a block out and write into memory that the processor has to fetch first.
 #pragma once
 
 #include <atomic>
@@ -21,7 +23,8 @@ public:
     explicit BlockCache(std::uint64_t budget_bytes, std::uint64_t block_bytes);
 
     BlockPtr find(std::uint64_t file, std::uint64_t offset) noexcept;
-    void keep(std::uint64_t file, std::uint64_t offset, BlockPtr block) noexcept;
+    /// `is_wanted`: its entries were read before, so it need not be offered twice.
+    void keep(std::uint64_t file, std::uint64_t offset, const BlockPtr& block, bool is_wanted = false) noexcept;
 
     std::uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
     std::uint64_t hits() const { return hits_.load(std::memory_order_relaxed); }
@@ -38,6 +41,7 @@ private:
     struct Shard {
         std::atomic_flag taken = ATOMIC_FLAG_INIT;
         std::vector<std::uint32_t> buckets;
+        std::vector<std::uint16_t> refused;  ///< by bucket: some bits of the hash of the last block that was not taken
         std::vector<Slot> slots;
         std::vector<std::uint32_t> free;
         std::size_t hand = 0;

@@ -228,7 +228,7 @@ TEST(BlockCache, KeepsWithinItsBudgetAndForgetsWhatIsNotUsed) {
     cache.keep(1, 0, block(7));
     for (std::uint64_t n = 1; n < 2000; ++n) {
         ASSERT_NE(cache.find(1, 0), nullptr) << "what is used stays";
-        cache.keep(2, n * 1000, block(n));
+        for (int offer = 0; offer < 2; ++offer) cache.keep(2, n * 1000, block(n));
         ASSERT_LE(cache.bytes(), 160'000u);
     }
     std::uint64_t held = 0;
@@ -241,6 +241,20 @@ TEST(BlockCache, KeepsWithinItsBudgetAndForgetsWhatIsNotUsed) {
     BlockCache none(0, 1000);
     none.keep(1, 0, block(1));
     EXPECT_EQ(none.find(1, 0), nullptr);
+}
+
+TEST(BlockCache, AFullOneTakesABlockThatIsReadAgain) {
+    BlockCache cache(160'000, 1000);
+    const auto block = std::make_shared<const Bytes>(1000, 'b');
+    cache.keep(1, 0, block);
+    EXPECT_NE(cache.find(1, 0), nullptr) << "while there is room, once is enough";
+    for (std::uint64_t n = 1; n < 2000; ++n) cache.keep(2, n * 1000, block);
+    cache.keep(3, 0, block);
+    EXPECT_EQ(cache.find(3, 0), nullptr);
+    cache.keep(3, 0, block);
+    EXPECT_NE(cache.find(3, 0), nullptr);
+    cache.keep(4, 0, block, true);
+    EXPECT_NE(cache.find(4, 0), nullptr) << "what a flush knows to be read";
 }
 
 }  // namespace
