@@ -14,6 +14,7 @@
 
 #include "ashlar/conflict_resolver.h"
 #include "kit/entry.h"
+#include "kit/single_version.h"
 #include "kit/text.h"
 
 namespace ashlar::kit {
@@ -134,6 +135,8 @@ inline std::vector<StoredVersion> join_versions(const EntryParts& a, const Entry
 /// with what was just written on top of what is held, which makes this worth asking first: it takes no memory.
 /// False as well for what this cannot judge: bytes that are no entry of `head`, versions that carry `extra`.
 inline bool covers(View newer, View older, const EntryHead& head) {
+    if (const SingleVersion fresh(newer); fresh.ok() && fresh.head() == head)
+        if (const SingleVersion held(older); held.ok() && held.head() == head && fresh.succeeds(held)) return true;
     EntryWalk news(newer), olds(older);
     if (!news.ok() || !olds.ok() || news.head() != head || olds.head() != head) return false;
     if (!context_includes(news.context(), olds.context())) return false;
@@ -252,6 +255,7 @@ inline Result<Bytes> join_entries(View a, View b, const EntryHead& mine, View na
 
 /// ConflictResolver::check.
 inline Result<void> check_versions(View entry, const EntryHead& mine, View name) {
+    if (const SingleVersion single(entry); single.ok() && single.head() == mine) return {};
     EntryWalk walk(entry);
     if (!walk.ok() || walk.head() != mine) return refuse_head(walk.head(), mine, name);
     bool plain = true;

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "kit/bytes.h"
+#include "kit/checksum.h"
 #include "kit/entry.h"
 #include "kit/hash.h"
 
@@ -51,7 +52,7 @@ std::size_t append_union(View a, View b, std::size_t most, std::uint64_t horizon
 
 std::uint64_t fingerprint_of(const RequestId& request, bool remove, View value) {
     const View id(reinterpret_cast<const char*>(request.bytes.data()), request.bytes.size());
-    return remove ? kit::hash64(id) : kit::hash64(value, kit::hash64(id));
+    return remove ? kit::hash64(id) : kit::checksum(value, kit::hash64(id));
 }
 
 std::uint64_t RequestRecord::hash_of(const Dot& dot) {

@@ -1,5 +1,6 @@
 #include "wire/frame.h"
 
+#include "kit/checksum.h"
 #include "kit/hash.h"
 #include "kit/text.h"
 
@@ -15,9 +16,9 @@ std::uint64_t checksum(View frame) {
     if (length.size() + rest.size() <= sizeof joined) {
         std::memcpy(joined, length.data(), length.size());
         std::memcpy(joined + length.size(), rest.data(), rest.size());
-        return kit::hash64(View(joined, length.size() + rest.size()));
+        return kit::checksum(View(joined, length.size() + rest.size()));
     }
-    return kit::Hasher().add(length).add(rest).value();
+    return kit::checksum(length, rest, 0);
 }
 
 /// Whether all messages of a frame's body exist in the protocol.

@@ -12,6 +12,7 @@
 #include <cstdint>
 
 #include "ashlar/types.h"
+#include "kit/checksum.h"
 #include "kit/hash.h"
 
 namespace ashlar::repair {
@@ -31,7 +32,7 @@ struct SetHash {
 /// The hash of one entry, in the form on which all replicas agree (Joiner::settle as of one moment). The token follows
 /// from the key, and each table has its own hashes.
 inline SetHash hash_of(View key, View settled) {
-    const kit::Hash128 hash = kit::hash128(settled, kit::hash64(key));
+    const kit::Hash128 hash = kit::checksum128(settled, kit::hash64(key));
     return SetHash{hash.low, hash.high};
 }
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "kit/hash.h"
+#include "kit/checksum.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -117,7 +117,7 @@ void FetchEntries::note(const std::vector<Line>& lines) {
     task_->tally.bytes_fetched += bytes_of(lines);
     for (const Line& line : lines) {
         task_->learn(line.token);
-        if (seen_ != nullptr) seen_->insert_or_assign(std::pair(line.token, line.key), kit::hash64(line.entry));
+        if (seen_ != nullptr) seen_->insert_or_assign(std::pair(line.token, line.key), kit::checksum(line.entry));
     }
 }
 

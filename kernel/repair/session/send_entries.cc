@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "kit/hash.h"
+#include "kit/checksum.h"
 
 namespace ashlar::repair {
 
@@ -34,7 +34,7 @@ void SendEntries::scanned(const port::Turn& turn, EntryScan& scan) {
     if (seen_ != nullptr) {
         std::erase_if(lines, [this](const Line& line) {
             auto known = seen_->find(std::pair(line.token, line.key));
-            return known != seen_->end() && known->second == kit::hash64(line.entry);
+            return known != seen_->end() && known->second == kit::checksum(line.entry);
         });
     }
     if (lines.empty()) return go_on(turn);

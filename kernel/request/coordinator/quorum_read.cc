@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kit/hash.h"
+#include "kit/checksum.h"
 #include "request/coordinator/request_errors.h"
 
 namespace ashlar::request {
@@ -99,7 +99,7 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
     ask.hash = answer.hash;
     // If other replicas are asked too, this node's own copy is compared with theirs.
     if (ask.hash == 0 && holds && (op.asks.size() > 1 || op.quorum.achieved().needed > 1))
-        ask.hash = kit::hash64(answer.entry);
+        ask.hash = kit::checksum(answer.entry);
     using State = ReplicaRequest::State;
     ops_.count_read(op, ask, counts && !ask.returned ? State::yes : answer.ok ? State::lacks : State::no);
     if (!answer.ok) (void)add_stand_in(op, ask.target);
@@ -132,13 +132,13 @@ Result<void> QuorumRead::keep(Operation& op, const tables::ServedTable& table, c
     if (!answer.ok || answer.entry.empty() || View(op.gathered) == answer.entry) return {};
     if (op.gathered.empty()) {
         op.gathered.assign(answer.entry);
-        op.reading.gathered_hash = hash != 0 ? hash : kit::hash64(op.gathered);
+        op.reading.gathered_hash = hash != 0 ? hash : kit::checksum(op.gathered);
         return {};
     }
     auto joined = table.resolver.resolver->join(op.gathered, answer.entry);
     if (!joined) return joined.error();
     op.gathered = std::move(*joined);
-    op.reading.gathered_hash = kit::hash64(op.gathered);
+    op.reading.gathered_hash = kit::checksum(op.gathered);
     op.quorum.mark_merged();
     return {};
 }

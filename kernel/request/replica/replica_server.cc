@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "kit/checksum.h"
 #include "kit/entry.h"
 #include "kit/hash.h"
+#include "kit/single_version.h"
 #include "kit/text.h"
 #include "tables/replica_selection.h"
 #include "wire/frame.h"
@@ -23,6 +25,7 @@ Result<void> check_travels(std::uint64_t bytes) {
 
 /// Whether a version says which request made it. Most do not, and this is cheaper than to open the entry.
 bool names_requests(View entry) {
+    if (const kit::SingleVersion single(kit::without_records(entry)); single.ok()) return single.names_request();
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version);)
         if (version.request.given()) return true;
@@ -246,7 +249,7 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
         answer.fault = wire::Fault::of(outcome.error());
     else if (!asked->digest)
         answer.entry = read.entry;
-    answer.digest = read.entry.empty() ? 0 : kit::hash64(read.entry);
+    answer.digest = read.entry.empty() ? 0 : kit::checksum(read.entry);
     answer.complete = read.complete;
     answer.returned = read.returned;
     NodeId from = asked->from;

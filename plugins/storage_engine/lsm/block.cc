@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "kit/bytes.h"
+#include "kit/checksum.h"
 
 namespace ashlar::lsm {
 namespace {
@@ -63,14 +64,14 @@ std::uint32_t seal_block(Bytes& out, View raw, bool compress, std::uint64_t seed
     kit::Writer w(out);
     w.u8(static_cast<std::uint8_t>(packing));
     w.u32(static_cast<std::uint32_t>(raw.size()));
-    w.u64(kit::hash64(View(out).substr(start), seed));
+    w.u64(kit::checksum(View(out).substr(start), seed));
     return static_cast<std::uint32_t>(out.size() - start);
 }
 
 Result<Bytes> open_block(View sealed, std::uint64_t seed) {
     if (sealed.size() < seal_bytes) return fail(Code::corrupt, "truncated block");
     View body = sealed.substr(0, sealed.size() - 8);
-    if (kit::load<std::uint64_t>(sealed.data() + body.size()) != kit::hash64(body, seed))
+    if (kit::load<std::uint64_t>(sealed.data() + body.size()) != kit::checksum(body, seed))
         return fail(Code::corrupt, "block checksum mismatch");
     View packed = body.substr(0, body.size() - 5);
     auto packing = static_cast<Packing>(body[packed.size()]);

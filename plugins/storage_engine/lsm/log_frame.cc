@@ -5,6 +5,7 @@
 
 #include "advice.h"
 #include "kit/bytes.h"
+#include "kit/checksum.h"
 #include "kit/format.h"
 #include "kit/hash.h"
 #include "kit/text.h"
@@ -21,9 +22,10 @@ bool all_zero(View bytes) {
 }
 
 std::uint64_t frame_checksum(const FileHeader& file, View fields, View payload) {
-    char number[8];
-    std::memcpy(number, &file.number, sizeof number);
-    return kit::Hasher(file.salt).add(View(number, sizeof number)).add(fields).add(payload).value();
+    char head[sizeof file.number + frame_header_bytes];
+    std::memcpy(head, &file.number, sizeof file.number);
+    const std::size_t copied = fields.copy(head + sizeof file.number, frame_header_bytes);
+    return kit::checksum(View(head, sizeof file.number + copied), payload, file.salt);
 }
 
 // In the bytes: u32 marker, u32 payload length, u64 first, u64 last, u64 synced, u64 extent, u64 checksum over

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <new>
 
-#include "kit/entry.h"
+#include "kit/single_version.h"
 
 namespace ashlar::lsm {
 
@@ -15,12 +15,14 @@ struct Memtable::Node {
     TableId table;
     std::uint32_t key_bytes;
     std::atomic<const Held*> newest;
+    Link chained;
     Held* pending;
     std::uint32_t height;
 
     Link* links() { return reinterpret_cast<Link*>(this + 1); }
     const Link* links() const { return reinterpret_cast<const Link*>(this + 1); }
     View key() const { return View(reinterpret_cast<const char*>(links() + height), key_bytes); }
+    bool is(const EntryKey& other) const { return token == other.token && table == other.table && key() == other.key; }
     bool before(const EntryKey& other) const {
         if (token != other.token) return token < other.token;
         if (table != other.table) return table < other.table;
@@ -36,6 +38,19 @@ int slice_bits_for(std::uint64_t target_bytes) {
     return std::bit_width(slices) - 1;
 }
 
+/// One for each KiB, which adds a hundredth to the memory.
+std::size_t chains_for(std::uint64_t target_bytes) {
+    return std::bit_floor(std::clamp<std::uint64_t>(target_bytes / 1024, 1, 1 << 20));
+}
+
+/// Asks for all lines of an entry at once. Whoever has found it reads its head, and then copies or hashes the rest.
+void prefetch(const Memtable::Held* held) {
+    constexpr std::size_t line_bytes = 64, most_bytes = 1536;  // beyond that the processor runs ahead by itself
+    const View entry = held->entry();
+    for (std::size_t at = line_bytes; at < std::min(entry.size(), most_bytes); at += line_bytes)
+        __builtin_prefetch(entry.data() + at);
+}
+
 }  // namespace
 
 Memtable::Memtable(std::uint64_t target_bytes, std::uint64_t first_segment, Sequence first,
@@ -43,6 +58,8 @@ Memtable::Memtable(std::uint64_t target_bytes, std::uint64_t first_segment, Sequ
     : arena_(std::move(spare)),
       slice_bits_(slice_bits_for(target_bytes)),
       heads_(new Link[(std::size_t{1} << slice_bits_) * max_height]()),
+      chain_mask_(chains_for(target_bytes) - 1),
+      chains_(new Link[chain_mask_ + 1]()),
       first_segment_(first_segment),
       first_(first) {}
 
@@ -55,7 +72,20 @@ int Memtable::draw_height() {
     return height;
 }
 
+Memtable::Chained Memtable::in_chain(const EntryKey& key) const {
+    Link* link = &chains_[bloom_hash(key) & chain_mask_];
+    for (int length = 0; length < chain_max; ++length) {
+        Node* node = link->load(std::memory_order_acquire);
+        if (node == nullptr) return {nullptr, link};
+        if (node->is(key)) return {node, nullptr};
+        link = &node->chained;
+    }
+    return {};
+}
+
 Memtable::Node* Memtable::claim(const EntryKey& key) {
+    const Chained chained = in_chain(key);
+    if (chained.node != nullptr) return chained.node;
     Link* before[max_height];
     Link* head = heads(slice_of(key.token));
     Link* at = head;
@@ -69,25 +99,27 @@ Memtable::Node* Memtable::claim(const EntryKey& key) {
         before[level] = &at[level];
     }
     Node* next = before[0]->load(std::memory_order_relaxed);
-    if (next != nullptr && next->token == key.token && next->table == key.table && next->key() == key.key) return next;
+    if (next != nullptr && next->is(key)) return next;
 
     int height = draw_height();
     for (int level = top; level < height; ++level) before[level] = &head[level];
     char* room = arena_.take(sizeof(Node) + static_cast<std::size_t>(height) * sizeof(Link) + key.key.size());
-    Node* node = new (room) Node{key.token, key.table, static_cast<std::uint32_t>(key.key.size()),
+    Node* node = new (room) Node{key.token, key.table, static_cast<std::uint32_t>(key.key.size()), {nullptr},
                                  {nullptr}, nullptr,   static_cast<std::uint32_t>(height)};
     for (int level = 0; level < height; ++level)
         new (&node->links()[level]) Link(before[level]->load(std::memory_order_relaxed));
     std::memcpy(const_cast<char*>(node->key().data()), key.key.data(), key.key.size());
     if (height > top) height_.store(height, std::memory_order_relaxed);
     for (int level = 0; level < height; ++level) before[level]->store(node, std::memory_order_release);
+    if (chained.end != nullptr) chained.end->store(node, std::memory_order_release);
     return node;
 }
 
 Memtable::Held* Memtable::make(Sequence sequence, View entry, bool whole) {
     char* room = arena_.take(sizeof(Held) + entry.size());
-    Held* held =
-        new (room) Held{sequence, nullptr, static_cast<std::uint32_t>(entry.size()), whole, kit::has_value(entry)};
+    const kit::SingleVersion single(kit::without_records(entry));
+    const bool lives = single.ok() ? single.is_value() : kit::has_value(entry);
+    Held* held = new (room) Held{sequence, nullptr, static_cast<std::uint32_t>(entry.size()), whole, lives};
     std::memcpy(room + sizeof(Held), entry.data(), entry.size());
     return held;
 }
@@ -127,19 +159,13 @@ EntryKey Memtable::key_of(const Node* node) {
 
 const Memtable::Held* Memtable::find(const EntryKey& key, Sequence as_of,
                                      const RangeTombstones& range_tombstones) const {
-    const Link* at = heads(slice_of(key.token));
-    const Node* met = nullptr;
-    for (int level = height_.load(std::memory_order_relaxed) - 1; level >= 0; --level) {
-        const Node* next = at[level].load(std::memory_order_acquire);
-        // A node met on the floor above lies behind the key: no need to compare it again.
-        while (next != nullptr && next != met && next->before(key)) {
-            at = next->links();
-            next = at[level].load(std::memory_order_acquire);
-        }
-        met = next;
-    }
-    if (met == nullptr || met->token != key.token || met->table != key.table || met->key() != key.key) return nullptr;
-    return visible(met, as_of, range_tombstones);
+    const Chained chained = in_chain(key);
+    if (chained.end != nullptr) return nullptr;
+    const Node* node = chained.node != nullptr ? chained.node : at_or_after(key);
+    if (node == nullptr || (node != chained.node && !node->is(key))) return nullptr;
+    const Held* held = visible(node, as_of, range_tombstones);
+    if (held != nullptr) prefetch(held);
+    return held;
 }
 
 const Memtable::Node* Memtable::first_from(std::size_t slice) const {

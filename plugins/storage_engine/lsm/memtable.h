@@ -7,6 +7,9 @@
 // Why slices: tokens are spread evenly by hashing partitioners, so a table of list heads by the token's top
 // bits replaces the upper floors of one big skip list, whose hops are the cache misses that cost (PERFORMANCE:
 // 2 to 5 us an insert). With clustered tokens it is one skip list of full height, no worse than before.
+//
+// One key is found by a hash table beside the lists, with one miss of the cache where a list has about eight. Its
+// chains are short whatever keys a client chooses: a key whose chain is full stands in its list alone.
 #pragma once
 
 #include <atomic>
@@ -70,20 +73,29 @@ public:
 private:
     using Link = std::atomic<Node*>;
     static constexpr int max_height = 12;
+    static constexpr int chain_max = 8;
+    /// What the hash table says of a key. Neither: its chain is full, ask the list.
+    struct Chained {
+        Node* node = nullptr;
+        Link* end = nullptr;  ///< the memtable lacks the key, which would be chained here
+    };
 
     std::size_t slice_of(Token token) const { return slice_bits_ == 0 ? 0 : token >> (64 - slice_bits_); }
     Link* heads(std::size_t slice) const { return heads_.get() + slice * max_height; }
+    Chained in_chain(const EntryKey& key) const;
     const Node* first_from(std::size_t slice) const;
     int draw_height();
 
     Arena arena_;
     int slice_bits_;
     std::unique_ptr<Link[]> heads_;
+    std::size_t chain_mask_;
+    std::unique_ptr<Link[]> chains_;
     std::atomic<int> height_{1};
     std::uint64_t first_segment_;
     Sequence first_;
     std::atomic<std::uint64_t> entries_{0};
-    TableSizes table_sizes_;                        ///< of the newest entries
+    TableSizes table_sizes_;                   ///< of the newest entries
     std::uint64_t dice_ = 0x9e3779b97f4a7c15;  // only balances the list; need not differ between runs
 };
 

@@ -30,7 +30,7 @@ protected:
     RangeTombstones range_tombstones;
     Sequence sequence = 0;
 };
-// One slice, and many.
+// One slice and one chain of the hash table, which is full at once; and many of both.
 INSTANTIATE_TEST_SUITE_P(Slices, MemtableTest, testing::Values(1000, 64 << 20));
 
 TEST_P(MemtableTest, FindsWhatWasPut) {

@@ -1,0 +1,45 @@
+// The hashes of kit/hash.h for long inputs: the same values, computed with AVX2 where the processor has it.
+//
+// For the kernel and the plugins of this repository, which link checksum_avx2.cc. It is not installed: plugins of
+// others need nothing but headers. Any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "ashlar/types.h"
+#include "kit/checksum_avx2.h"
+#include "kit/hash.h"
+
+namespace ashlar::kit {
+
+/// XXH3 uses vectors only for more than 240 bytes.
+inline bool is_for_avx2([[maybe_unused]] std::size_t bytes) {
+#ifdef __x86_64__
+    return bytes > 240 && __builtin_cpu_supports("avx2");
+#else
+    return false;
+#endif
+}
+
+/// hash64().
+inline std::uint64_t checksum(View bytes, std::uint64_t seed = 0) {
+    return is_for_avx2(bytes.size()) ? avx2::hash64({bytes.data(), bytes.size()}, seed) : hash64(bytes, seed);
+}
+
+/// hash64() of both in a row, without joining them.
+inline std::uint64_t checksum(View head, View rest, std::uint64_t seed) {
+    if (is_for_avx2(head.size() + rest.size()))
+        return avx2::hash64({head.data(), head.size()}, {rest.data(), rest.size()}, seed);
+    return Hasher(seed).add(head).add(rest).value();
+}
+
+/// hash128().
+inline Hash128 checksum128(View bytes, std::uint64_t seed) {
+    if (!is_for_avx2(bytes.size())) return hash128(bytes, seed);
+    Hash128 out{};
+    avx2::hash128({bytes.data(), bytes.size()}, seed, out.low, out.high);
+    return out;
+}
+
+}  // namespace ashlar::kit
