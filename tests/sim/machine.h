@@ -341,6 +341,8 @@ private:
     std::uint64_t timer_ = 0;  ///< the one that counts
     std::map<port::WorkQueue, Lane> lanes_;
     std::set<std::uint64_t> outdated_;                     ///< questions of an older term that the planted bug answers
+    std::set<std::uint64_t> unread_;                       ///< reads of overwrites, whose answers the planted bug hides
+    bool skips_read_ = false;                              ///< the node is being given such an overwrite
     std::map<std::string, port::User> connections_;        ///< of this life, by user
     std::set<std::pair<std::string, port::Call>> let_in_;  ///< and what the planted bugs remember
     kit::TableSettings dropped_;

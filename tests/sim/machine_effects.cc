@@ -80,6 +80,7 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered) {
     expect_answer(ticket, agenda_.now() + owned.timeout + answer_slack);
     trace_.note(agenda_.now(), seat_.name, " order ", ticket.value, " call ", static_cast<int>(order.call));
     step(&order);
+    skips_read_ = false;
 }
 
 void Machine::expect_answer(port::Ticket ticket, Instant by) {

@@ -63,6 +63,12 @@ void Machine::bend(wire::Message& message) {
         case Sabotage::count_returned:
             if (auto* answer = std::get_if<wire::HintsResponse>(&message)) answer->none = true;
             return;
+        case Sabotage::overwrite_unread:
+            if (auto* answer = std::get_if<wire::ReadResponse>(&message); answer && unread_.erase(answer->ref.value)) {
+                answer->entry = {};
+                answer->digest = 0;
+            }
+            return;
         case Sabotage::trust_missing_data:
             if (auto* delta = std::get_if<wire::GossipDelta>(&message))
                 for (wire::RosterEntry& entry : delta->entries) {
@@ -78,6 +84,7 @@ void Machine::bend(wire::Message& message) {
 
 /// A replica that still answers as it did before says that it has all of the range, as it had then.
 const wire::Message& Machine::bend_answer(const wire::Message& message, wire::Message& room) {
+    if (const auto* ask = std::get_if<wire::ReadRequest>(&message); ask && skips_read_) unread_.insert(ask->ref.value);
     const auto* answer = std::get_if<wire::ReadResponse>(&message);
     if (answer == nullptr || outdated_.erase(answer->ref.value) == 0) return message;
     room = message;
@@ -128,6 +135,7 @@ void Machine::drop_early() {
 }
 
 void Machine::bend(port::Request& order) {
+    skips_read_ = recipe_.sabotage == Sabotage::overwrite_unread && order.item.overwrite;
     if (recipe_.sabotage != Sabotage::keep_old_rights || order.user == nullptr) return;
     const port::Table* table = access::table_named(agreed(), order.table);
     const kit::Rights right = order.call == port::Call::get ? kit::right::read : kit::right::write;

@@ -49,6 +49,7 @@ enum class Sabotage : std::uint8_t {
     forget_request_records,   ///< entries do not remember who wrote what they replaced, so a late duplicate comes back
     keep_old_rights,          ///< a connection that was let in once is not judged again
     inherit_rights,           ///< a new table has the grants of the dropped one of its name
+    overwrite_unread = 45,    ///< an overwrite replaces what its coordinator holds, whatever other replicas have
     forget_machines = 48,     ///< what nodes say of their machines is not heard
     leave_one_of_machine,     ///< of a machine that is to leave only one node does
     // Of serial tables.
