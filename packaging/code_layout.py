@@ -1,0 +1,198 @@
+#!/usr/bin/env python3
+"""Lays out the code of ashlard and of its busiest plugins by what requests run, so that it stays in the processor's caches.
+
+    packaging/code_layout.py BUILD [--command ASHLAR]
+
+The last step of `tools/setup release`. LLVM's BOLT (Debian: bolt-16) makes copies that count what they run; playgrounds of these
+serve `ashlar bench` on loopback; BOLT then moves what ran often together. The results replace the files in BUILD once they have
+passed a check. Without BOLT, or on another processor than x86-64, it says so and changes nothing. Decision 79 has the reasons.
+"""
+import argparse
+import contextlib
+import os
+import pathlib
+import platform
+import shlex
+import shutil
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Iterator, Union
+
+BOLT = pathlib.Path(os.environ.get("ASHLAR_BOLT", "/usr/lib/llvm-16/bin"))
+DAEMON = "kernel/main/ashlard"
+HOT = (DAEMON, "plugins/storage_engine_lsm.so", "plugins/conflict_resolver_dotted_version_vector.so")
+MIX = ("--mix", "read=50,update=30,insert=10,modify=10")
+# Playgrounds, each with its loads. One of four nodes owns only some keys, and forwards writes of the others.
+TRAINING = (
+    (("--nodes", "3"), (("-c", "3"), ("-c", "32"), ("-c", "16", "--sync", "always"))),
+    (("--nodes", "1"), (("-c", "1"), ("-c", "32"), ("-c", "16", "--sync", "always"))),
+    (("--nodes", "4", "--secure"), (("-c", "16"),)),
+)
+# Identical functions are not folded: a backtrace would name the wrong one.
+LAYOUT = ("-reorder-blocks=ext-tsp", "-reorder-functions=hfsort+", "-split-functions", "-split-all-cold", "-split-eh",
+          "-update-debug-sections", "-use-gnu-stack", "-no-huge-pages")
+# A note with an alignment of its own gets a program header of its own.
+SPARE_NOTE = '.section .note.ashlar,"a",@note\n.balign 8\n.long 4,0,1\n.asciz "Ash"\n.section .note.GNU-stack,"",@progbits\n'
+PT_NOTE, PT_GNU_STACK, READ_WRITE = 4, 0x6474E551, 6
+PROGRAM_HEADER = struct.Struct("<IIQQQQQQ")
+Word = Union[str, pathlib.Path]
+
+
+class Failed(Exception):
+    pass
+
+
+def run(*words: Word, cwd: Union[pathlib.Path, None] = None, given: str = "") -> str:
+    ran = subprocess.run(words, cwd=cwd, input=given, capture_output=True, text=True, check=False)
+    if ran.returncode != 0:
+        raise Failed(f"`{shlex.join(map(str, words))[:300]}` ended with {ran.returncode}:\n{(ran.stdout + ran.stderr)[-2000:]}")
+    return ran.stdout
+
+
+def is_laid_out(file: pathlib.Path) -> bool:
+    return ".note.bolt_info" in run("readelf", "--section-headers", "--wide", file)
+
+
+def tree_of(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
+    """Room for a daemon, beside all plugins."""
+    (folder / DAEMON).parent.mkdir(parents=True)
+    (folder / "plugins").mkdir()
+    for module in build.glob("plugins/*.so"):
+        shutil.copy(module, folder / "plugins")
+    return folder
+
+
+def link_again(build: pathlib.Path, name: str, out: pathlib.Path, note: pathlib.Path) -> None:
+    """As the build has linked it, but with the relocations that BOLT needs to move functions."""
+    words = shlex.split(run("ninja", "-C", build, "-t", "commands", "-s", name))
+    words[words.index("-o") + 1] = str(out)
+    run(*words, "-Wl,--emit-relocs", note, cwd=build)
+
+
+def forbid_code_on_stack(file: pathlib.Path) -> None:
+    """BOLT needs a program header for the new code. If it moves the table to add one, strip breaks the file. So it is given that of the
+    stack, without which the stack would be executable, and the spare note's takes its place."""
+    with open(file, "r+b") as elf:
+        head = elf.read(64)
+        (first,), (count,) = struct.unpack_from("<Q", head, 32), struct.unpack_from("<H", head, 56)
+        for at in range(first, first + count * PROGRAM_HEADER.size, PROGRAM_HEADER.size):
+            elf.seek(at)
+            kind, *_, alignment = PROGRAM_HEADER.unpack(elf.read(PROGRAM_HEADER.size))
+            if kind == PT_NOTE and alignment == 8:
+                elf.seek(at)
+                elf.write(PROGRAM_HEADER.pack(PT_GNU_STACK, READ_WRITE, 0, 0, 0, 0, 0, 16))
+                return
+    raise Failed(f"{file.name} has no spare program header among its {count}")
+
+
+def sources_of(file: pathlib.Path) -> dict[str, tuple[int, str]]:
+    """Functions with a name of their own: the address, and the source file that the debug symbols name for it."""
+    found: dict[str, list[int]] = {}
+    for line in run("nm", "--defined-only", file).splitlines():
+        address, kind, name = line.split(maxsplit=2)
+        if kind in "tT" and name.startswith("_ZN6ashlar") and "." not in name:
+            found.setdefault(name, []).append(int(address, 16))
+    single = {name: places[0] for name, places in found.items() if len(places) == 1}
+    lines = run("addr2line", "-e", file, given="".join(f"{address:x}\n" for address in single.values())).splitlines()
+    return {name: (address, line.rpartition(":")[0]) for (name, address), line in zip(single.items(), lines)}
+
+
+def check_debug_symbols(before: pathlib.Path, after: pathlib.Path) -> None:
+    old, new = sources_of(before), sources_of(after)
+    moved = [name for name in old if name in new and new[name][0] != old[name][0]]
+    # Some begin with an instruction of an inlined function, which may have been moved behind another one.
+    wrong = [name for name in moved if new[name][1] != old[name][1]]
+    if not moved or len(wrong) > len(moved) // 10:
+        raise Failed(f"of {len(moved)} functions that were moved in {after.name}, the debug symbols name another source for {len(wrong)}. "
+                     "BOLT 16 can update DWARF 4, not 5: compile with -gdwarf-4")
+
+
+@contextlib.contextmanager
+def playground(command: pathlib.Path, tree: pathlib.Path, options: tuple[str, ...]) -> Iterator[pathlib.Path]:
+    """Gives the file with its environment. Small memtables and caches, so that flushes and reads of files are in the profile."""
+    folder = pathlib.Path(tempfile.mkdtemp(dir=tree))
+    log = folder / "told"
+    settings = (f"plugins.directory={tree / 'plugins'}", "sync.mode=interval", "storage_engine.lsm.memtable_bytes=8MiB",
+                "storage_engine.lsm.block_cache_bytes=1MiB")
+    with open(log, "w", encoding="utf-8") as told:
+        nodes = subprocess.Popen([command, "playground", "--json", "--keep", folder / "nodes", "--ashlard", tree / DAEMON, *options,
+                                  *(word for setting in settings for word in ("--set", setting))],
+                                 stdin=subprocess.DEVNULL, stdout=told, stderr=subprocess.STDOUT)
+    try:
+        until = time.monotonic() + 120
+        while not log.read_text().endswith("}\n"):
+            if nodes.poll() is not None or time.monotonic() > until:
+                raise Failed(f"a playground did not start:\n{log.read_text()[-2000:]}")
+            time.sleep(0.1)
+        yield folder / "nodes/env"
+    finally:
+        nodes.terminate()  # the counts are written when the nodes end
+        nodes.wait()
+    shutil.rmtree(folder)
+
+
+def serve_load(command: pathlib.Path, environment: pathlib.Path, options: tuple[str, ...]) -> None:
+    """Fails if a value that is read is wrong."""
+    run("sh", "-c", '. "$0" && exec "$@"', environment, command, "bench", *MIX, "--keys", "3000", "--spread", "uniform", "--for", "2s", *options)
+
+
+def lay_out(build: pathlib.Path, command: pathlib.Path, work: pathlib.Path) -> None:
+    linked, counting, done = (tree_of(build, work / name) for name in ("linked", "counting", "done"))
+    run("as", "-o", work / "note.o", given=SPARE_NOTE)
+    for name in HOT:
+        link_again(build, name, linked / name, work / "note.o")
+        run(BOLT / "llvm-bolt", linked / name, "-instrument", "-o", counting / name,
+            f"--instrumentation-file={work / pathlib.Path(name).name}", "--instrumentation-file-append-pid")
+        (counting / name).chmod(0o755)  # ashlard loads no plugin that others may write
+    for nodes, loads in TRAINING:
+        with playground(command, counting, nodes) as environment:
+            for load in loads:
+                serve_load(command, environment, load)
+    for name in HOT:
+        counts = sorted(work.glob(f"{pathlib.Path(name).name}.*.fdata"))
+        if not counts:
+            raise Failed(f"no node has written its counts of {name}")
+        (work / "profile").write_text(run(BOLT / "merge-fdata", *counts))
+        run(BOLT / "llvm-bolt", linked / name, "-o", done / name, f"-data={work / 'profile'}", *LAYOUT)
+        (done / name).chmod(0o755)
+        forbid_code_on_stack(done / name)
+        check_debug_symbols(linked / name, done / name)
+    # As the packages have them.
+    stripped = tree_of(build, work / "stripped")
+    for name in HOT:
+        run("strip", "--strip-unneeded", "-o", stripped / name, done / name)
+    with playground(command, stripped, ("--nodes", "3")) as environment:
+        serve_load(command, environment, ())
+    for name in HOT:
+        os.replace(done / name, build / name)
+
+
+def main() -> int:
+    words = argparse.ArgumentParser(description="Lays out the code of a release build by a profile.")
+    words.add_argument("build", type=pathlib.Path)
+    words.add_argument("--command", type=pathlib.Path, help="the command ashlar that makes the load (default: that of the build)")
+    given = words.parse_args()
+    build = given.build.resolve()
+    if platform.machine() != "x86_64" or not (BOLT / "llvm-bolt").exists():
+        print(f"The code stays as it was linked, and takes some more processor time: its layout needs x86-64 and {BOLT / 'llvm-bolt'} "
+              "(Debian: bolt-16).")
+        return 0
+    for name in [name for name in os.environ if name.startswith("ASHLAR")]:
+        del os.environ[name]  # the load must not reach a cluster that they name
+    try:
+        if not all(is_laid_out(build / name) for name in HOT):
+            print("laying out the code by a profile (about a minute)", flush=True)
+            with tempfile.TemporaryDirectory(prefix="layout-", dir=build) as work:
+                lay_out(build, (given.command or build / "clients/cli/ashlar").resolve(), pathlib.Path(work))
+    except (Failed, OSError) as why:
+        print(f"packaging/code_layout.py: {why}\nThe programs are as they were linked, and work. tools/setup release --no-layout does without this step.",
+              file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
