@@ -2,7 +2,10 @@
 // side in one run: three of our nodes with N=3 at (R,W) = (1,1) and (2,2), the same with TLS, one of them alone, three
 // processes that exchange the same frames with no store behind them, and etcd with three members.
 //
-// usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD]
+// usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD] [--targets] [--earlier BUILD]
+//
+// --earlier adds three nodes of another build. --targets measures only what tests/bench/targets prints, in more and
+// shorter rounds.
 //
 // Connections are spread over the nodes. An update is a put with the context of its key's last one: all it replaces is
 // known. A put without one replaces what is there: it looks first, at R. "synced" ones are acknowledged when they are
@@ -28,26 +31,43 @@ namespace {
 constexpr std::uint32_t keys = 5'000;
 constexpr int sync_always = 1;  // SYNC_ALWAYS of ashlar.thrift
 
-std::vector<Party> gather(const Programs& programs, bool json) {
-    std::vector<Party> out;
+struct Options {
+    bool quick = false, json = false, targets = false;
+    std::string only, earlier;
+};
+
+/// What a quorum is compared with, to see where its time goes.
+void add_yardsticks(const Programs& programs, const std::shared_ptr<Servers>& three, std::vector<Party>& out) {
     auto bare = start_bare_quorum();
     out.push_back({"bare quorum (1,1)", bare, bare_quorum_frames(1)});
     out.push_back({"bare quorum (2,2)", bare, bare_quorum_frames(2)});
     auto single = start_playground(programs, 1, "interval");
-    auto of_single = std::make_shared<Contexts>(), of_one = std::make_shared<Contexts>(),
-         of_two = std::make_shared<Contexts>();
+    auto of_single = std::make_shared<Contexts>();
     out.push_back({"single", single, thrift_frames("one", {.contexts = of_single})});
     out.push_back({"single synced", single, thrift_frames("one", {.sync = sync_always, .contexts = of_single})});
+    out.push_back({"three (1,1)", three, thrift_frames("one", {.contexts = std::make_shared<Contexts>()})});
+    out.push_back({"three (2,2) TLS", start_playground(programs, 3, "interval", true),
+                   thrift_frames("two", {.contexts = std::make_shared<Contexts>()})});
+}
+
+std::vector<Party> gather(const Programs& programs, const Options& options) {
+    std::vector<Party> out;
     auto three = start_playground(programs, 3, "interval");
-    out.push_back({"three (1,1)", three, thrift_frames("one", {.contexts = of_one})});
+    if (!options.targets) add_yardsticks(programs, three, out);
+    auto of_two = std::make_shared<Contexts>();
+    if (!options.earlier.empty()) {
+        const std::filesystem::path build = std::filesystem::absolute(options.earlier);
+        const Programs earlier{programs.scratch / "earlier", programs.ashlar, build / "kernel/main/ashlard",
+                               build / "plugins"};
+        std::filesystem::create_directory(earlier.scratch);
+        out.push_back({"earlier (2,2)", start_playground(earlier, 3, "interval"),
+                       thrift_frames("two", {.contexts = std::make_shared<Contexts>()})});
+    }
     out.push_back({"three (2,2)", three, thrift_frames("two", {.contexts = of_two})});
     out.push_back({"three (2,2) synced", three, thrift_frames("two", {.sync = sync_always, .contexts = of_two})});
-    auto of_secure = std::make_shared<Contexts>();
-    out.push_back({"three (2,2) TLS", start_playground(programs, 3, "interval", true),
-                   thrift_frames("two", {.contexts = of_secure})});
     if (auto etcd = start_etcd(programs))
         out.push_back({"etcd", etcd, etcd_frames()});
-    else if (!json)
+    else if (!options.json)
         std::printf("etcd is not installed: skipped (apt-get install etcd-server)\n");
     return out;
 }
@@ -78,12 +98,12 @@ void measure(const Party& party, Op op, int connections, double seconds, std::ui
     table[{name(op), connections, party.name}].add(result, party.servers->cpu_us() - before);
 }
 
-int run(const Programs& programs, bool quick, bool json, const std::string& only) {
+int run(const Programs& programs, const Options& options) {
     const std::vector<int> connections = {3, 16, 64};
-    const int rounds = quick ? 3 : 7;
-    const double seconds = quick ? 0.5 : 2;
-    std::vector<Party> parties = gather(programs, json);
-    std::erase_if(parties, [&](const Party& party) { return party.name.find(only) == std::string::npos; });
+    const int rounds = options.quick && !options.targets ? 3 : 7;
+    const double seconds = !options.quick ? 2 : options.targets ? 0.3 : 0.5;
+    std::vector<Party> parties = gather(programs, options);
+    std::erase_if(parties, [&](const Party& party) { return party.name.find(options.only) == std::string::npos; });
     stay_on_load_processor();
     for (const Party& party : parties) fill(party);
     Table table;
@@ -93,9 +113,11 @@ int run(const Programs& programs, bool quick, bool json, const std::string& only
             for (int c : connections)
                 for (const Party& party : parties) {
                     if (op == Op::get && party.name.ends_with("synced")) continue;
+                    const bool is_for_etcd = party.name == "etcd" || party.name.ends_with("synced");
+                    if (options.targets && is_for_etcd && op != Op::put) continue;
                     measure(party, op, c, seconds, static_cast<std::uint64_t>(round + 1), table);
                 }
-    if (json)
+    if (options.json)
         print_json(table);
     else
         print_text(table, connections);
@@ -108,17 +130,17 @@ int run(const Programs& programs, bool quick, bool json, const std::string& only
 int main(int count, char** argv) {
     using std::filesystem::absolute;
     ashlar::bench::Words words(count, argv);
-    bool quick = words.flag("--quick"), json = words.flag("--json");
-    std::string only = words.value("--only", "");
+    const ashlar::bench::Options options{words.flag("--quick"), words.flag("--json"), words.flag("--targets"),
+                                         words.value("--only", ""), words.value("--earlier", "")};
     if (words.flag("--spread")) ashlar::bench::let_processes_spread();
     const auto& files = words.rest();
     if (files.size() != 3) {
         std::fprintf(stderr,
-                     "usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD]\n");
+                     "usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD]\n"
+                     "                     [--targets] [--earlier BUILD]\n");
         return 2;
     }
     return ashlar::bench::in_scratch("bench-cluster", [&](const std::filesystem::path& scratch) {
-        return ashlar::bench::run({scratch, absolute(files[0]), absolute(files[1]), absolute(files[2])}, quick, json,
-                                  only);
+        return ashlar::bench::run({scratch, absolute(files[0]), absolute(files[1]), absolute(files[2])}, options);
     });
 }

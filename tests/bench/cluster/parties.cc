@@ -58,7 +58,7 @@ double Servers::cpu_us() const {
 }
 
 std::shared_ptr<Servers> start_playground(const Programs& programs, int nodes, const std::string& sync_mode,
-                                          bool secure) {
+                                          bool secure, int copies) {
     auto out = std::make_shared<Servers>();
     const std::string name = (secure ? "secure" : "nodes") + std::to_string(nodes);
     std::string folder = (programs.scratch / name).string(), log = folder + ".json";
@@ -80,9 +80,9 @@ std::shared_ptr<Servers> start_playground(const Programs& programs, int nodes, c
         auto& command = out->commands.emplace_back();
         for (const auto& word : node.at("command").as_array()) command.emplace_back(word.as_string());
     }
-    std::string replicas = std::to_string(nodes);
+    const std::string replicas = std::to_string(copies != 0 ? copies : nodes);
     for (const char* table : {"one", "two"}) {
-        if (nodes == 1 && table == std::string("two")) continue;
+        if (replicas == "1" && table == std::string("two")) continue;
         std::vector<std::string> create{programs.ashlar.string(),
                                         "table",
                                         "create",

@@ -36,9 +36,9 @@ struct Programs {
 };
 
 /// `ashlar playground` with so many nodes, that sync.mode, and the tables "one" and "two": their puts want that many
-/// replicas, and so do reads of them.
+/// replicas, and so do reads of them. Each node has all keys, unless `copies` says how many have one.
 std::shared_ptr<Servers> start_playground(const Programs& programs, int nodes, const std::string& sync_mode,
-                                          bool secure = false);
+                                          bool secure = false, int copies = 0);
 std::shared_ptr<Servers> start_bare_quorum();
 /// Null when etcd is not installed.
 std::shared_ptr<Servers> start_etcd(const Programs& programs);

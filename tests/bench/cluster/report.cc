@@ -28,8 +28,11 @@ constexpr Comparison comparisons[] = {
     {"update", "three (2,2) TLS", "three (2,2)", "1.3"},
     {"put", "three (2,2) TLS", "three (2,2)", "1.3"},
     {"get", "three (2,2)", "etcd", "0.1"},
-    {"update", "three (2,2) synced", "etcd", "0.1"},
-    {"put", "three (2,2) synced", "etcd", "0.1"},
+    {"update", "three (2,2) synced", "etcd", "0.25"},
+    {"put", "three (2,2) synced", "etcd", "0.25"},
+    {"get", "three (2,2)", "earlier (2,2)", "0.65"},
+    {"update", "three (2,2)", "earlier (2,2)", "0.65"},
+    {"put", "three (2,2)", "earlier (2,2)", "0.65"},
 };
 
 }  // namespace
@@ -39,6 +42,7 @@ void print_text(const Table& table, const std::vector<int>& connections) {
     for (int c : connections) std::printf("%8d conn", c);
     std::printf("\n");
     for (const Comparison& row : comparisons) {
+        if (ratio(table, row.op, connections.front(), row.a, row.b) == 0) continue;
         std::printf("%-6s %-18s / %-20s%8s", row.op, row.a, row.b, row.aim);
         for (int c : connections) std::printf("%13.2f", ratio(table, row.op, c, row.a, row.b));
         std::printf("\n");
@@ -54,7 +58,10 @@ void print_text(const Table& table, const std::vector<int>& connections) {
 }
 
 void print_json(const Table& table) {
-    std::printf("{\"schema\":1,\"cells\":[");
+    std::string ratios;
+    for (const Comparison& row : comparisons) ratios += json_ratios(table, row.op, row.a, row.b);
+    if (!ratios.empty()) ratios.pop_back();
+    std::printf("{\"schema\":1,\"ratios\":[%s],\"cells\":[", ratios.c_str());
     const char* comma = "";
     for (const auto& [key, cell] : table) {
         const auto& [op, c, party] = key;

@@ -1,8 +1,9 @@
 // Server CPU per get and per put of 1,000-byte values at 1, 16 and 64 connections, side by side in one run:
 // a bare loop that moves frames of the same size, redis with its append-only log, and ashlard, also with TLS.
 //
-// usage: bench-data-plane ASHLARD PLUGINS COUNT_LIBRARY ASHLAR [--quick] [--json]
+// usage: bench-data-plane ASHLARD PLUGINS COUNT_LIBRARY ASHLAR [--quick] [--json] [--targets]
 //
+// --targets measures only what tests/bench/targets prints, in more and shorter rounds.
 // Gets come first, served from memory; then puts; then gets again, of what the puts have spread over memory and tables.
 // Every round runs all subjects in turn, ratios are formed inside a round, the table shows the median over rounds:
 // the machine may be noisy, the ratios are what to read. Load is closed-loop and bounded in operations and seconds.
@@ -14,6 +15,7 @@
 #include <cstdio>
 #include <fstream>
 #include <map>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -86,7 +88,10 @@ void print_json(const Table& table, const std::map<std::string, double>& mallocs
     std::printf("{\"schema\":1,\"allocations\":{");
     const char* comma = "";
     for (const auto& [what, count] : mallocs) std::printf("%s\"%s\":%.2f", std::exchange(comma, ","), what.c_str(), count);
-    std::printf("},\"cells\":[");
+    std::string ratios;
+    for (const Comparison& row : comparisons) ratios += json_ratios(table, row.step, row.a, row.b);
+    if (!ratios.empty()) ratios.pop_back();
+    std::printf("},\"ratios\":[%s],\"cells\":[", ratios.c_str());
     comma = "";
     for (const auto& [key, cell] : table) {
         const auto& [step, c, subject] = key;
@@ -119,23 +124,24 @@ std::map<std::string, double> count_allocations(const Places& places, const std:
     return out;
 }
 
-int run(const Places& places, const std::string& count_library, bool quick, bool json) {
+int run(const Places& places, const std::string& count_library, bool quick, bool json, bool targets) {
     const std::vector<int> connections = {1, 16, 64};
-    const int rounds = quick ? 3 : 7;
-    const double seconds = quick ? 0.5 : 2;
-    std::map<std::string, double> mallocs = count_allocations(places, count_library);
+    const int rounds = quick && !targets ? 3 : 7;
+    const double seconds = !quick ? 2 : targets ? 0.3 : 0.5;
+    std::map<std::string, double> mallocs;
+    if (!targets) mallocs = count_allocations(places, count_library);
     std::vector<Subject> subjects;
-    subjects.push_back(start_bare());
+    if (!targets) subjects.push_back(start_bare());
     for (const char* fsync : {"everysec", "always"}) {
         if (auto redis = start_redis(places, fsync)) subjects.push_back(std::move(*redis));
         else if (!json) std::printf("redis-server is not installed: skipped (apt-get install redis-server)\n");
     }
     for (const char* mode : {"interval", "always"}) subjects.push_back(start_ashlar(places, mode));
-    subjects.push_back(start_ashlar_with_tls(places));
+    if (!targets) subjects.push_back(start_ashlar_with_tls(places));
     stay_on_load_processor();
     for (const Subject& s : subjects) fill(s);
     Table table;
-    for (const Step& step : steps)
+    for (const Step& step : std::span(steps).first(targets ? 2 : 3))
         for (int round = 0; round < rounds; ++round)
             for (int c : connections)
                 for (const Subject& s : subjects) {
@@ -153,14 +159,14 @@ int run(const Places& places, const std::string& count_library, bool quick, bool
 int main(int count, char** argv) {
     using std::filesystem::absolute;
     ashlar::bench::Words words(count, argv);
-    bool quick = words.flag("--quick"), json = words.flag("--json");
+    bool quick = words.flag("--quick"), json = words.flag("--json"), targets = words.flag("--targets");
     const auto& files = words.rest();
     if (files.size() != 4) {
-        std::fprintf(stderr, "usage: bench-data-plane ASHLARD PLUGINS COUNT_LIBRARY ASHLAR [--quick] [--json]\n");
+        std::fprintf(stderr, "usage: bench-data-plane ASHLARD PLUGINS COUNT_LIBRARY ASHLAR [--quick] [--json] [--targets]\n");
         return 2;
     }
     return ashlar::bench::in_scratch("bench-data-plane", [&](const std::filesystem::path& scratch) {
         return ashlar::bench::run({scratch, absolute(files[0]), absolute(files[1]), absolute(files[3])}, absolute(files[2]).string(), quick,
-                                  json);
+                                  json, targets);
     });
 }

@@ -4,4 +4,4 @@ bench_data_plane = executable('bench-data-plane',
   'main.cc',
   'subjects.cc',
   dependencies: bench_load)
-shared_library('count_allocations', 'count_allocations.cc', name_prefix: '')
+count_allocations = shared_library('count_allocations', 'count_allocations.cc', name_prefix: '')

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What it costs to grow a cluster from three nodes to four, and back.
 
-    tests/bench/elastic/run.py [--build DIR] [--quick] [--json]
+    tests/bench/elastic/run.py [--build DIR] [--quick] [--json] [--join-only]
 
 Three real daemons (N=3) hold 300,000 keys of 1,000-byte values on their disks (--quick: 50,000). First clients read and write
 while nothing moves. Then a fourth node joins without any client, which gives the speed of the copy, beside `cp` and `sync`
@@ -139,7 +139,8 @@ class Move:
         waits: collections.Counter[str] = collections.Counter()
         while True:
             time.sleep(0.1)
-            states = list(self.states())
+            # An answer costs a node some milliseconds, which the copy would lack.
+            states = list(self.states()) if copied_s else [next(self.states())]
             now = time.monotonic()
             # Only the node that proposes the steps knows. The first word is the name of a node.
             reasons = [state.waits_for.split(" ", 1)[1] for state in states if state.waits_for]
@@ -149,7 +150,7 @@ class Move:
             if not copied_s and any(state.partitions_joint for state in states):
                 copied_s = now - begun
                 copied = self.counted() - before
-            if not any(state.plan for state in states):
+            if not any(state.plan for state in states) and not any(state.plan for state in self.states()):
                 break
         moved = self.counted() - before
         entries = moved["repair_entries_given"] + moved["repair_entries_fetched"]
@@ -182,7 +183,7 @@ def copy_s(folder: str, size: int) -> float:
     return took
 
 
-def measure(keys: int, quiet_s: float) -> dict[str, Any]:
+def measure(keys: int, quiet_s: float, join_only: bool) -> dict[str, Any]:
     sys.path.insert(0, os.path.join(ROOT, "tests", "process"))
     import client  # type: ignore[import]
     from cluster import Cluster  # type: ignore[import]
@@ -201,10 +202,11 @@ def measure(keys: int, quiet_s: float) -> dict[str, Any]:
         code, _ = Cli(cluster.daemons[0], admin=",".join(daemon.admin_endpoint for daemon in cluster.daemons)).json("repair")
         progress("three nodes hold %d keys%s" % (keys, "" if code == 0 else ", which could not be compared"))
         stores = cluster.stores(0, 1, 2)
-        clients = Clients(client, stores, TWO, keys)
-        time.sleep(quiet_s)
-        quiet = clients.ended()
-        progress("clients were measured while nothing moves")
+        if not join_only:
+            clients = Clients(client, stores, TWO, keys)
+            time.sleep(quiet_s)
+            quiet = clients.ended()
+            progress("clients were measured while nothing moves")
         newcomer = cluster.newcomer("n4", cluster__join="manual", node__rack="r4").start()
         daemons = [*cluster.daemons, newcomer]
         move = Move(client.admin, [client.Operator(daemon.admin_port) for daemon in daemons], daemons)
@@ -215,6 +217,10 @@ def measure(keys: int, quiet_s: float) -> dict[str, Any]:
         joins = move.run(keys * 3 // 4, join=["n4"])
         copy = copy_s(workspace.path, joins["copied_bytes"])
         progress("n4 joined without clients")
+        found = {"schema": 1, "keys": keys, "value_bytes": VALUE_BYTES, "joins": joins, "cp_and_sync_s": round(copy, 2),
+                 "copy_speed_over_cp": round(copy / joins["copied_s"], 3)}
+        if join_only:
+            return found
         # What they still have of their former shares they would not need to get again.
         wait_until("former shares are dropped", lambda: all("dropped what was left" in daemon.log() for daemon in cluster.daemons))
         time.sleep(5)
@@ -222,8 +228,7 @@ def measure(keys: int, quiet_s: float) -> dict[str, Any]:
         leaves = move.run(keys * 3 // 4, leave=["n4"])
         busy = clients.ended()
         progress("n4 left while clients read and wrote")
-    return {"schema": 1, "keys": keys, "value_bytes": VALUE_BYTES, "joins": joins, "leaves": leaves, "cp_and_sync_s": round(copy, 2),
-            "copy_speed_over_cp": round(copy / joins["copied_s"], 3), "clients_quiet": quiet, "clients_while_moving": busy,
+    return {**found, "leaves": leaves, "clients_quiet": quiet, "clients_while_moving": busy,
             "p99_over_quiet": {kind: round(busy[kind]["p99_ms"] / quiet[kind]["p99_ms"], 2) for kind in ("get", "put")}}
 
 
@@ -235,7 +240,7 @@ def show(found: dict[str, Any]) -> None:
 
     most = max(joins["moved_over_least"], leaves["moved_over_least"])
     row("entries moved over the least possible: joins, leaves", "%.2f, %.2f" % (joins["moved_over_least"], leaves["moved_over_least"]), "at most 1.1", most <= 1.1)
-    row("speed of the copy over cp and sync, without clients", "%.2f" % found["copy_speed_over_cp"], "at least 0.2", found["copy_speed_over_cp"] >= 0.2)
+    row("speed of the copy over cp and sync, without clients", "%.2f" % found["copy_speed_over_cp"], "at least 0.3", found["copy_speed_over_cp"] >= 0.3)
     row("clients' p99 while it moves over the quiet one: get, put", "%.1f, %.1f" % (over["get"], over["put"]), "at most 2", max(over.values()) <= 2)
     print()
     for name, one in (("joins, no clients", joins), ("leaves, clients", leaves)):
@@ -255,10 +260,11 @@ def main() -> None:
     words.add_argument("--build", default=os.path.join(ROOT, "build"))
     words.add_argument("--quick", action="store_true", help="50,000 keys instead of 300,000")
     words.add_argument("--json", action="store_true")
+    words.add_argument("--join-only", action="store_true", help="only the copy to the node that joins, as JSON")
     given = words.parse_args()
     os.environ["ASHLAR_BUILD"] = os.path.abspath(given.build)
-    found = measure(50_000 if given.quick else 300_000, 10 if given.quick else 20)
-    print(json.dumps(found)) if given.json else show(found)
+    found = measure(50_000 if given.quick else 300_000, 10 if given.quick else 20, given.join_only)
+    print(json.dumps(found)) if given.json or given.join_only else show(found)
 
 
 if __name__ == "__main__":

@@ -84,15 +84,15 @@ public:
     }
 
 private:
-    static std::string key(std::uint32_t k) { return "key:" + std::to_string(1'000'000 + k); }
     std::string request(std::uint32_t k) const {
         std::string value(plan_.value_bytes, 'v');
         for (std::size_t i = 0; i < value.size(); i += 16) value[i] = static_cast<char>('a' + (k + i) % 23);
-        return protocol_.request(plan_.op, key(k), value);
+        return protocol_.request(plan_.op, load_key(k), value);
     }
     std::uint32_t pick(const Connection& c) {
         const auto all = static_cast<std::uint32_t>(requests_.size());
         if (plan_.keys_in_order) return static_cast<std::uint32_t>(started_ % all);
+        if (!plan_.only.empty()) return plan_.only[draw() % plan_.only.size()];
         const auto drawn = static_cast<std::uint32_t>(draw() % all);
         if (plan_.op != Op::update) return drawn;
         // An update builds on the last one, so each key has one writer.
@@ -134,7 +134,7 @@ private:
             const auto reply = std::string_view(c.reply).substr(0, size);
             if (!protocol_.succeeded(plan_.op, reply))
                 ++result_.failures;
-            else if (plan_.op == Op::update && protocol_.learn(key(c.key), reply))
+            else if (plan_.op == Op::update && protocol_.learn(load_key(c.key), reply))
                 requests_[c.key] = request(c.key);
             c.reply.erase(0, size);
             --under_way_;
@@ -167,6 +167,8 @@ private:
 };
 
 }  // namespace
+
+std::string load_key(std::uint32_t number) { return "key:" + std::to_string(1'000'000 + number); }
 
 LoadResult run_load(Protocol& protocol, const LoadPlan& plan) { return Load(protocol, plan).run(); }
 

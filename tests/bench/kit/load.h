@@ -22,7 +22,11 @@ struct LoadPlan {
     std::uint64_t seed = 1;
     std::function<void()> connected{};  ///< called before the first request
     std::string keys_folder{};  ///< of `ashlar keys client`: connections have TLS; empty: they are plain
+    std::vector<std::uint32_t> only{};  ///< gets and puts are drawn from the keys of these numbers; empty: from all
 };
+
+/// The key of a number below LoadPlan::keys.
+std::string load_key(std::uint32_t number);
 
 struct LoadResult {
     std::uint64_t operations = 0;

@@ -29,6 +29,17 @@ double ratio(const Table& table, const std::string& op, int connections, const s
     return median(ratios);
 }
 
+std::string json_ratios(const Table& table, const std::string& op, const std::string& a, const std::string& b) {
+    std::string out;
+    for (const auto& [key, cell] : table) {
+        const auto& [its_op, connections, party] = key;
+        if (its_op != op || party != a || !table.contains({op, connections, b})) continue;
+        out += R"({"operation":")" + op + R"(","of":")" + a + R"(","to":")" + b + R"(","connections":)" +
+               std::to_string(connections) + R"(,"ratio":)" + std::to_string(ratio(table, op, connections, a, b)) + "},";
+    }
+    return out;
+}
+
 std::uint64_t failures_in(const Table& table) {
     std::uint64_t out = 0;
     for (const auto& [key, cell] : table) out += cell.failures;

@@ -24,6 +24,8 @@ using Table = std::map<std::tuple<std::string, int, std::string>, Cell>;
 double median(std::vector<double> values);
 /// Median over rounds of a's CPU per operation over b's, formed round by round; 0 when one was not measured.
 double ratio(const Table& table, const std::string& op, int connections, const std::string& a, const std::string& b);
+/// The same as elements of a JSON array, one for each number of connections that was measured; each ends with a comma.
+std::string json_ratios(const Table& table, const std::string& op, const std::string& a, const std::string& b);
 /// Requests that failed, of all.
 std::uint64_t failures_in(const Table& table);
 

@@ -1,0 +1,30 @@
+// Prints what an empty system call costs, in microseconds of processor time. It differs tenfold between machines, and
+// with it every ratio to a program that is mostly system calls.
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+
+namespace {
+
+double used_us() {
+    timespec used{};
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return static_cast<double>(used.tv_sec) * 1e6 + static_cast<double>(used.tv_nsec) / 1e3;
+}
+
+}  // namespace
+
+int main() {
+    constexpr int calls = 50'000;
+    double rounds[9];
+    for (double& round : rounds) {
+        const double before = used_us();
+        for (int call = 0; call < calls; ++call) ::syscall(SYS_getppid);
+        round = (used_us() - before) / calls;
+    }
+    std::ranges::sort(rounds);
+    std::printf("%.3f\n", rounds[std::size(rounds) / 2]);
+}
