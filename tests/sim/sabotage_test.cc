@@ -110,7 +110,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
                                          Planted{Sabotage::cancel_tables, "cancel_tables", 1},
                                          Planted{Sabotage::count_returned, "count_returned", 16},
                                          Planted{Sabotage::forget_actors_unproven, "forget_actors_unproven", 9},
-                                         Planted{Sabotage::overwrite_unread, "overwrite_unread", 1},
+                                         Planted{Sabotage::overwrite_unread, "overwrite_unread", 9},
                                          Planted{Sabotage::forget_past_sums, "forget_past_sums", 103},
                                          Planted{Sabotage::forget_request_records, "forget_request_records", 34}),
                          [](const auto& param) { return std::string(param.param.name); });
