@@ -184,7 +184,7 @@ def main() -> int:
         del os.environ[name]  # the load must not reach a cluster that they name
     try:
         if not all(is_laid_out(build / name) for name in HOT):
-            print("laying out the code by a profile (about a minute)", flush=True)
+            print("laying out the code by a profile (about two minutes)", flush=True)
             with tempfile.TemporaryDirectory(prefix="layout-", dir=build) as work:
                 lay_out(build, (given.command or build / "clients/cli/ashlar").resolve(), pathlib.Path(work))
     except (Failed, OSError) as why:
