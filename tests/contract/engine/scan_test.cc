@@ -59,6 +59,30 @@ TEST_P(EngineScan, VisitsARangeInOrderBothWays) {
             }
 }
 
+/// It may give up at any entry, but what it shows until then is what a snapshot shows.
+TEST_P(EngineScan, OnTheLoopShowsTheSameOrGivesUp) {
+    Rig rig(GetParam(), disk_);
+    ASSERT_TRUE(rig.open()) << rig.log();
+    Content model;
+    lay_out(rig, model);
+    std::size_t shown = 0;
+    for (const auto& [from, entry] : model)
+        for (const bool reverse : {false, true}) {
+            const ScanRange range{{}, {}, reverse, true, from.token, TableId{from.table}, from.key};
+            const auto wanted = expected(model, range);
+            const std::unique_ptr<Cursor> cursor = rig->scan_now(range);
+            for (std::size_t i = 0; cursor != nullptr && i < 5; ++i, ++shown) {
+                const auto more = cursor->next();
+                if (!more) break;
+                ASSERT_EQ(*more, i < wanted.size());
+                if (!*more) break;
+                ASSERT_EQ(cursor->key(), wanted[i].first.at());
+                ASSERT_EQ(cursor->entry(), wanted[i].second);
+            }
+        }
+    EXPECT_TRUE(shown != 0 || is_outside(GetParam()));
+}
+
 TEST_P(EngineScan, ResumesBehindAnyKey) {
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();

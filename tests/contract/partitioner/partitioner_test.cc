@@ -70,6 +70,17 @@ void expect_sound(const Ring& ring, const std::vector<Member>& members) {
     }
 }
 
+TEST_P(PartitionerContract, KeepsTheOrderOfKeysIfItSaysSo) {
+    if ((GetParam().descriptor->capabilities & keeps_key_order) == 0) return;
+    std::set<Bytes> keys{""};
+    for (int length = 0; length < 10; ++length)
+        for (const Bytes& key : std::set<Bytes>(keys))
+            for (const char byte : {'\0', 'a', '\xff'})
+                if (length < 4 || key.starts_with("aaaa")) keys.insert(key + byte);
+    keys.erase("");
+    EXPECT_TRUE(std::ranges::is_sorted(keys, {}, [this](const Bytes& key) { return partitioner_->token(key); }));
+}
+
 TEST_P(PartitionerContract, IsPure) {
     EXPECT_NE(GetParam().descriptor->capabilities & Capability::deterministic, 0u);
     EXPECT_NE(GetParam().descriptor->capabilities & Capability::cluster_affecting, 0u);

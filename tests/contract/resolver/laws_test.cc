@@ -95,6 +95,55 @@ TEST_P(Laws, SettlingCommutesWithJoining) {
     }
 }
 
+/// Whenever the other replica has settled, and whatever else it has seen meanwhile.
+TEST_P(Laws, OfTwoFormsOfAVersionTheLaterExpiryWins) {
+    if ((GetParam().descriptor->capabilities & prefers_later_expiry) == 0) return;
+    const WallTime before{1'500'000}, between{2'500'000}, after{3'500'000};
+    Change change = put("session", Dot{actor(1), 1});
+    change.expires = WallTime{2'000'000};
+    const Bytes written = update({}, change), expired = settle(written, Keep{between, WallTime{0}});
+    const Bytes touched = kit::with_expiry(written, before, WallTime{3'000'000});
+    expect_sound(touched);
+    for (const Bytes& other : {written, expired}) {
+        EXPECT_EQ(join(other, touched), touched);
+        EXPECT_EQ(join(touched, other), touched);
+    }
+    EXPECT_EQ(values(touched, between), std::vector<std::string>{"session"});
+    EXPECT_TRUE(values(touched, after).empty());
+    EXPECT_FALSE(settle(join(expired, touched), Keep{between, between}).empty()) << "nor is it purged";
+    const Bytes removed = update(written, removal(Dot{actor(2), 1}, context_of(written)));
+    EXPECT_EQ(join(touched, removed), removed);
+    const Bytes changed = update(written, put("changed", Dot{actor(2), 1}, context_of(written)));
+    EXPECT_EQ(join(changed, touched), changed);
+}
+
+TEST_P(Laws, HoldForEntriesThatWereTouched) {
+    if ((GetParam().descriptor->capabilities & prefers_later_expiry) == 0) return;
+    std::size_t touches = 0;
+    for (std::uint64_t seed = 1; seed <= rounds(20, 1000); ++seed) {
+        History history = this->history(seed, 3);
+        for (int i = 0; i < 100; ++i) history.step();
+        sim::SeededRandom random(seed);
+        const auto moment = [&random] { return WallTime{1'000'000 + static_cast<std::int64_t>(random.below(900))}; };
+        const auto form_of = [&](const Bytes& entry) {
+            const Bytes touched = kit::with_expiry(entry, WallTime{0}, moment());
+            touches += touched.empty() ? 0 : 1;
+            return settle(touched.empty() ? entry : touched, Keep{moment(), WallTime{0}});
+        };
+        for (int i = 0; i < 50; ++i) {
+            const Bytes& entry = history.pool()[random.below(history.pool().size())];
+            const Bytes a = form_of(entry), b = form_of(entry);
+            const Bytes c = form_of(history.pool()[random.below(history.pool().size())]);
+            const Keep keep{moment(), WallTime{0}};
+            expect_sound(join(a, b));
+            ASSERT_EQ(join(a, b), join(b, a)) << "seed " << seed;
+            ASSERT_EQ(join(join(a, c), b), join(a, join(c, b))) << "seed " << seed;
+            ASSERT_EQ(settle(join(a, b), keep), join(settle(a, keep), settle(b, keep))) << "seed " << seed;
+        }
+    }
+    EXPECT_GT(touches, 50u);
+}
+
 TEST_P(Laws, BytesThatWereChangedAreRefusedOrJoinLikeAnyOther) {
     History history = this->history(7, 4);
     for (int i = 0; i < 60; ++i) history.step();

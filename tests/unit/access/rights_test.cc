@@ -79,6 +79,19 @@ TEST_F(Rights, EachRequestNeedsItsOwn) {
               "write");
 }
 
+TEST_F(Rights, ATouchReadsAndWrites) {
+    ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
+    for (const std::string name : {"both", "reader", "writer"}) {
+        const port::User user = user_of(name);
+        port::Request request = TestNode::order_of(port::Call::get, "key");
+        request.table = "carts";
+        request.user = &user;
+        request.item.touch = seconds(60);
+        // The second time its rights are worked out already.
+        for (int i = 0; i < 2; ++i) EXPECT_EQ(is_refused(cluster_.call(1, request)), name != "both") << name;
+    }
+}
+
 TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
     ASSERT_TRUE(alter_cluster({{"status", "status"},
                                {"operate", "operate"},

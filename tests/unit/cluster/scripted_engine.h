@@ -54,6 +54,9 @@ public:
         if (rotten_hints != 0) return std::make_shared<Rotten>(inner_->snapshot(), rotten_hints);
         return inner_->snapshot();
     }
+    std::unique_ptr<Cursor> scan_now(const ScanRange& range) noexcept override {
+        return needs_disk || fail_reads ? nullptr : inner_->scan_now(range);
+    }
     std::uint32_t maintains = 0;  ///< times that the engine was asked for such work
     std::unique_ptr<Work> maintain(std::uint64_t, WallTime) noexcept override {
         ++maintains;

@@ -21,6 +21,7 @@ ledger::Agreed agreed_on(const ClusterOptions& cast) {
     table.replication.replicas = cast.replicas;
     table.resolver = cast.resolver;
     table.engine = "memory";
+    table.group_by = cast.group_by;
     table.read = table.write = Consistency{Level::quorum, 0};
     agreed.tables.push_back(table);
     agreed.last_table = 1;

@@ -29,6 +29,7 @@ struct ClusterOptions {
     port::Limits limits = {};
     bool by_claims = false;              ///< owners depend on the token, even in one data centre
     std::set<std::uint32_t> older = {};  ///< these nodes speak only the oldest protocol
+    std::string group_by = {};           ///< of the table `default`
 };
 
 class TestCluster {

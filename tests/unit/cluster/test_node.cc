@@ -89,6 +89,7 @@ void TestNode::restart() {
     parts.resolver_capabilities[resolver_name()] = resolver_name() == "last_write_wins" ? merges_blind_writes
                                                    : resolver_name() == "crdt"          ? applies_operations
                                                                                         : std::uint64_t{0};
+    if (resolver_name() != "crdt") parts.resolver_capabilities[resolver_name()] |= prefers_later_expiry;
     parts.engine = engine.get();
     if (keeps_checkpoints) parts.engine_disk = &disk;
     parts.engine_name = "memory";

@@ -26,6 +26,7 @@ std::vector<Message> one_of_each() {
     entry.expect = 3;
     entry.hot_key = HotKey{TableId{1}, "hot", true, 830, 400};
     entry.settings = "partitioner.mine.cuts 128";
+    entry.large_groups = {LargeGroup{TableId{1}, "ann/", true, 120'000, 1 << 30}};
     EntryKey key{0x123456789abcdef0, TableId{9}, "a key"};
     Fault fault{static_cast<std::uint8_t>(Code::no_space), "the disk is full"};
     Ballot ballot{17, NodeId{7}};
@@ -184,6 +185,26 @@ TEST(WireCodec, AnOlderProtocolLeavesOutWhatItDoesNotKnow) {
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].disk, DiskRoom::unsaid);
     EXPECT_EQ(std::get<GossipDelta>(heard).entries[0].disk_free_bytes, 0u);
     EXPECT_FALSE(decode(bytes, heard, 2)) << "within a protocol the bytes are exact";
+}
+
+TEST(WireCodec, ListsAndSlicesAreSaidFromProtocol11On) {
+    ScanRequest list;
+    list.list = list.digest = true;
+    list.stop = "ann0";
+    FetchRequest fetch;
+    fetch.only = {16, {3, 70'000}};
+    for (const std::uint8_t protocol : {10, 11}) {
+        auto hear = [protocol, bytes = Bytes()]<class M>(const M& said) mutable {
+            Message back = said;
+            bytes.clear();
+            encode(said, bytes, protocol);
+            EXPECT_TRUE(decode(bytes, back, protocol));
+            return std::get<M>(back);
+        };
+        EXPECT_EQ(hear(list).stop, protocol == 11 ? "ann0" : "");
+        EXPECT_EQ(hear(list).digest, protocol == 11);
+        EXPECT_EQ(hear(fetch).only.slices, protocol == 11 ? fetch.only.slices : std::vector<std::uint32_t>());
+    }
 }
 
 /// Releases up to 0.6.0 begin in protocol 1, whichever they go on in.
