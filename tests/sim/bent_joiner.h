@@ -17,6 +17,8 @@ public:
 
     Result<Bytes> join(TableId table, View a, View b) const noexcept override {
         if (sabotage_ == Sabotage::last_writer_wins) return Bytes(b);
+        if (sabotage_ == Sabotage::expired_beats_touch && is_expired_form(a, b)) return Bytes(a);
+        if (sabotage_ == Sabotage::expired_beats_touch && is_expired_form(b, a)) return Bytes(b);
         return joiner_.join(table, a, b);
     }
     Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override {
@@ -25,6 +27,16 @@ public:
     }
 
 private:
+    /// Whether both have seen the same, and `a` holds as expired what is a value in `b`.
+    static bool is_expired_form(View a, View b) {
+        kit::EntryWalk left(kit::without_records(a)), right(kit::without_records(b));
+        if (!left.ok() || !right.ok() || left.context() != right.context()) return false;
+        for (kit::StoredVersion gone, kept; left.next(gone) && right.next(kept);)
+            if (gone.kind == VersionKind::expired && kept.kind == VersionKind::value && gone.expires < kept.expires)
+                return true;
+        return false;
+    }
+
     node::EntryJoiner joiner_;
     Sabotage sabotage_;
 };

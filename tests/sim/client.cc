@@ -133,7 +133,7 @@ void Client::act() {
     const Swarm& swarm = town_.swarm;
     if (random_.below(1'000'000) < swarm.bad_order) return bad_order();
     std::uint64_t all = swarm.get + swarm.put_blind + swarm.put_context + swarm.put_overwrite + swarm.remove +
-                        swarm.put_if + swarm.multi + swarm.scan + swarm.exists + swarm.merge;
+                        swarm.put_if + swarm.multi + swarm.scan + swarm.exists + swarm.merge + swarm.list + swarm.touch;
     std::uint64_t draw = random_.below(all);
     auto falls_on = [&draw](std::uint64_t weight) {
         if (draw < weight) return true;
@@ -149,6 +149,8 @@ void Client::act() {
     if (falls_on(swarm.multi)) return random_.one_in(2) ? multi_get() : multi_put();
     if (falls_on(swarm.scan)) return scan();
     if (falls_on(swarm.exists)) return read(port::Call::exists);
+    if (falls_on(swarm.list)) return list();
+    if (falls_on(swarm.touch)) return touch();
     merge();
 }
 
@@ -166,6 +168,7 @@ Client::Spot Client::pick_spot() {
         spot.table = table.name;
         spot.prefix = table.name + "/";
         spot.terms = table.terms;
+        spot.is_grouped = table.is_grouped;
     }
     return spot;
 }

@@ -61,6 +61,7 @@ private:
         std::uint64_t life = 0;
         Terms terms;
         bool extra = false;  ///< the table comes and goes
+        bool is_grouped = false;
     };
     struct Seen {
         Bytes context;
@@ -114,11 +115,18 @@ private:
         Instant begun;
         std::map<Bytes, int> met;
         Bytes last;
+        bool wants(View key) const;
     };
     void scan();
     void scan_page(std::shared_ptr<Sweep> sweep);
     void finish_scan(const Sweep& sweep);
     void bad_order();
+
+    // client_groups.cc
+    void list();
+    void touch();
+    /// What a get has shown is what the next write of the key builds on.
+    void note_read(const std::string& place, const OwnedAnswer::One& item);
 
     // client_writes.cc
     void write(port::Call call, bool with_context, bool overwrite);

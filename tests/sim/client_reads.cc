@@ -19,14 +19,7 @@ void Client::read(port::Call call) {
              std::string place = spot.prefix + key;
              if (call == port::Call::exists && answer.found) return;
              town_.show(place, answer.item.values, invoked, owners);
-             if (call == port::Call::exists) return;
-             Seen& seen = seen_[place];
-             seen.context = answer.item.context;
-             seen.sees.clear();
-             seen.written = 0;
-             for (const Bytes& value : answer.item.values) {
-                 if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
-             }
+             if (call != port::Call::exists) note_read(place, answer.item);
          });
 }
 
@@ -70,7 +63,10 @@ void Client::scan_page(std::shared_ptr<Sweep> sweep) {
             if (++sweep->met[item.key] > 1) town_.complain("a scan shows a key twice");
             bool in_order =
                 sweep->last.empty() || (sweep->order.reverse ? item.key < sweep->last : sweep->last < item.key);
-            if (town_.storm != nullptr && town_.storm->ordered && !in_order) town_.complain("a scan goes out of order");
+            const bool is_list = sweep->spot.is_grouped && sweep->order.prefix.find('/') != Bytes::npos;
+            if (town_.storm != nullptr && (town_.storm->ordered || is_list) && !in_order)
+                town_.complain("a scan goes out of order");
+            if (!sweep->wants(item.key)) town_.complain("a list shows a key outside its range: " + item.key);
             sweep->last = item.key;
         }
         if (!answer.has_page) finish_scan(*sweep);
@@ -85,7 +81,8 @@ void Client::scan_page(std::shared_ptr<Sweep> sweep) {
 void Client::finish_scan(const Sweep& sweep) {
     Reach owners = owners_read(sweep.spot, sweep.order.consistency, sweep.order.strict);
     for (const std::string& place : town_.model.places(sweep.spot.prefix)) {
-        if (sweep.met.count(place.substr(sweep.spot.prefix.size())) == 0) town_.show(place, {}, sweep.begun, owners);
+        const Bytes key = place.substr(sweep.spot.prefix.size());
+        if (sweep.wants(key) && sweep.met.count(key) == 0) town_.show(place, {}, sweep.begun, owners);
     }
 }
 

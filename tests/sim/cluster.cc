@@ -71,6 +71,7 @@ void Cluster::draw() {
     if (plan_.scales) draw_scaling();
     if (plan_.days == 0) draw_crowd(SeededRandom(plan_.seed ^ 0x7465616d));
     if (plan_.serial) draw_serial(SeededRandom(plan_.seed ^ 0x7365617473));
+    if (plan_.groups) draw_groups(SeededRandom(plan_.seed ^ 0x67726f7570));
     if (!random_.one_in(2)) swarm_.table_change_every = Duration{0};
     for (const std::string& kind : plan_.without) {
         if (!switch_off(kind, swarm_, storm_)) complain("there is no kind of fault '" + kind + "'");

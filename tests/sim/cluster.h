@@ -118,6 +118,11 @@ private:
     void check_leaving_machines(const port::RingRequest& request, const port::RingReport& plan);
     void let_machine_die();
 
+    // cluster_groups.cc
+    void draw_groups(SeededRandom random);
+    void compare_lists();
+    void compare_list(const std::string& table, const Bytes& prefix, bool reverse);
+
     // cluster_crowd.cc
     void draw_crowd(SeededRandom random);
     void make_crowd();

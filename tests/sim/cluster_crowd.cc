@@ -27,6 +27,7 @@ void Cluster::make_crowd() {
     if (machine == nullptr) return later();
     port::CreateTable order{{{}, {}, next.name}};
     name_terms(order, next.terms);
+    if (next.is_grouped) order.table.group_by = "/";
     tables_[next.name] = TableFate::asked;
     machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
         const SteadyTable& asked = crowd_[town_->tables.size()];

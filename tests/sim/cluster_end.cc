@@ -74,6 +74,7 @@ void Cluster::heal() {
     auto second = read_all(Consistency{Level::all, 0}, false);
     if (!wrong() && !ttls() && first != second) complain("two reads at level all differ");
     if (!wrong()) compare_replicas();
+    if (!wrong() && plan_.groups) compare_lists();
     if (!wrong()) read_all(Consistency{Level::one, 0}, true);
     if (!wrong() && plan_.machines) let_machine_die();
     if (!wrong()) let_one_die();

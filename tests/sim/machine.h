@@ -43,6 +43,7 @@ struct OwnedItem {
     bool overwrite = false;
     bool has_ttl = false;
     Duration ttl{0};
+    Duration touch{0};
 };
 
 struct OwnedOrder {
@@ -62,6 +63,7 @@ struct OwnedOrder {
     std::uint32_t limit = 0;
     bool reverse = false;
     bool keys_only = false;
+    Bytes prefix, from_key, to_key;
 };
 
 struct OwnedAnswer {
@@ -79,6 +81,7 @@ struct OwnedAnswer {
         bool retry_safe = true;        ///< of an error
         bool may_have_landed = false;  ///< the same
         port::Achieved achieved;
+        std::vector<WallTime> expiries;  ///< of the values
     };
     Kind kind = Kind::reply;
     One item;
@@ -261,6 +264,10 @@ private:
     bool pretends_vote(const port::Peer& to, const wire::Message& message);
     bool bend_serial(NodeId from, wire::Message& message);
     void forget_promises();
+    // machine_groups.cc: planted bugs of lists and touches
+    void bend_groups(OwnedOrder& order, Answered& answered);
+    void bend_groups(wire::Message& message) const;
+    bool pretends_touched(const port::Peer& to, const wire::Message& message);
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);

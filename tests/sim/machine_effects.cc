@@ -7,13 +7,16 @@ namespace ashlar::sim {
 namespace {
 
 port::Item view_of(const OwnedItem& item) {
-    return port::Item{item.key, item.value, item.context, item.has_context, item.overwrite, item.has_ttl, item.ttl};
+    port::Item out{item.key, item.value, item.context, item.has_context, item.overwrite, item.has_ttl, item.ttl};
+    out.touch = item.touch;
+    return out;
 }
 
 OwnedAnswer::One own(const port::ReplyItem& item) {
     OwnedAnswer::One out;
     out.key = Bytes(item.key);
     for (const port::ReplyVersion& version : item.values) out.values.emplace_back(version.value);
+    for (const port::ReplyVersion& version : item.values) out.expiries.push_back(version.expires);
     out.context = Bytes(item.context);
     if (item.failure != nullptr) {
         out.error = item.failure->error;
@@ -31,6 +34,7 @@ constexpr Duration admin_max = seconds(10);
 }  // namespace
 
 void Machine::send(OwnedOrder owned, Answered answered) {
+    bend_groups(owned, answered);
     agenda_.in(delay(milliseconds(1)),
                [this, owned = std::move(owned), answered = std::move(answered)] { take(owned, answered); });
 }
@@ -72,6 +76,9 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered) {
     order.limit = owned.limit;
     order.reverse = owned.reverse;
     order.keys_only = owned.keys_only;
+    order.prefix = owned.prefix;
+    order.from_key = owned.from_key;
+    order.to_key = owned.to_key;
     if (!owned.user.empty())
         order.user = &connections_.try_emplace(owned.user, port::User{{owned.user, {}, {}}}).first->second;
     bend(order);

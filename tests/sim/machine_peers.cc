@@ -5,6 +5,7 @@
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
 #include "machine.h"
+#include "ring/key_groups.h"
 #include "ring/machines.h"
 #include "tables/deduplicating_resolver.h"
 
@@ -117,7 +118,7 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
         forget_early(to, message);
         return true;
     }
-    if (pretends_stored(to, message) || pretends_vote(to, message)) return true;
+    if (pretends_stored(to, message) || pretends_vote(to, message) || pretends_touched(to, message)) return true;
     if (!seat_.network->has_room(place_, address)) return false;
     const std::uint8_t spoken = seat_.network->common_protocol(place_, address);
     if (spoken < to.protocol) reports_.complain("a node was told what it cannot read");
@@ -167,6 +168,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
             order && recipe_.sabotage == Sabotage::make_twice)
             order->again = false;
         bend(message);
+        bend_groups(message);
         if (bend_serial(reader->sender().node, message)) continue;
         step(port::Heard{reader->sender(), channel, &message});
     }
@@ -193,11 +195,11 @@ void Machine::pause(Duration length) {
 
 Result<Machine::Held> Machine::held(const std::string& name, View key, WallTime wall) const {
     Held out;
-    Token token = partitioner_->token(key);
     Walk walk;
     const auto& tables = node_->tables();
     auto table = std::find_if(tables.begin(), tables.end(), [&](const port::Table& one) { return one.name == name; });
     if (table == tables.end()) return fail(Code::not_found, "no table " + name);
+    const Token token = ring::token_of(*partitioner_, key, ring::separator_of(table->group_by));
     ring::place_replicas(replicator(agreed().replicator), node_->ring(), token, table->replication, walk);
     auto last = walk.nodes.begin() + walk.owners;
     out.owner = std::find(walk.nodes.begin(), last, self_.node) != last;

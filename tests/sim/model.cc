@@ -106,6 +106,17 @@ void Model::complain(const Shown& shown, WriteNumber number, const char* what) {
                         static_cast<int>(write.sync), ", outcome ", static_cast<int>(write.outcome)));
 }
 
+void Model::end_touch(const std::string& place, WallTime until) {
+    Touches& touches = touches_[place];
+    --touches.open;
+    touches.until = std::max(touches.until, until);
+}
+
+bool Model::may_be_touched(const std::string& place, WallTime beyond) const {
+    const auto touches = touches_.find(place);
+    return touches != touches_.end() && (touches->second.open != 0 || beyond <= touches->second.until);
+}
+
 void Model::check_value(const Shown& shown, WriteNumber number) {
     const WriteRecord& write = writes_[number];
     if (write.place != shown.place) return complain(shown, number, "phantom: a value of another key");
@@ -115,7 +126,8 @@ void Model::check_value(const Shown& shown, WriteNumber number) {
     }
     // Who names the moment is whoever coordinates, and in a cluster that may be long after nobody waits for it.
     bool dated = several_ ? write.outcome == Outcome::acked && !write.retried : write.outcome != Outcome::open;
-    if (write.ttl.us != 0 && dated && write.expires_until < shown.wall_low) {
+    if (write.ttl.us != 0 && dated && write.expires_until < shown.wall_low &&
+        !may_be_touched(shown.place, shown.wall_low)) {
         complain(shown, number, "expired: a value is shown after its time");
     }
 }
@@ -135,8 +147,13 @@ void Model::check_missing(const Shown& shown, WriteNumber number) {
         return;
     }
     if (write.ended >= shown.invoked || !Reach::overlap(write.owners, shown.owners, write.all)) return;
-    if (write.ttl.us != 0 && write.expires_from.us <= shown.wall_high.us) {
-        write.explained = true;
+    const bool is_past_ttl = write.ttl.us != 0 && write.expires_from.us <= shown.wall_high.us;
+    const auto still_holds = [&](const Lengthened& stored) {
+        return stored.ended < shown.invoked && shown.wall_high < stored.until &&
+               Reach::overlap(stored.owners, shown.owners, write.all);
+    };
+    if (is_past_ttl && std::ranges::none_of(write.lengthened, still_holds)) {
+        write.explained = !may_be_touched(shown.place, shown.wall_high);
         return;
     }
     bool explained = false;
@@ -153,7 +170,10 @@ void Model::check_missing(const Shown& shown, WriteNumber number) {
         for (auto newer = covering->second.rbegin(); newer != covering->second.rend() && !write.explained; ++newer)
             if (*newer != number && !surely_over(writes_[*newer], write.invoked)) may_explain(*newer);
     }
-    if (!explained) complain(shown, number, "lost: an acknowledged value is missing");
+    if (explained) return;
+    complain(
+        shown, number,
+        is_past_ttl ? "early: a value is gone before its touch allows it" : "lost: an acknowledged value is missing");
 }
 
 void Model::check(const Shown& shown) {
@@ -222,6 +242,7 @@ void Model::disk_lost() {
     for (WriteRecord& write : writes_) {
         write.try_may_be_lost = true;
         if (write.owners.owners <= 1) write.may_be_lost = true;
+        std::erase_if(write.lengthened, [](const Lengthened& stored) { return stored.owners.owners <= 1; });
     }
 }
 

@@ -6,6 +6,7 @@
 //                sent twice with its request id
 //   lost         a durably acknowledged value is missing, and no write that may have replaced it exists
 //   expired      a value is shown after its time, by every clock the node had
+//   early        a value is missing before the time that a touch has stored for it
 //   twice        one write with a request id shows up as two siblings
 // It judges what must hold, never what merely happens: where the outcome of a write is unknown both are allowed.
 // In a cluster a read must show a write only where the owners that acknowledged and those that were asked overlap, and
@@ -32,6 +33,13 @@ enum class Outcome : std::uint8_t {
 };
 
 using WriteNumber = std::uint64_t;
+
+/// A touch has stored this expiry of a value.
+struct Lengthened {
+    WallTime until;
+    Instant ended;
+    Reach owners;  ///< that surely have it
+};
 
 struct WriteRecord {
     // As asked.
@@ -60,6 +68,7 @@ struct WriteRecord {
     WallTime expires_from{0};                ///< with a TTL: not before, surely after
     WallTime expires_until{0};
     std::vector<WriteNumber> seen_by;
+    std::vector<Lengthened> lengthened;
 };
 
 /// One key as a client was shown it.
@@ -104,6 +113,10 @@ public:
     void retried(WriteNumber number) { writes_[number].retried = true; }
     void tried(WriteNumber number) { ++tries_[writes_[number].place]; }
     void unrecorded(WriteNumber number) { writes_[number].recorded = false; }
+    /// A touch is under way; when it has ended, no expiry that it has written is later than `until`.
+    void begin_touch(const std::string& place) { ++touches_[place].open; }
+    void end_touch(const std::string& place, WallTime until);
+    void promise(WriteNumber number, Lengthened stored) { writes_[number].lengthened.push_back(std::move(stored)); }
     /// The faults have ended, and every owner holds all that there is.
     void converged() { converged_ = true; }
     std::uint64_t checks() const { return checks_; }
@@ -113,6 +126,12 @@ public:
     WriteNumber next_number() const { return writes_.size(); }
 
 private:
+    struct Touches {
+        std::uint32_t open = 0;
+        WallTime until{0};
+    };
+    /// Whether a touch may have let a value of this place live beyond that time.
+    bool may_be_touched(const std::string& place, WallTime beyond) const;
     void check_value(const Shown& shown, WriteNumber number);
     void check_missing(const Shown& shown, WriteNumber number);
     bool surely_over(const WriteRecord& write, Instant before) const;
@@ -127,6 +146,7 @@ private:
     std::map<std::string, std::vector<WriteNumber>> expected_;  ///< by place: values that must be there
     std::map<std::string, std::vector<WriteNumber>> covering_;  ///< by place: writes that see all, or (merging) any
     std::map<std::string, std::uint64_t> tries_;                ///< by place: how often a write was sent
+    std::map<std::string, Touches> touches_;                    ///< by place
     bool converged_ = false;
     Instant in_doubt_until_{-1};
     std::uint64_t checks_ = 0;

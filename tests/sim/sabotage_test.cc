@@ -191,6 +191,33 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInMachines,
                                          Planted{Sabotage::leave_one_of_machine, "leave_one_of_machine", 8}),
                          [](const auto& param) { return std::string(param.param.name); });
 
+class PlantedInGroups : public testing::TestWithParam<Planted> {};
+
+Verdict run_with_groups(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan;
+    plan.seed = seed;
+    plan.recipe.engine = "lsm";
+    plan.recipe.sabotage = sabotage;
+    plan.cluster = plan.groups = true;
+    plan.nodes = 3;
+    plan.length = seconds(12);
+    return run(plan);
+}
+
+TEST_P(PlantedInGroups, IsCaughtByASeedThatIsCleanWithoutIt) {
+    const auto seed = noticing_seed(GetParam(), run_with_groups);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    const Verdict honest = run_with_groups(*seed, Sabotage::none);
+    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
+                         testing::Values(Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 9},
+                                         Planted{Sabotage::touch_makes_version, "touch_makes_version", 6},
+                                         Planted{Sabotage::list_misses_first, "list_misses_first", 2},
+                                         Planted{Sabotage::list_includes_end, "list_includes_end", 2}),
+                         [](const auto& param) { return std::string(param.param.name); });
+
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
     EXPECT_EQ(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3002, Sabotage::none).trace_hash);
     EXPECT_NE(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3003, Sabotage::none).trace_hash);

@@ -117,6 +117,9 @@ Bytes Swarm::key(std::uint64_t number) const {
             return kit::text(View("qhxbtmdzfk").substr(number % 10, 1), "-key-", number);
         case KeyShape::alike:
             return kit::text("the long beginning of key-", number);
+        case KeyShape::grouped:
+            return number % 7 == 6 && number / 7 < groups ? kit::text("g", number / 7)
+                                                          : kit::text("g", number % groups, "/key-", number);
         default:
             return kit::text("key-", number);
     }
@@ -126,13 +129,15 @@ std::string Swarm::describe() const {
     return kit::text(clients, " clients on ", keys, " keys, think ", think.us, " us, values ", value_bytes,
                      " bytes; get ", get, " blind ", put_blind, " context ", put_context, " overwrite ", put_overwrite,
                      " remove ", remove, " put_if ", put_if, " multi ", multi, " scan ", scan, " exists ", exists,
-                     "; ids ", with_request_id, hasty ? " hasty" : "", " ttl ", with_ttl, "; sync ", sync_always, "/", sync_interval, "/",
-                     sync_never, " interval ", limits.sync_interval.us, " us; lanes ", lane_delay_max.us, " us, turns ",
-                     turn_delay_max.us, " us, foggy ", foggy, ", siblings ", limits.siblings_refuse, ", waiting ",
-                     limits.requests_in_flight, "; crash ", crash_every.us, " us, stop ", clean_stop_every.us,
-                     " us, clock ", clock_jump_every.us, " us, full ", full_disk_every.us, " us, sync failure ",
-                     sync_failure, ", write failure ", write_failure, ", read failure ", read_failure, ", inside ",
-                     crash_inside_work, merge == 0 ? std::string() : kit::text("; merge ", merge, " on ", merged_keys));
+                     "; ids ", with_request_id, hasty ? " hasty" : "", " ttl ", with_ttl, "; sync ", sync_always, "/",
+                     sync_interval, "/", sync_never, " interval ", limits.sync_interval.us, " us; lanes ",
+                     lane_delay_max.us, " us, turns ", turn_delay_max.us, " us, foggy ", foggy, ", siblings ",
+                     limits.siblings_refuse, ", waiting ", limits.requests_in_flight, "; crash ", crash_every.us,
+                     " us, stop ", clean_stop_every.us, " us, clock ", clock_jump_every.us, " us, full ",
+                     full_disk_every.us, " us, sync failure ", sync_failure, ", write failure ", write_failure,
+                     ", read failure ", read_failure, ", inside ", crash_inside_work,
+                     merge == 0 ? std::string() : kit::text("; merge ", merge, " on ", merged_keys),
+                     list == 0 ? std::string() : kit::text("; list ", list, " of ", groups, " groups, touch ", touch));
 }
 
 }  // namespace ashlar::sim

@@ -49,6 +49,15 @@ enum class Sabotage : std::uint8_t {
     forget_request_records,   ///< entries do not remember who wrote what they replaced, so a late duplicate comes back
     keep_old_rights,          ///< a connection that was let in once is not judged again
     inherit_rights,           ///< a new table has the grants of the dropped one of its name
+    // Of groups and touches.
+    expired_beats_touch = 37,  ///< of two forms of one version a join keeps that which has expired
+    touch_told_unstored,       ///< a touch does not reach other replicas, and counts as stored there
+    touch_makes_version,       ///< a touch is a put of what was read, as session stores do by themselves
+    list_misses_first,         ///< a list begins behind the first key of its range
+    list_includes_end,         ///< a list shows the key that its range is to stay below
+    list_trusts_digest,        ///< a replica's hash of a list counts without being compared
+    skip_slices,               ///< of the slices of a group that differ, only some are fetched
+    // Of overwrites and machines.
     overwrite_unread = 45,    ///< an overwrite replaces what its coordinator holds, whatever other replicas have
     forget_machines = 48,     ///< what nodes say of their machines is not heard
     leave_one_of_machine,     ///< of a machine that is to leave only one node does
@@ -73,6 +82,7 @@ enum class KeyShape : std::uint8_t {
     plain,      ///< key-7
     scattered,  ///< h-key-7: owners differ
     alike,      ///< one long beginning, so that all have one token
+    grouped,    ///< g1/key-7, and g1 itself
 };
 
 /// Per million, unless it is named otherwise. 0: never.
@@ -88,6 +98,8 @@ struct Swarm {
                   exists = 0;  ///< weights
     std::uint64_t merge = 0;       ///< weight of operations on values that merge
     std::uint32_t merged_keys = 0;
+    std::uint64_t list = 0, touch = 0;  ///< weights
+    std::uint32_t groups = 1;           ///< of KeyShape::grouped
     std::uint64_t with_request_id = 0;
     /// As the libraries do: each write has a request id, and goes to the next node if one does not answer soon.
     bool hasty = false;

@@ -26,6 +26,7 @@ struct TableWatch {
 struct SteadyTable {
     std::string name;
     Terms terms;
+    bool is_grouped = false;
 };
 
 }  // namespace ashlar::sim

@@ -57,6 +57,9 @@ public:
         return found;
     }
     std::shared_ptr<const Snapshot> snapshot() noexcept override { return engine_.snapshot(); }
+    std::unique_ptr<Cursor> scan_now(const ScanRange& range) noexcept override {
+        return random_.below(1'000'000) >= foggy_ ? engine_.scan_now(range) : nullptr;
+    }
     std::unique_ptr<Work> maintain(std::uint64_t budget_bytes, WallTime now) noexcept override {
         forget(now);
         return engine_.maintain(budget_bytes, now);

@@ -21,6 +21,7 @@ struct Plan {
     bool rights = false;                ///< users come, whose rights change
     bool serial = false;                ///< its clients use a serial table
     bool machines = false;              ///< two nodes share each machine, and fail together
+    bool groups = false;                ///< keys are in groups, which are listed, and values are touched
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`
     std::vector<std::string> without;   ///< kinds of faults that are switched off
     std::string plugin;                 ///< the file of somebody else's plugin; empty: none

@@ -1,0 +1,64 @@
+// Client: lists of a group or of a range in it, and gets that lengthen the life of what they find.
+#include "client.h"
+
+namespace ashlar::sim {
+
+bool Client::Sweep::wants(View key) const {
+    return key.starts_with(order.prefix) && View(order.from_key) <= key &&
+           (order.to_key.empty() || key < View(order.to_key));
+}
+
+void Client::note_read(const std::string& place, const OwnedAnswer::One& item) {
+    Seen& seen = seen_[place];
+    seen.context = item.context;
+    seen.sees.clear();
+    seen.written = 0;
+    for (const Bytes& value : item.values)
+        if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
+}
+
+/// Any beginning of a key is a prefix, and any key a bound, also one of another group.
+void Client::list() {
+    auto sweep = std::make_shared<Sweep>();
+    OwnedOrder& order = sweep->order;
+    order.call = port::Call::scan;
+    order.reverse = random_.one_in(2);
+    const Bytes key = pick_key();
+    order.prefix = key.substr(0, random_.one_in(3) ? random_.below(key.size() + 1) : key.find('/') + 1);
+    if (random_.one_in(3)) order.from_key = random_.one_in(2) ? key : pick_key();
+    if (random_.one_in(3)) order.to_key = random_.one_in(2) ? key : pick_key();
+    sweep->spot = pick_spot();
+    sweep->begun = town_.agenda.now();
+    pick_level(sweep->spot, order);
+    scan_page(sweep);
+}
+
+void Client::touch() {
+    const Spot spot = pick_spot();
+    OwnedOrder order;
+    order.item.key = pick_key();
+    order.item.touch = milliseconds(static_cast<std::int64_t>(500 + random_.below(15'000)));
+    order.sync = Sync::always;
+    pick_level(spot, order);
+    const std::string place = spot.prefix + order.item.key;
+    const Reach read = owners_read(spot, order.consistency, order.strict);
+    const Reach written = owners_written(spot, Consistency{}, order.strict);
+    // Beside an older member no life is lengthened: the model holds the nodes to that.
+    const bool may_lengthen = town_.storm->older == 0;
+    if (may_lengthen) town_.model.begin_touch(place);
+    const Duration most{order.item.touch.us + order.item.touch.us / 4};
+    send(spot, std::move(order), [=, this, invoked = town_.agenda.now()](const OwnedAnswer& answer) {
+        rest();
+        const Instant now = town_.agenda.now();
+        if (may_lengthen) town_.model.end_touch(place, town_.dated_high(invoked, now) + most);
+        if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
+        town_.show(place, answer.item.values, invoked, read);
+        note_read(place, answer.item);
+        // Only a write is synced.
+        if (answer.item.achieved.synced == 0) return;
+        for (std::size_t i = 0; i < answer.item.values.size(); ++i)
+            town_.model.promise(town_.model.number_of(answer.item.values[i]), {answer.item.expiries[i], now, written});
+    });
+}
+
+}  // namespace ashlar::sim
