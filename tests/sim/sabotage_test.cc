@@ -215,7 +215,8 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
                          testing::Values(Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 9},
                                          Planted{Sabotage::touch_makes_version, "touch_makes_version", 6},
                                          Planted{Sabotage::list_misses_first, "list_misses_first", 2},
-                                         Planted{Sabotage::list_includes_end, "list_includes_end", 2}),
+                                         Planted{Sabotage::list_includes_end, "list_includes_end", 2},
+                                         Planted{Sabotage::list_trusts_digest, "list_trusts_digest", 23}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
