@@ -7,6 +7,7 @@
 
 #include <optional>
 
+#include "ashlar/replicator.h"
 #include "ledger/changes.h"
 #include "member/members.h"
 #include "port/limits.h"
