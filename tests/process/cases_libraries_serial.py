@@ -122,6 +122,7 @@ class Serial(WithSerialTable):
         def check(_name, program):
             self.assertIn("--resolver serial", program.ask("create", table="plain", key="a", value="tea", fails="rejected")["detail"])
             self.assertIn("quorum", program.ask("put", key="a", value="tea", consistency="one", fails="rejected")["detail"])
+            self.assertIn("serial", program.ask("get", key="a", touch_s=60, fails="rejected")["detail"])
             program.ask("put", key="a", value="tea", consistency="quorum")
         self.each(check)
 

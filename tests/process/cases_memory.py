@@ -48,7 +48,7 @@ CASES = {
     "serial": [{**one, "table": "seats"} for one in (
         GET, do("create", value="ann", ttl_s=100), do("create", value="bob"), GET, do("update", add="+"), do("save", value="x"), do("save_if_unchanged"),
         do("remove", entry=True), GET, do("save", value="eve"), do("remove", entry=True), do("remove"), GET, do("put", value="tea"), do("save", value="x"),
-        do("put_many", items=[["a", "milk"]]), GET, do("remove"), do("update", add="new"), GET,
+        do("put_many", items=[["a", "milk"]]), GET, do("get", touch_s=60), do("remove"), do("update", add="new"), GET,
         do("lock", "b", ttl_s=100), do("lock", "b", ttl_s=100, wait_ms=0), do("release"), do("lock", "b", ttl_s=100), do("remove", "b"), do("release"))],
     "not serial": [do("create", value="ann"), do("lock", ttl_s=100), GET],
     "no such table": [do("get", table="none"), do("put", value="x", table="none"), do("get_many", keys=["a"], table="none"),
