@@ -262,6 +262,7 @@ private:
     // machine_serial.cc: planted bugs of serial tables
     Bytes stored_under(const EntryKey& key) const;
     bool pretends_vote(const port::Peer& to, const wire::Message& message);
+    void pretend_yes(NodeId node, wire::Ref ref);
     bool bend_serial(NodeId from, wire::Message& message);
     void forget_promises();
     // machine_groups.cc: planted bugs of lists and touches
@@ -355,7 +356,8 @@ private:
     kit::TableSettings dropped_;
     struct SerialReading {
         Bytes own;
-        bool is_shared = false;
+        std::set<NodeId> unheard;
+        std::size_t alike = 0;
     };
     std::map<std::uint64_t, SerialReading> serial_reads_;  ///< by ref
 

@@ -23,17 +23,21 @@ bool Machine::pretends_vote(const port::Peer& to, const wire::Message& message) 
     const bool reads_entry = read != nullptr && read->wants != wire::SerialRead::Wants::promise;
     const Sabotage bug = recipe_.sabotage;
     if (reads_entry && (bug == Sabotage::show_minority || bug == Sabotage::show_majority))
-        serial_reads_.try_emplace(read->ref.value, SerialReading{stored_under(read->key)});
+        serial_reads_.try_emplace(read->ref.value, SerialReading{stored_under(read->key), {}})
+            .first->second.unheard.insert(to.node);
     const bool pretends = (bug == Sabotage::answer_alone && read != nullptr && !reads_entry) ||
                           (bug == Sabotage::read_nothing_first && reads_entry) ||
                           (bug == Sabotage::write_one_side && write != nullptr && is_next_owner(to.node, write->key)) ||
                           (bug == Sabotage::show_one_side && reads_entry && is_next_owner(to.node, read->key));
-    if (!pretends) return false;
-    later(Duration{0}, [this, node = to.node, ref = read != nullptr ? read->ref : write->ref] {
+    if (pretends) pretend_yes(to.node, read != nullptr ? read->ref : write->ref);
+    return pretends;
+}
+
+void Machine::pretend_yes(NodeId node, wire::Ref ref) {
+    later(Duration{0}, [this, node, ref] {
         wire::Message yes = wire::SerialVote{ref, {}, 0, true, {}, true, true};
         step(port::Heard{wire::Sender{node, 0}, port::Channel::link, &yes});
     });
-    return true;
 }
 
 /// Whether the node is not to hear the message.
@@ -57,10 +61,16 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
     if (bug == Sabotage::count_gap) vote->complete = true;
     const auto reading = serial_reads_.find(vote->ref.value);
     if (reading == serial_reads_.end()) return false;
-    reading->second.is_shared = reading->second.is_shared || vote->same;
-    const auto own = kit::open_serial(reading->second.own), theirs = kit::open_serial(vote->entry);
+    SerialReading& so_far = reading->second;
+    const auto own = kit::open_serial(so_far.own), theirs = kit::open_serial(vote->entry);
     const bool is_behind = own && (!theirs || kit::is_earlier(*theirs, *own));
-    if (bug == Sabotage::show_minority ? is_behind : reading->second.is_shared) vote->same = vote->synced = true;
+    so_far.unheard.erase(from);
+    if (!vote->complete || !(vote->same || (bug == Sabotage::show_minority && is_behind))) return false;
+    vote->same = vote->synced = true;
+    // With the leader they are a majority: the others are taken to hold the same.
+    if (++so_far.alike < so_far.unheard.size()) return false;
+    for (const NodeId node : so_far.unheard) pretend_yes(node, vote->ref);
+    serial_reads_.erase(reading);
     return false;
 }
 

@@ -219,6 +219,38 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
                                          Planted{Sabotage::list_trusts_digest, "list_trusts_digest", 23}),
                          [](const auto& param) { return std::string(param.param.name); });
 
+class PlantedInSerial : public testing::TestWithParam<Planted> {};
+
+Verdict run_with_serial(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan;
+    plan.seed = seed;
+    plan.recipe.engine = "lsm";
+    plan.recipe.sabotage = sabotage;
+    plan.cluster = plan.serial = true;
+    return run(plan);
+}
+
+TEST_P(PlantedInSerial, IsCaughtByASeedThatIsCleanWithoutIt) {
+    const auto seed = noticing_seed(GetParam(), run_with_serial);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    const Verdict honest = run_with_serial(*seed, Sabotage::none);
+    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
+                         testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 2},
+                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 6},
+                                         Planted{Sabotage::forget_promises, "forget_promises", 34},
+                                         Planted{Sabotage::read_without_promise, "read_without_promise", 12},
+                                         Planted{Sabotage::answer_alone, "answer_alone", 2},
+                                         Planted{Sabotage::read_nothing_first, "read_nothing_first", 1},
+                                         Planted{Sabotage::show_minority, "show_minority", 2},
+                                         Planted{Sabotage::count_gap, "count_gap", 107},
+                                         Planted{Sabotage::forget_ids, "forget_ids", 1},
+                                         Planted{Sabotage::forget_refusal, "forget_refusal", 11},
+                                         Planted{Sabotage::skip_expiry, "skip_expiry", 57}),
+                         [](const auto& param) { return std::string(param.param.name); });
+
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
     EXPECT_EQ(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3002, Sabotage::none).trace_hash);
     EXPECT_NE(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3003, Sabotage::none).trace_hash);
