@@ -145,6 +145,7 @@ class Calls(WithSeats):
         refusals += [("sync", self.refusal(self.seats.put, b"firm", b"weak", options=RequestOptions(sync=mode)))
                      for mode in (constants.SYNC_INTERVAL, constants.SYNC_NEVER)]
         refusals.append(("operation|merge", self.refusal(self.seats.put, b"firm", increment(1), operation=True)))
+        refusals.append(("touch", self.refusal(self.seats.get, b"firm", touch_s=7200)))
         for words, failure in refusals:
             self.assertIn(failure.error_code, NEVER_SUCCEEDS, failure.detail)
             self.assertRegex(failure.detail, words)
@@ -165,6 +166,8 @@ class Calls(WithSeats):
             self.assertIn("serial", failure.detail)
         found = plain.get(b"sure")
         self.assertEqual((found.values, bool(found.serial)), ([], False))
+        with self.cluster.store(1) as store:
+            self.assertEqual([(table.name, table.serial) for table in store.ring(RingRequest()).tables], [("seats", True)])
 
     def test_key_explain_names_the_leader(self):
         self.seats.put(b"explained", b"value")

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Prints the project's targets beside what is measured: ratios to Redis, etcd, RocksDB, LevelDB, `cp` and an earlier build.
 
-    tests/bench/targets/run.py [--build DIR] [--earlier DIR] [--quick] [--json]
+    tests/bench/targets/targets.py [--build DIR] [--earlier DIR] [--quick] [--json]
 
 Each ratio is formed by one of the other benchmarks, between two parties that it runs in turns. A rival that is not there has
 "not measured". Ends with 1 if a benchmark fails, not if a target is missed. tools/bench builds what this needs.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What threads.io takes off the event loop: its processor time for a request, and that of the threads, with and without TLS.
 
-    tests/bench/io_threads.py [--build DIRECTORY] [--seconds N] [--rounds N] [--connections N]
+    tests/bench/io_threads/io_threads.py [--build DIRECTORY] [--seconds N] [--rounds N] [--connections N]
 
 Two nodes run side by side, one with a thread for sockets, and `ashlar bench` loads them in turn. Prints medians of the rounds.
 """
@@ -15,7 +15,7 @@ import subprocess
 import tempfile
 from typing import Iterator, NamedTuple
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
 class Node(NamedTuple):
