@@ -108,7 +108,7 @@ limits:
   siblings_refuse: 100
   # Number of keys from which the status names a group of keys. (integer; 2 to 1000000000)
   group_keys_warn: 100000
-  # Size from which the status names a group of keys. (bytes; 1 KiB to 1 TiB)
+  # Size from which the status names a group of keys. (bytes; 1 KiB to 1024 GiB)
   group_bytes_warn: 100 MiB
   # Largest number of items in a multi_get or multi_put. (integer; 1 to 1024)
   batch_items: 1024

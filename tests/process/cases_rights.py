@@ -80,6 +80,7 @@ class EachCall(WithUsers):
         daemon = self.one_node(*users)
         for user in users[1:] + ["admin"]:
             self.does("admin", "cluster grant %s %s" % (user, user))
+        self.does("admin", "table create seats --resolver serial")
         self.does("admin", "cluster alter --named-only --tables-named-only")
         key = {"table": "default", "key": b"k"}
         of_clients = {
@@ -87,7 +88,8 @@ class EachCall(WithUsers):
             "exists": (ExistsRequest(**key), ["read"]), "multi_get": (MultiGetRequest(table="default", keys=[b"k"]), ["read"]),
             "scan": (ScanRequest(table="default"), ["read"]), "put": (PutRequest(value=b"v", **key), ["write"]),
             "remove": (RemoveRequest(**key), ["write"]), "multi_put": (MultiPutRequest(table="default", items=[]), ["write"]),
-            "put_if": (PutIfRequest(value=b"v", expected=b"", **key), [])}
+            "put_if": (PutIfRequest(value=b"v", expected=b"", **key), []),
+            "settle": (SettleRequest(table="seats", key=b"k", request_id=b"r" * 16), ["write"])}
         status = ["status", "operate", "backup"]
         of_operators = {
             "describe_tables": (admin.DescribeTablesRequest(name="default"), users[1:]), "status": (admin.StatusRequest(), status),

@@ -36,9 +36,9 @@ Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
     if (touch.us < 0 || touch > ttl_max)
         return fail(Code::invalid_request, "the time of a touch must lie between 0 (none) and 1,000 years");
     if (table.resolver.is_serial)
-        return fail(Code::invalid_request, kit::text("table '", table.table->name,
-                                                     "' is serial, where a read changes nothing: to lengthen a life, "
-                                                     "write the value again by put_if"));
+        return fail(Code::unsupported, kit::text("table '", table.table->name,
+                                                 "' is serial and takes no touch: to lengthen a life, write the value "
+                                                 "again by put_if"));
     if (table.resolver.takes_touches()) return {};
     const std::string which = kit::text("table '", table.table->name, "' (resolver ", table.table->resolver, ") ");
     if (table.resolver.has_operations())
