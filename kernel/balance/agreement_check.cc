@@ -4,6 +4,7 @@
 
 #include "kit/text.h"
 #include "ring/replicators.h"
+#include "tables/spoken_protocol.h"
 
 namespace ashlar::balance {
 namespace {
@@ -54,10 +55,7 @@ Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
 }
 
 std::uint8_t AgreementCheck::protocol_of(NodeId node) const {
-    if (const wire::RosterEntry* entry = members_.entry(node)) return entry->protocol_max;
-    const auto& noted = changes_.state().addresses;
-    const auto found = std::ranges::find(noted, node, &ledger::Address::node);
-    return found == noted.end() ? std::uint8_t{0} : found->protocol;
+    return tables::spoken_protocol(node, members_, changes_.state().addresses);
 }
 
 std::vector<NodeId> AgreementCheck::below(std::uint8_t protocol, const RingEdit& edit) const {

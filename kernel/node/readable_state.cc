@@ -4,6 +4,7 @@
 
 #include "kit/format.h"
 #include "kit/text.h"
+#include "tables/spoken_protocol.h"
 
 namespace ashlar::node {
 namespace {
@@ -23,10 +24,10 @@ Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& 
         // Members that read the present state read this one.
         if (!is_new && before.member(member.node) != nullptr) continue;
         if (std::ranges::binary_search(next.move.dead, member.node)) continue;
+        if (tables::spoken_protocol(member.node, members, noted) >= needed) continue;
         const wire::RosterEntry* entry = members.entry(member.node);
         const auto note = std::ranges::find(noted, member.node, &ledger::Address::node);
         const bool is_noted = note != noted.end();
-        if ((entry != nullptr ? entry->protocol_max : is_noted ? note->protocol : 0) >= needed) continue;
         older += older.empty() ? "" : ", ";
         older += entry != nullptr                  ? entry->name
                  : is_noted && !note->name.empty() ? note->name

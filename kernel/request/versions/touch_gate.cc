@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "tables/spoken_protocol.h"
+
 namespace ashlar::request {
 namespace {
 
@@ -13,9 +15,7 @@ constexpr std::uint8_t protocol_of_touches = 11;
 bool TouchGate::knows_touches(NodeId node) const {
     const ledger::State& state = changes_.state();
     if (std::ranges::binary_search(state.agreed.move.dead, node)) return true;
-    if (const wire::RosterEntry* entry = members_.entry(node)) return entry->protocol_max >= protocol_of_touches;
-    const auto noted = std::ranges::find(state.addresses, node, &ledger::Address::node);
-    return noted != state.addresses.end() && noted->protocol >= protocol_of_touches;
+    return tables::spoken_protocol(node, members_, state.addresses) >= protocol_of_touches;
 }
 
 bool TouchGate::is_open() {
