@@ -7,6 +7,7 @@
 
 #include <unistd.h>
 
+#include "host/console/asked_fields.h"
 #include "host/console/change_json.h"
 #include "host/console/console_file.h"
 #include "host/console/key_json.h"
@@ -231,14 +232,8 @@ void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& 
 
 /// Asks for the value and for who holds it at the same time, and answers when both are there.
 void Console::look_up_key(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
-    const auto text = [&](const char* name) {
-        const json::value* found = asked.if_contains(name);
-        return found != nullptr && found->is_string() ? std::string(found->get_string()) : std::string();
-    };
-    const json::value* hex = asked.if_contains("hex");
-    const bool is_hex = hex != nullptr && hex->is_bool() && hex->get_bool();
-    const std::string shown = text("key"), table = text("table");
-    const auto key = is_hex ? from_hex(shown) : shown;
+    const std::string shown = asked_text(asked, "key"), table = asked_text(asked, "table");
+    const auto key = asked_flag(asked, "hex") ? from_hex(shown) : shown;
     if (!key) return answer(error_response(400, "a key in hex has two digits for each byte"));
 
     struct Found {

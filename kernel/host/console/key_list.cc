@@ -3,6 +3,9 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "host/console/asked_fields.h"
+#include "kit/text.h"
+
 namespace ashlar::host {
 namespace {
 
@@ -11,23 +14,6 @@ namespace json = boost::json;
 constexpr std::uint32_t keys_listed = 50;
 constexpr std::size_t value_listed_bytes = 120;
 
-std::string bytes_in_hex(View bytes) {
-    constexpr View digits = "0123456789abcdef";
-    std::string out;
-    for (const unsigned char byte : bytes) out += {digits[byte >> 4], digits[byte & 15]};
-    return out;
-}
-
-std::string asked_text(const json::object& asked, const char* name) {
-    const json::value* found = asked.if_contains(name);
-    return found != nullptr && found->is_string() ? std::string(found->get_string()) : std::string();
-}
-
-bool asked_flag(const json::object& asked, const char* name) {
-    const json::value* found = asked.if_contains(name);
-    return found != nullptr && found->is_bool() && found->get_bool();
-}
-
 Error no_hex() {
     return fail(Code::invalid_request, "what is in hex has two digits for each byte");
 }
@@ -35,30 +21,14 @@ Error no_hex() {
 json::object listed_json(const port::ReplyItem& entry) {
     const View value = entry.values.empty() ? View() : entry.values.front().value;
     return {{"key", entry.key},
-            {"hex", bytes_in_hex(entry.key)},
-            {"context", bytes_in_hex(entry.context)},
+            {"hex", kit::hex(entry.key)},
+            {"context", kit::hex(entry.context)},
             {"values", entry.values.size()},
             {"value", value.substr(0, value_listed_bytes)},
             {"value_bytes", value.size()}};
 }
 
 }  // namespace
-
-std::optional<std::string> from_hex(View text) {
-    std::string out;
-    if (text.size() % 2 != 0) return std::nullopt;
-    const auto digit = [](char c) {
-        return c >= '0' && c <= '9'   ? c - '0'
-               : c >= 'a' && c <= 'f' ? c - 'a' + 10
-               : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                      : -1;
-    };
-    for (std::size_t i = 0; i < text.size(); i += 2) {
-        if (digit(text[i]) < 0 || digit(text[i + 1]) < 0) return std::nullopt;
-        out.push_back(static_cast<char>(digit(text[i]) * 16 + digit(text[i + 1])));
-    }
-    return out;
-}
 
 void list_keys(NodeCalls& calls, const port::User& user, const json::object& asked, Instant until, Listed then) {
     const auto bytes = [&asked](const char* name) {
@@ -89,7 +59,7 @@ void list_keys(NodeCalls& calls, const port::User& user, const json::object& ask
         for (const port::ReplyItem& entry : counts ? reply.items.first(0) : reply.items)
             entries.push_back(listed_json(entry));
         json::object out{{"count", reply.items.size()}, {"entries", std::move(entries)}};
-        if (reply.has_page) out["page"] = bytes_in_hex(reply.page);
+        if (reply.has_page) out["page"] = kit::hex(reply.page);
         then(std::move(out));
     });
 }

@@ -3,16 +3,11 @@
 
 #include <boost/json/object.hpp>
 #include <functional>
-#include <optional>
-#include <string>
 
 #include "host/console/node_calls.h"
 #include "port/user.h"
 
 namespace ashlar::host {
-
-/// Two digits for each byte, or nothing.
-std::optional<std::string> from_hex(View text);
 
 /// Gets what the page is told, or why not.
 using Listed = std::function<void(const Result<boost::json::object>&)>;
