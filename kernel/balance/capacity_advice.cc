@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "balance/copy_bytes.h"
 #include "kit/given_name.h"
 #include "kit/machine_word.h"
 #include "kit/text.h"
@@ -17,8 +18,6 @@ using port::CapacityRules;
 using State = CapacityAdvice::State;
 
 constexpr Duration average_most = seconds(60);
-/// What a node receives while it joins.
-constexpr std::uint64_t bytes_a_second = 30'000'000;
 /// Fewer nodes must do by so much lower targets, so that the next rise does not bring them back.
 constexpr std::uint32_t spare_milli = 800;
 /// The last new node was in vain only if a request takes at least so much of the work that it took before.

@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "balance/copy_bytes.h"
 #include "balance/cut_ring.h"
 #include "balance/imagined_nodes.h"
 #include "balance/load_plan.h"
@@ -18,8 +19,6 @@ namespace ashlar::balance {
 namespace {
 
 constexpr std::size_t plans_remembered = 32;
-/// What one node takes in a second while clients are served; only for the estimate of the time.
-constexpr std::uint64_t planned_bytes_a_second = 30'000'000;
 
 /// Of nodes that do not exist: it shows what they would change, and cannot be begun.
 bool is_imagined(const port::RingRequest& asked) {
@@ -189,7 +188,7 @@ void RingChanges::estimate_bytes(port::RingReport& report, const CopyBytes& copi
         node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
     }
     report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
-    report.seconds = most / planned_bytes_a_second + 10;
+    report.seconds = most / bytes_a_second + 10;
 }
 
 Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,

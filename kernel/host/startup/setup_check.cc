@@ -7,6 +7,7 @@
 #include "host/net/own_address.h"
 #include "host/plugins/plugin_module.h"
 #include "host/startup/cores.h"
+#include "kit/serial_entry.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -149,7 +150,7 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
     judge.need(is_loaded, "conflict_resolver.load",
                kit::text("does not name '", resolver.text("use"), "', the value of conflict_resolver.use"));
     const auto engine = setup.registry.find(PluginKind::storage_engine, config.section("storage_engine").text("use"));
-    judge.need(resolver.text("use") != "serial" || !engine || ((*engine)->capabilities & persistent) != 0,
+    judge.need(resolver.text("use") != kit::serial_name || !engine || ((*engine)->capabilities & persistent) != 0,
                "conflict_resolver.use",
                "is serial, which needs a storage engine that keeps what is synced, such as lsm");
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);

@@ -4,6 +4,7 @@
 #include "host/thrift/error_code.h"
 #include "host/thrift/struct_codec.h"
 #include "kit/hash.h"
+#include "kit/serial_entry.h"
 #include "kit/text.h"
 #include "ring/key_groups.h"
 
@@ -224,7 +225,7 @@ void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::str
     answer.__isset.tables = true;
     for (const port::Table& table : tables) {
         const ring::Separator separator = ring::separator_of(table.group_by);
-        const bool is_serial = table.resolver == "serial";
+        const bool is_serial = table.resolver == kit::serial_name;
         if (!separator && !is_serial) continue;
         thrift::RingTable& described = answer.tables.emplace_back();
         described.name = table.name;

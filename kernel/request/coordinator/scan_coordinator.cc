@@ -127,7 +127,7 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, base::SlotId page, S
 
 void ScanCoordinator::end_segment(const port::Turn& turn, base::SlotId id, Result<ScannedRange> result) {
     const SegmentState& state = segment_of(*ops_.find(id));
-    ScanPlan::Segment& segment = plan_of(*ops_.find(state.page)).at(state.place);
+    ScanPlan::Segment& segment = plan_of(state).at(state.place);
     segment.request = {};
     segment.result = std::move(result);
     ops_.make_ready(state.page);

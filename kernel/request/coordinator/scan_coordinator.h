@@ -77,6 +77,7 @@ private:
         void clear() { *this = SegmentState{}; }
     };
     ScanPlan& plan_of(const Operation& page) { return *pages_.find(page.scanning.page)->plan; }
+    ScanPlan& plan_of(const SegmentState& segment) { return plan_of(*ops_.find(segment.page)); }
     SegmentState& segment_of(const Operation& op) { return *segments_.find(op.scanning.segment); }
 
     // scan_coordinator.cc

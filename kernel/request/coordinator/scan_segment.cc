@@ -23,7 +23,7 @@ void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
     SegmentState& state = segment_of(op);
-    ScanPlan::Segment& segment = plan_of(*ops_.find(state.page)).at(state.place);
+    ScanPlan::Segment& segment = plan_of(state).at(state.place);
     segment.request = id;
     const Page& from = segment.from;
     TokenRange tokens = table->placement->run(from.token);
@@ -88,7 +88,7 @@ bool ScanCoordinator::ask_replica(const port::Turn& turn, base::SlotId id, const
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
     op.quorum.ask(context_.catalogue.find(op.table)->placement->datacentre_of(target.node), false);
     if (target.node == context_.catalogue.self()) return read_here(turn, id);
-    op.asks.back().digest = can_compare && plan_of(*ops_.find(segment_of(op).page)).filter.keys.is_list;
+    op.asks.back().digest = can_compare && plan_of(segment_of(op)).filter.keys.is_list;
     if (send_request(turn, op, op.asks.back())) return true;
     ops_.count_read(op, op.asks.back(), ReplicaRequest::State::no);
     return false;
@@ -96,7 +96,7 @@ bool ScanCoordinator::ask_replica(const port::Turn& turn, base::SlotId id, const
 
 bool ScanCoordinator::send_request(const port::Turn& turn, Operation& op, const ReplicaRequest& ask) {
     const SegmentState& state = segment_of(op);
-    const KeyWindow& keys = plan_of(*ops_.find(state.page)).filter.keys;
+    const KeyWindow& keys = plan_of(state).filter.keys;
     const wire::ScanRequest request{ops_.ref_of(op.id),
                                     op.term,
                                     op.table,
@@ -116,7 +116,7 @@ bool ScanCoordinator::send_request(const port::Turn& turn, Operation& op, const 
 
 RangeQuery ScanCoordinator::query_of(const Operation& op) {
     const SegmentState& state = segment_of(op);
-    const KeyWindow& keys = plan_of(*ops_.find(state.page)).filter.keys;
+    const KeyWindow& keys = plan_of(state).filter.keys;
     return RangeQuery{state.range, state.entries_to_read, state.bounds.bytes, keys.is_list,
                       Bytes(keys.is_list ? keys.stop(state.range.reverse) : View())};
 }
@@ -129,7 +129,7 @@ bool ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
     const bool returned = context_.catalogue.stands_aside();
     RangeQuery query = query_of(op);
     // A page that needs many reads, as over tombstones, lets other requests in between.
-    if (plan_of(*ops_.find(state.page)).looked() <= loop_lines_max) {
+    if (plan_of(state).looked() <= loop_lines_max) {
         if (std::optional<RangePart> part = read_list_now(engine_, query)) {
             count_part(op, op.asks.back(), std::move(*part), LocalReadResult{true, {}, {}, complete, 0, returned});
             return false;
@@ -160,7 +160,7 @@ void ScanCoordinator::count_answer(Operation& op, ReplicaRequest& ask, const Loc
 
 void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart part, const LocalReadResult& answer) {
     SegmentState& state = segment_of(op);
-    const bool is_list = plan_of(*ops_.find(state.page)).filter.keys.is_list;
+    const bool is_list = plan_of(state).filter.keys.is_list;
     if (is_list && ask.target.node == context_.catalogue.self() && !part.lines.empty())
         context_.catalogue.count_list({part.lines.front().token, op.table, part.lines.front().key});
     if (answer.ok && answer.complete) state.parts.push_back(std::move(part));
@@ -216,7 +216,7 @@ void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
     state.joining = true;
     op.candidates.clear();
     op.epoch_wait.until = port::never;
-    const ScanFilter& filter = plan_of(*ops_.find(state.page)).filter;
+    const ScanFilter& filter = plan_of(state).filter;
     const bool at_once = filter.keys.is_list && is_short(state);
     const ConflictResolver& resolver = *context_.catalogue.find(op.table)->resolver.resolver;
     auto merged = std::make_unique<MergedCursor>(std::move(state.parts), op.table, state.range.reverse, resolver);
@@ -242,7 +242,7 @@ void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::Scan
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
     RangePart part;
     part.more = answer.more;
-    const bool is_list = plan_of(*ops_.find(segment_of(*op).page)).filter.keys.is_list;
+    const bool is_list = plan_of(segment_of(*op)).filter.keys.is_list;
     part.lines.reserve(answer.lines.size());
     for (const wire::ScanLine& line : answer.lines) {
         part.lines.push_back(RangeLine{line.token, Bytes(line.key), Bytes(line.entry)});
