@@ -23,7 +23,7 @@ runpy.run_path(sys.argv[2] + "/program.py")
 
 
 class FencedFile:
-    """A file with a number, which refuses whoever comes with a lower token than it has seen. `entered` is told of each who has read it."""
+    """A file with a number, which refuses a writer with a lower token than it has seen. `entered` is told of each who has read it."""
 
     def __init__(self, path, entered):
         self.path, self.entered, self.lock = pathlib.Path(path), entered, threading.Lock()

@@ -91,7 +91,7 @@ class Search:
                 yield self.advanced(begun, rest, call.value, own or token, now_taken)
 
     def is_new(self, state):
-        """Whoever came here with fewer writes of unknown outcome can do all that this one can: they need never take effect."""
+        """A search that came here with fewer writes of unknown outcome can do all that this one can: they need never take effect."""
         others = self.seen.setdefault(state[:-1], [])
         if any(taken <= state[-1] for taken in others):
             return False

@@ -81,7 +81,7 @@ class Rival:
             if failure.error_code not in PASSING and not TOO_OLD.search(failure.detail):
                 raise
             self.rivals.failures.append((failure.error_code, failure.detail))
-            # Its word is taken: a write that it denies is in no history, so whoever reads its value fails the check.
+            # Its word is taken: a write that it denies is in no history, so a read of its value fails the check.
             may_have_landed = failure.may_have_landed is not False
         except (TTransportException, OSError):
             may_have_landed = sent

@@ -14,7 +14,7 @@ namespace ashlar::cli {
 namespace {
 
 /// Removes at a time: they share the syncs of the owners.
-constexpr std::size_t removal_lanes = 8;
+constexpr std::size_t removal_workers = 8;
 
 /// `ann` would take `anna/...` along, and in a table without groups any prefix reads all of it.
 Result<Done> check_names_group(const PrefixRemoval& removal, Session& session) {
@@ -64,13 +64,13 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
     request.__set_options(removal.options);
     // A level for writes only.
     if (request.options.consistency.level == level_of("any")) request.options.__isset.consistency = false;
-    std::deque<Session> lanes(removal_lanes, session);
+    std::deque<Session> sessions(removal_workers, session);
     std::atomic<std::uint64_t> removed = 0;
     Result<Done> outcome = Done{};
     const auto walked = each_page(session, request, [&](const thrift::ScanResponse& page) {
-        outcome = backup::side_by_side(page.entries.size(), lanes.size(), [&](std::size_t i, std::size_t lane) {
+        outcome = backup::side_by_side(page.entries.size(), sessions.size(), [&](std::size_t i, std::size_t worker) {
             if (!removal.keys.holds(page.entries[i].key)) return Result<Done>(Done{});
-            auto done = remove_listed(removal, page.entries[i], lanes[lane]);
+            auto done = remove_listed(removal, page.entries[i], sessions[worker]);
             if (done) ++removed;
             return done;
         });

@@ -28,7 +28,7 @@ Result<std::unique_ptr<IoThreads>> IoThreads::start(Reactor& reactor, std::size_
     for (std::size_t i = 0; i < count; ++i) {
         auto thread = IoThread::start([&reactor] { reactor.wake(); });
         if (!thread) return thread.error();
-        out->lanes_.emplace_back(std::make_unique<Lane>())->thread = std::move(*thread);
+        out->workers_.emplace_back(std::make_unique<Worker>())->thread = std::move(*thread);
     }
     reactor.on_wake_too([own = out.get()] { own->take_news(); });
     return out;
@@ -39,10 +39,10 @@ IoThreads::~IoThreads() {
 }
 
 IoSocket& IoThreads::adopt(FileDescriptor socket, std::shared_ptr<TlsSession> tls, IoEvents& events) {
-    Lane& lane = **std::ranges::min_element(lanes_, {}, [](const auto& one) { return one->sockets.size(); });
-    std::unique_ptr<IoSocket> made(new IoSocket(lane.orders, events));
+    Worker& worker = **std::ranges::min_element(workers_, {}, [](const auto& one) { return one->sockets.size(); });
+    std::unique_ptr<IoSocket> made(new IoSocket(worker.orders, events));
     IoSocket& out = *made;
-    lane.sockets.emplace(&out, std::move(made));
+    worker.sockets.emplace(&out, std::move(made));
     out.descriptor_ = socket.get();
     out.shared_.owner = &out;
     out.shared_.descriptor = std::move(socket);
@@ -52,21 +52,21 @@ IoSocket& IoThreads::adopt(FileDescriptor socket, std::shared_ptr<TlsSession> tl
 }
 
 void IoThreads::flush() {
-    for (const auto& lane : lanes_)
-        if (!lane->orders.empty()) lane->thread->hand_over(lane->orders);
+    for (const auto& worker : workers_)
+        if (!worker->orders.empty()) worker->thread->hand_over(worker->orders);
 }
 
 void IoThreads::take_news() {
     using Kind = IoBatch::Kind;
-    for (const auto& lane : lanes_) {
-        lane->thread->fetch(news_);
+    for (const auto& worker : workers_) {
+        worker->thread->fetch(news_);
         std::size_t at = 0;
         for (const IoBatch::Piece& piece : news_.pieces) {
             const View bytes = View(news_.bytes).substr(at, piece.bytes);
             at += piece.bytes;
             const IoSocket* socket = piece.socket->owner;
             IoEvents* events = socket->events_;
-            if (piece.kind == Kind::gone) lane->sockets.erase(socket);
+            if (piece.kind == Kind::gone) worker->sockets.erase(socket);
             if (events == nullptr) continue;
             if (piece.kind == Kind::received)
                 events->io_received(bytes, piece.count);

@@ -75,7 +75,7 @@ public:
     void flush();
 
 private:
-    struct Lane {
+    struct Worker {
         IoBatch orders;
         std::unordered_map<const IoSocket*, std::unique_ptr<IoSocket>> sockets;  ///< until the thread says `gone`
         std::unique_ptr<IoThread> thread;                                        ///< ends before they do
@@ -83,7 +83,7 @@ private:
     IoThreads() = default;
     void take_news();
 
-    std::vector<std::unique_ptr<Lane>> lanes_;
+    std::vector<std::unique_ptr<Worker>> workers_;
     IoBatch news_;
 };
 

@@ -43,7 +43,7 @@ std::size_t chains_for(std::uint64_t target_bytes) {
     return std::bit_floor(std::clamp<std::uint64_t>(target_bytes / 1024, 1, 1 << 20));
 }
 
-/// Asks for all lines of an entry at once. Whoever has found it reads its head, and then copies or hashes the rest.
+/// Asks for all lines of an entry at once. A look-up reads its head, and then copies or hashes the rest.
 void prefetch(const Memtable::Held* held) {
     constexpr std::size_t line_bytes = 64, most_bytes = 1536;  // beyond that the processor runs ahead by itself
     const View entry = held->entry();

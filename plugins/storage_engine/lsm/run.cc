@@ -30,7 +30,7 @@ Span Span::of(const ScanRange& range) {
 
 namespace {
 
-/// Of one run on the loop: more would hold up other requests for longer than a lane takes to read it.
+/// Of one run on the loop: more would hold up other requests for longer than a worker takes to read it.
 constexpr std::uint64_t loop_run_bytes_max = 64 * 1024;
 
 class MemtableRun final : public Run {

@@ -3,7 +3,7 @@
 
     tests/bench/serial/serial_tables.py [--build DIR] [--quick] [--json]
 
-Closed loops of `ashlar bench` with 1,000-byte values on 5,000 keys; the 16 connections are spread over the nodes, whoever leads
+Closed loops of `ashlar bench` with 1,000-byte values on 5,000 keys; the 16 connections are spread over the nodes, whichever leads
 a key. Every write is on disk before its answer, and the plain table has R = W = 2. etcd reads linearizably, and writes by a
 transaction that compares the key's revision. All servers share one processor and the load has another. Each round runs all
 parties in turn; a ratio is the median of those of the rounds. At last the first owner of a key is killed, or hangs, while one
