@@ -4,7 +4,7 @@ import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {heads, table} from '../table.js';
 import {bytes, command, list, many, mark, quoted, span} from '../words.js';
-import {keyList} from './list.js';
+import {check, field, keyList, tableChoice} from './list.js';
 
 /** @type {(iso: string) => string} */
 const moment = iso => iso.replace('T', ' ').replace('Z', ' UTC');
@@ -75,8 +75,7 @@ export const keys = {
   draw(answers, view) {
     /** @type {TableRow[]} */
     const tables = rows(answers['tables?limit=100']);
-    const names = tables.map(table => table.name),
-      state = view.state;
+    const state = view.state;
     /** @type {Key | null | undefined} */
     const found = state.found;
     const submit = (/** @type {any} */ event) => {
@@ -105,30 +104,9 @@ export const keys = {
       h(
         'form',
         {class: 'tools', onsubmit: submit},
-        h(
-          'label',
-          null,
-          'Table ',
-          h(
-            'select',
-            {name: 'table', init: view.params.table || names[0]},
-            names.map(name => h('option', {value: name}, name)),
-          ),
-        ),
-        h(
-          'label',
-          {class: 'grow'},
-          'Key ',
-          h('input', {
-            name: 'key',
-            required: true,
-            autocomplete: 'off',
-            autocapitalize: 'off',
-            spellcheck: 'false',
-            placeholder: 'cart:7421',
-          }),
-        ),
-        h('label', {class: 'check'}, h('input', {type: 'checkbox', name: 'hex'}), ' hex'),
+        tableChoice(view, tables),
+        field('key', 'Key ', 'cart:7421', {required: true, autocapitalize: 'off'}),
+        check('hex'),
         h('button', {class: 'main'}, 'Look up'),
       ),
       h(

@@ -4,9 +4,14 @@ import {h} from '../dom.js';
 import {heads, table} from '../table.js';
 import {many} from '../words.js';
 
-/** @type {(name: string, label: string, example: string) => Item} */
-const field = (name, label, example) =>
-  h('label', {class: 'grow'}, label, h('input', {name, autocomplete: 'off', spellcheck: 'false', placeholder: example}));
+/** @type {(name: string, label: string, example: string, more?: object) => Item} */
+export const field = (name, label, example, more) =>
+  h('label', {class: 'grow'}, label, h('input', {name, autocomplete: 'off', spellcheck: 'false', placeholder: example, ...more}));
+/** @type {(name: string) => Item} */
+export const check = name => h('label', {class: 'check'}, h('input', {type: 'checkbox', name}), ` ${name}`);
+/** @type {(view: View, tables: TableRow[]) => Item} */
+export const tableChoice = (view, tables) =>
+  h('label', null, 'Table ', h('select', {name: 'table', init: view.params.table || tables[0]?.name}, tables.map(({name}) => h('option', {value: name}, name))));
 
 /** @type {(view: View, tables: TableRow[], look: (asked: object) => void) => Item} */
 export function keyList(view, tables, look) {
@@ -91,16 +96,11 @@ export function keyList(view, tables, look) {
     h(
       'form',
       {class: 'tools', onsubmit: begin},
-      h(
-        'label',
-        null,
-        'Table ',
-        h('select', {name: 'table', init: view.params.table || tables[0]?.name}, tables.map(({name}) => h('option', {value: name}, name))),
-      ),
+      tableChoice(view, tables),
       field('prefix', 'Prefix ', 'ann/'),
       field('from', 'From ', 'ann/2026-01'),
       field('to', 'Below ', 'ann/2026-07'),
-      ['reverse', 'hex'].map(name => h('label', {class: 'check'}, h('input', {type: 'checkbox', name}), ` ${name}`)),
+      ['reverse', 'hex'].map(check),
       h('button', null, 'List'),
     ),
     h('div', {'aria-live': 'polite'}, state.said && h('p', null, state.said)),
