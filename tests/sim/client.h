@@ -126,7 +126,7 @@ private:
     void list();
     void touch();
     /// What a get has shown is what the next write of the key builds on.
-    void note_read(const std::string& place, const OwnedAnswer::One& item);
+    void note_read(const Spot& spot, const std::string& place, const OwnedAnswer::One& item);
 
     // client_writes.cc
     void write(port::Call call, bool with_context, bool overwrite);

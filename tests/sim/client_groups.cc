@@ -1,20 +1,54 @@
 // Client: lists of a group or of a range in it, and gets that lengthen the life of what they find.
+#include <algorithm>
+#include <optional>
+
 #include "client.h"
+#include "kit/bytes.h"
+#include "request/versions/client_context.h"
 
 namespace ashlar::sim {
+namespace {
+
+/// Nothing where stamps decide, not versions.
+std::optional<kit::CausalContext> versions_in(View context, View key) {
+    kit::Reader in(context);
+    in.u8();
+    const auto given = request::open_context(context, {TableId{in.u32()}, in.u32(), key});
+    if (!given || given->stamp.us != 0 || request::saw_nothing(given->causal)) return std::nullopt;
+    return kit::CausalContext::parse(given->causal);
+}
+
+/// Whether the context of a read has every version that the context of a write has, so that write too.
+bool covers(View of_read, View of_write, View key) {
+    const auto read = versions_in(of_read, key);
+    auto both = versions_in(of_write, key);
+    if (!read || !both) return false;
+    both->merge(*read);
+    return *both == *read;
+}
+
+}  // namespace
 
 bool Client::Sweep::wants(View key) const {
     return key.starts_with(order.prefix) && View(order.from_key) <= key &&
            (order.to_key.empty() || key < View(order.to_key));
 }
 
-void Client::note_read(const std::string& place, const OwnedAnswer::One& item) {
+void Client::note_read(const Spot& spot, const std::string& place, const OwnedAnswer::One& item) {
     Seen& seen = seen_[place];
     seen.context = item.context;
     seen.sees.clear();
     seen.written = 0;
     for (const Bytes& value : item.values)
         if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
+    if (town_.swarm.touch == 0) return;
+    // A context also covers what had expired for the reader. A touch by a slower clock may show that to others again.
+    const View key = View(place).substr(spot.prefix.size());
+    for (const WriteNumber number : town_.model.expected(place)) {
+        const WriteRecord& write = town_.model.write(number);
+        if (write.ttl.us != 0 && std::ranges::count(seen.sees, number) == 0 && covers(item.context, write.context, key))
+            seen.sees.push_back(number);
+    }
 }
 
 /// Any beginning of a key is a prefix, and any key a bound, also one of another group.
@@ -53,7 +87,7 @@ void Client::touch() {
         if (may_lengthen) town_.model.end_touch(place, town_.dated_high(invoked, now) + most);
         if (answer.kind != OwnedAnswer::Kind::reply || !still_there(spot)) return;
         town_.show(place, answer.item.values, invoked, read);
-        note_read(place, answer.item);
+        note_read(spot, place, answer.item);
         // Only a write is synced.
         if (answer.item.achieved.synced == 0) return;
         for (std::size_t i = 0; i < answer.item.values.size(); ++i)

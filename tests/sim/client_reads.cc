@@ -19,7 +19,7 @@ void Client::read(port::Call call) {
              std::string place = spot.prefix + key;
              if (call == port::Call::exists && answer.found) return;
              town_.show(place, answer.item.values, invoked, owners);
-             if (call != port::Call::exists) note_read(place, answer.item);
+             if (call != port::Call::exists) note_read(spot, place, answer.item);
          });
 }
 

@@ -167,6 +167,7 @@ void Client::succeed(const Effort& effort, const OwnedAnswer::One& answer) {
         town_.complain("a write with sync always was acknowledged without a synced replica");
     }
     if (!still_there(effort.spot) || answer.context.empty()) return;
+    town_.model.gave(effort.number, answer.context);
     Seen& seen = seen_[record.place];
     seen.context = answer.context;
     seen.written = effort.number;

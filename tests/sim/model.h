@@ -69,6 +69,7 @@ struct WriteRecord {
     WallTime expires_until{0};
     std::vector<WriteNumber> seen_by;
     std::vector<Lengthened> lengthened;
+    Bytes context;  ///< that its acknowledgement gave
 };
 
 /// One key as a client was shown it.
@@ -110,6 +111,12 @@ public:
     /// 0: no write of ours.
     WriteNumber number_of(View value) const;
     const WriteRecord& write(WriteNumber number) const { return writes_[number]; }
+    /// Acknowledged writes to the place that nothing has replaced for good.
+    std::vector<WriteNumber> expected(const std::string& place) const {
+        const auto found = expected_.find(place);
+        return found == expected_.end() ? std::vector<WriteNumber>() : found->second;
+    }
+    void gave(WriteNumber number, View context) { writes_[number].context = context; }
     void retried(WriteNumber number) { writes_[number].retried = true; }
     void tried(WriteNumber number) { ++tries_[writes_[number].place]; }
     void unrecorded(WriteNumber number) { writes_[number].recorded = false; }
