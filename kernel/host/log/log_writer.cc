@@ -94,8 +94,10 @@ struct LogWriter::SharedState {
 };
 
 void LogWriter::SharedState::serve() {
-    while (!is_closing.load()) {
+    for (;;) {
+        // The bell before all that it tells of: a ring between a look and the wait would be lost otherwise.
         const std::uint32_t heard = bell.load();
+        if (is_closing.load()) return;
         if (is_idle())
             bell.wait(heard);
         else if (!carry_out())
