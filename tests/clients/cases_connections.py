@@ -30,12 +30,13 @@ def many_calls_wait_their_turn(t: Trial) -> None:
     t.ask("get", key="a")
     t.nodes[0].does(get=[answer(after=0.002)])
     count = 400
-    for _ in range(5):  # until they take about 9 s, also on a machine whose pace changes; a node may be silent for 5
-        began = time.monotonic()
+    for _ in range(8):  # until they take about 9 s, also on a machine whose pace changes; a node may be silent for 5
+        before = len(t.nodes[0].seen)
         failed = [one for one in t.ask("many", calls=[{"do": "get", "key": "a"}] * count) if "ok" not in one]
         expect(not failed, f"{len(failed)} of {count} calls failed while the node was well: {failed[:1]}")
-        took = time.monotonic() - began
-        if took > 7.5:
+        # As the node saw it: the time in which the program makes the calls, and tells of them, is no waiting.
+        took = t.nodes[0].seen[-1].at - t.nodes[0].seen[before + 2].at
+        if took > 7:
             break
         count = int(count * 9 / took)
 
