@@ -37,10 +37,16 @@ protected:
     Answer alter_cluster(kit::SettingTexts settings, bool anyway = false) {
         return administer(port::AlterCluster{std::move(settings), {}, anyway});
     }
+    /// A node notes in a user what it has worked out, so each has its own, which stays as an open connection does.
+    const port::User& connection(const port::User& user, std::uint32_t node) {
+        const std::string name =
+            kit::text(node, ' ', user.name(), ' ', user.certificate.serial, user.is_node ? "!" : "");
+        return connections_.try_emplace(name, port::User{user.certificate, user.address, user.is_node}).first->second;
+    }
     Answer ask(const port::User& user, port::Call call, std::uint32_t node = 1, View table = "carts") {
         port::Request request = TestNode::order_of(call, "key", "value");
         request.table = table;
-        request.user = &user;
+        request.user = &connection(user, node);
         if (call == port::Call::multi_get || call == port::Call::multi_put) request.items = {&item_, 1};
         return cluster_.call(node, request);
     }
@@ -54,6 +60,7 @@ protected:
     }
     const ledger::Agreed& agreed(std::uint32_t node = 1) { return cluster_.at(node).ledger->state().agreed; }
 
+    std::map<std::string, port::User> connections_;
     TestCluster cluster_;
     const port::Item item_{"key", "value", {}};
 };
