@@ -123,6 +123,7 @@ struct Seat {
     std::uint32_t expect = 1;         ///< nodes of the first ring
     NodeId node;                      ///< its name for life; drawn by itself where a vote makes the first ring
     std::vector<Member> founders;     ///< given: epoch 1 is of these, without a vote
+    std::vector<std::size_t> founders_places;  ///< none: the first places, in the same order
     std::uint64_t founding_seed = 0;  ///< the same at all of them
     Duration replace_dead_node_after{0};
     std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks
@@ -138,6 +139,8 @@ struct Reports {
     std::function<void()> wiped = [] {};
     /// It asks the owners of a serial table's key, to write or not; the message has not left yet.
     std::function<void(bool)> leads = [](bool) {};
+    /// Whether a message that has arrived is kept from the node. None: it hears all.
+    std::function<bool(const wire::Sender&, const wire::Message&)> intercepts = nullptr;
     std::function<std::uint32_t()> busy = nullptr;  ///< x 1000; none: it is the busier the more happens to it
 };
 
@@ -179,6 +182,8 @@ public:
     void jump_clock(Duration by);
     WallTime wall() const { return Walls::epoch + Duration{agenda_.now().us} + wall_offset_; }
     void fill_disk(bool full);
+    /// No sync of the engine begins any more in this life.
+    void stall_syncs() { stalled_life_ = life_; }
     /// No more faults.
     void heal();
     const node::Node* node() const { return node_.get(); }
@@ -204,6 +209,9 @@ public:
         std::vector<Bytes> values;  ///< that a reader would see at `wall`
     };
     Result<Held> held(const std::string& table, View key, WallTime wall) const;
+    /// The bytes that its engine has under a key; empty: none.
+    Bytes stored_under(const EntryKey& key) const;
+    Token token_of(View key) const;
     bool stopping() const { return when_stopped_ != nullptr; }
     /// Partitions are on their way to other owners.
     bool moves() const { return ledger_ != nullptr && ledger_->state().agreed.move.any(); }
@@ -215,6 +223,7 @@ public:
     bool owns_alone(NodeId node, const port::Table& table) const;
     NodeId node_id() const override { return self_.node; }
     std::uint8_t protocol() const override { return seat_.protocol; }
+    bool joins() const { return seat_.joins; }
     std::size_t place() const { return place_; }
     const std::string& datacentre() const { return seat_.datacentre; }
     const std::string& name() const { return seat_.name; }
@@ -260,11 +269,11 @@ private:
     void bend(port::Request& order);
     void forget_protocols();
     // machine_serial.cc: planted bugs of serial tables
-    Bytes stored_under(const EntryKey& key) const;
     bool pretends_vote(const port::Peer& to, const wire::Message& message);
     void pretend_yes(NodeId node, wire::Ref ref);
     bool bend_serial(NodeId from, wire::Message& message);
-    void forget_promises();
+    void forget_at_start();
+    void keep_id();
     // machine_groups.cc: planted bugs of lists and touches
     void bend_groups(OwnedOrder& order, Answered& answered);
     void bend_groups(wire::Message& message) const;
@@ -339,6 +348,7 @@ private:
     Epoch epoch_;                                        ///< last served
     std::map<std::string, wire::FrameWriter> gathered_;  ///< said in this turn, by address
     std::uint64_t life_ = 0;
+    std::optional<std::uint64_t> stalled_life_;
     std::uint64_t tickets_ = 0;
     std::map<port::Ticket, Open> open_;
     std::function<void()> when_stopped_;
@@ -360,6 +370,8 @@ private:
         std::size_t alike = 0;
     };
     std::map<std::uint64_t, SerialReading> serial_reads_;  ///< by ref
+    Bytes bent_entry_;                                     ///< of the message that is being heard
+    std::optional<ledger::State> kept_ledger_;             ///< what the planted bug puts on the next, empty disk
 
     // While it is up; the later die before the earlier.
     std::unique_ptr<SubDisk> ledger_disk_, engine_disk_;

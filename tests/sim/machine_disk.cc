@@ -9,6 +9,7 @@ namespace ashlar::sim {
 
 void Machine::wipe() {
     bool was_up = up();
+    if (was_up) keep_id();
     if (was_up) go_down(Loss::everything);
     replace_disk();
     if (was_up) reports_.crashed(Loss::everything);

@@ -167,6 +167,7 @@ Duration Machine::lane_delay() {
 
 void Machine::start_lane(port::WorkQueue lane) {
     Lane& state = lanes_[lane];
+    if (lane == port::WorkQueue::sync && stalled_life_ == life_) return;
     if (state.queue.empty() || (state.busy && lane != port::WorkQueue::read)) return;
     Waiting next = state.queue.front();
     state.queue.pop_front();

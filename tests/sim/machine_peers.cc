@@ -52,10 +52,12 @@ void Machine::found_without_vote() {
     state.agreed = std::move(*agreed);
     ledger::name_machines(state.agreed, seat_.founders_machines);
     // Founders who vote have heard of each other first.
-    for (std::size_t place = 0; place < seat_.founders.size(); ++place)
+    for (std::size_t i = 0; i < seat_.founders.size(); ++i) {
+        const std::size_t place = seat_.founders_places.empty() ? i : seat_.founders_places[i];
         if (place != place_)
             state.addresses.push_back(
-                {seat_.founders[place].node, Network::background_address(place), kit::text("n", place)});
+                {seat_.founders[i].node, Network::background_address(place), kit::text("n", place)});
+    }
     if (!ledger_->store_now(state)) std::abort();
 }
 
@@ -161,6 +163,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
     wire::Message message;
     while (inquiry_ != nullptr && reader->next(message)) say(inquiry_->hear(reader->sender(), {}, message, steady()));
     while (up() && reader->next(message)) {
+        if (reports_.intercepts && reports_.intercepts(reader->sender(), message)) continue;
         trace_.note(agenda_.now(), seat_.name, " hears ", wire::name_of(message), " from ",
                     seat_.network->name_of(reader->sender().node), " ", detail_of(message));
         // The planted bug: whoever is to finish a write that another was told to make makes it, too.

@@ -44,6 +44,11 @@ void Machine::bend(wire::Message& message) {
             if (auto* delta = std::get_if<wire::GossipDelta>(&message))
                 for (wire::RosterEntry& entry : delta->entries) entry.joint_proven = entry.epoch;
             return;
+        case Sabotage::compare_only_new:
+            if (auto* delta = std::get_if<wire::GossipDelta>(&message); delta && agreed.move.any())
+                for (wire::RosterEntry& entry : delta->entries)
+                    if (agreed.move.former.back().ring.member(entry.node) != nullptr) entry.joint_proven = entry.epoch;
+            return;
         case Sabotage::release_early:
             // Also those to come, of which a node that is cut off by then will say nothing.
             if (auto* delta = std::get_if<wire::GossipDelta>(&message))

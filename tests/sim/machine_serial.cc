@@ -6,12 +6,17 @@
 #include "kit/hash.h"
 #include "kit/serial_entry.h"
 #include "machine.h"
+#include "ring/key_groups.h"
 
 namespace ashlar::sim {
 
 Bytes Machine::stored_under(const EntryKey& key) const {
     const auto found = engine_->snapshot()->get(key);
     return found && found->state == Found::State::present ? Bytes(found->entry()) : Bytes();
+}
+
+Token Machine::token_of(View key) const {
+    return ring::token_of(*partitioner_, key, ring::separator_of({}));
 }
 
 /// Whether the message is not to be sent: this node is told yes in the other's name.
@@ -55,6 +60,11 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
         end_turn_soon();
         return true;
     }
+    if (auto* write = std::get_if<wire::SerialWrite>(&message); write != nullptr && bug == Sabotage::forget_repeats) {
+        kit::SerialEntry entry = kit::open_serial(write->entry).value();
+        entry.forgotten_repeat = {};
+        write->entry = bent_entry_ = kit::write_serial(entry);
+    }
     auto* vote = std::get_if<wire::SerialVote>(&message);
     if (vote == nullptr || !vote->fault.none()) return false;
     if (bug == Sabotage::show_unsynced) vote->synced = true;
@@ -74,10 +84,30 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
     return false;
 }
 
-void Machine::forget_promises() {
+void Machine::forget_at_start() {
     ledger::State state = ledger_->state();
-    state.round_lease = 0;
+    switch (recipe_.sabotage) {
+        case Sabotage::forget_promises:
+            state.round_lease = 0;
+            break;
+        case Sabotage::trust_earlier_owners:
+            state.agreed.owned_since = std::min(state.agreed.owned_since, Epoch{1});
+            break;
+        case Sabotage::forget_purge:
+            state.agreed.purged_before = {};
+            break;
+        default:
+            return;
+    }
     if (!ledger_->store_now(state)) std::abort();
+}
+
+/// Before its disk is replaced. The next life has the id and the agreed state of this one, but no lease on rounds.
+void Machine::keep_id() {
+    if (recipe_.sabotage != Sabotage::vote_when_wiped && recipe_.sabotage != Sabotage::keep_id_when_wiped) return;
+    kept_ledger_ = ledger_->state();
+    kept_ledger_->round_lease = 0;
+    if (recipe_.sabotage == Sabotage::keep_id_when_wiped) ledger::open_gap(*kept_ledger_, TokenRange{});
 }
 
 }  // namespace ashlar::sim

@@ -75,6 +75,12 @@ enum class Sabotage : std::uint8_t {
     forget_ids,            ///< a repeat is not known by its id
     forget_refusal,        ///< a repeat is refused without a record
     skip_expiry,           ///< each leader judges by its clock whether a value has expired, and writes nothing
+    compare_only_new,      ///< owners that a partition has had before count as compared
+    trust_earlier_owners,  ///< a node that starts forgets since when keys have had their owners
+    forget_repeats,        ///< an owner does not keep how late the repeats were whose records are gone
+    forget_purge,          ///< a node that starts forgets up to when tombstones, and their request ids, were purged
+    vote_when_wiped,       ///< a node with an empty disk keeps its id and its term
+    keep_id_when_wiped,    ///< the same, but it marks its data as missing: that alone does no harm
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -1,0 +1,330 @@
+// For each rule of serial tables the order of events that it exists for. A play says only what happens, never what
+// must come of it: the stage judges that. So the same play must be clean with the rule, and go wrong without it.
+//
+// {0, {1}} is: machine 0 leads, and reaches only 1. {0, {1}, {}}: it reads 1, and its write reaches nobody.
+// {2, 1} writes the value 2 if 1 is there; {0} removes. ASHLAR_SIM_VERBOSE=1 prints every event.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "request/serial/key_changes.h"
+#include "serial_model/protocol.h"
+#include "serial_stage.h"
+
+namespace ashlar::sim {
+namespace {
+
+using Move = SerialStage::Move;
+const SerialStage::Places everybody{0, 1, 2, 3, 4, 5};
+
+// Disks
+
+void all_lose_power(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.restart({0, 1, 2});
+    stage.get({0, everybody});
+}
+
+void power_fails_after_a_read(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.at(1).stall_syncs();
+    stage.at(2).stall_syncs();
+    stage.write({0, everybody}, {2});
+    stage.get({0, everybody});
+    stage.restart({1, 2});
+    stage.get({1, {2}});
+}
+
+/// Only 1 can tell 0 that it does not lead any more.
+void overtake_the_leader(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.write({2, {1}}, {2, 1});
+}
+
+/// 1 is first made to store a lease on rounds: a refusal for the lack of one would end the old ballot, too.
+void let_the_old_leader_write(SerialStage& stage) {
+    stage.get_another({0, {1}});
+    stage.write({0, {1}}, {3, 1});
+}
+
+void the_witness_restarts(SerialStage& stage) {
+    overtake_the_leader(stage);
+    stage.restart({1});
+    let_the_old_leader_write(stage);
+}
+
+void the_witness_loses_its_disk(SerialStage& stage) {
+    overtake_the_leader(stage);
+    stage.at(1).wipe();
+    stage.start_all();
+    let_the_old_leader_write(stage);
+}
+
+void the_witness_is_set_back(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.at(1).keep_image();
+    stage.restart({1});
+    stage.write({2, {1}}, {2, 1});
+    stage.at(1).roll_back();
+    stage.start_all();
+    let_the_old_leader_write(stage);
+}
+
+void an_empty_owner_is_read(SerialStage& stage) {
+    overtake_the_leader(stage);
+    stage.at(1).wipe();
+    stage.start_all();
+    stage.get({0, {1}});
+}
+
+// Leaders
+
+void the_old_leader_writes_after_a_read(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.write({2, {1}, {}}, {2, 1});
+    stage.write({0, {1}}, {3, 1});
+    stage.get({2, {1}});
+}
+
+void the_old_leader_is_read(SerialStage& stage) {
+    overtake_the_leader(stage);
+    stage.get({0, {}});
+}
+
+void the_new_leader_has_missed_a_write(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.write({0, {1}}, {2});
+    stage.get({2, {1}});
+}
+
+void an_unfinished_write_is_read(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.write({0, {}}, {2});
+    stage.get({0, {1}});
+    stage.get({2, {1}});
+}
+
+void the_earlier_of_two_unfinished_writes_is_copied(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.write({0, {}}, {2, 1});
+    stage.write({2, {1}, {}}, {3, 1});
+    stage.copy(0, 1);
+    stage.get({1, {0}});
+    stage.get({2, {1}});
+}
+
+// Moves
+
+/// The owners 0, 1 and 2 are to become 0, 3 and 4, which are sent the value 1.
+void begin_move(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    port::RingRequest plan;
+    plan.action = port::RingRequest::Action::plan;
+    plan.join = {"n3", "n4"};
+    plan.leave = {"n1", "n2"};
+    stage.change_ring(plan);
+    stage.compare(everybody);
+}
+
+/// What is written from now on is not compared before the switch.
+void prove_joint(SerialStage& stage) {
+    begin_move(stage);
+    stage.let_move(Move::joint);
+    stage.compare(everybody);
+}
+
+void a_joint_write_misses_the_next_owners(SerialStage& stage) {
+    prove_joint(stage);
+    stage.write({0, {1, 2}}, {2});
+    stage.let_move(Move::arrived);
+    stage.get({3, {4}});
+}
+
+void a_write_that_missed_the_next_owners_is_read(SerialStage& stage) {
+    prove_joint(stage);
+    stage.write({0, {1, 2}}, {2});
+    stage.get({0, {1, 2}});
+    stage.let_move(Move::arrived);
+    stage.get({3, {4}});
+}
+
+void a_write_follows_the_copy(SerialStage& stage) {
+    begin_move(stage);
+    stage.write({0, everybody}, {2});
+    stage.let_move(Move::arrived);
+    stage.get({3, {4}});
+}
+
+/// Of five owners 0, 1 and 2 stay, and nobody comes.
+void the_owners_that_stay_have_missed_a_write(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    stage.write({2, {3, 4}}, {2});
+    port::RingRequest plan;
+    plan.action = port::RingRequest::Action::plan;
+    plan.replication.emplace_back("seats", Replication{}).second.replicas = 3;
+    stage.change_ring(plan);
+    stage.let_move(Move::arrived);
+    stage.get({0, {1}});
+}
+
+void former_owners_miss_the_switch(SerialStage& stage) {
+    prove_joint(stage);
+    stage.get({1, everybody});
+    stage.keep_ignorant({1, 2});
+    stage.let_move(Move::arrived);
+    stage.write({3, {0, 4}}, {2});
+    stage.get({1, {2}});
+}
+
+/// It has not heard that it was let go, so it has dropped nothing.
+void a_former_owner_returns_with_a_later_write(SerialStage& stage) {
+    prove_joint(stage);
+    stage.write({0, everybody, {3, 4}}, {2, 1});
+    stage.write({1, {2}, {}}, {3, 1});
+    stage.let_move(Move::switched);
+    stage.keep_ignorant({1});
+    stage.let_move(Move::arrived);
+    stage.restart({0});
+    stage.get({0, {3, 4}});
+    port::RingRequest cancel;
+    cancel.action = port::RingRequest::Action::cancel;
+    stage.change_ring(cancel);
+    stage.keep_ignorant({});
+    stage.compare(everybody);
+}
+
+// Late messages and clocks
+
+void a_write_arrives_after_the_purge(SerialStage& stage) {
+    stage.write({0, {1}}, {1});
+    stage.write({0, everybody}, {0});
+    stage.purge();
+    stage.deliver_late_write(2);
+    stage.get({2, everybody});
+}
+
+void a_first_try_follows_its_repeat(SerialStage& stage) {
+    const OwnedOrder first_try = stage.repeat({0, everybody}, {1});
+    stage.write({0, everybody}, {2});
+    stage.arrive({0, everybody}, first_try);
+}
+
+void a_first_try_follows_its_refusal(SerialStage& stage) {
+    stage.write({0, everybody}, {1});
+    const OwnedOrder first_try = stage.repeat({0, everybody}, {2, 0});
+    stage.write({0, everybody}, {0});
+    stage.arrive({0, everybody}, first_try);
+}
+
+void a_first_try_outlives_its_record(SerialStage& stage) {
+    const OwnedOrder first_try = stage.repeat({1, everybody}, {1});
+    stage.wait(request::KeyChanges::young);
+    for (std::uint64_t i = 0; i < request::KeyChanges::records_least; ++i) stage.write({1, everybody}, {2 + i});
+    stage.wait(seconds(2));
+    stage.arrive({0, {2}}, first_try);
+}
+
+void a_first_try_arrives_after_the_purge(SerialStage& stage) {
+    const OwnedOrder first_try = stage.repeat({0, everybody}, {1});
+    stage.write({0, everybody}, {0});
+    stage.purge();
+    stage.restart({0});
+    stage.arrive({0, everybody}, first_try);
+}
+
+void the_next_leader_has_a_slower_clock(SerialStage& stage) {
+    stage.write({0, everybody}, {1, {}, seconds(30)});
+    stage.at(0).jump_clock(seconds(40));
+    stage.get({0, everybody});
+    stage.get({1, {2}});
+}
+
+struct Staged {
+    const char* name;
+    winner::Mistake of_model;
+    Sabotage planted;
+    void (*play)(SerialStage&);
+    SerialStage::Cast cast{};
+};
+
+void PrintTo(const Staged& row, std::ostream* out) {
+    *out << row.name;
+}
+
+constexpr SerialStage::Cast two_join{3, 2}, five_owners{5, 0};
+
+#define STAGED(mistake, planted, ...)                                      \
+    Staged {                                                               \
+#mistake, winner::Mistake::mistake, Sabotage::planted, __VA_ARGS__ \
+    }
+/// Each mistake of the model, the simulator's, and the play that catches it.
+constexpr Staged staged[] = {
+    STAGED(write_not_synced, acknowledge_before_sync, all_lose_power),
+    STAGED(promise_not_synced, forget_promises, the_witness_restarts),
+    STAGED(read_not_synced, show_unsynced, power_fails_after_a_read),
+    STAGED(read_without_promise, read_without_promise, the_old_leader_writes_after_a_read),
+    STAGED(leader_answers_alone, answer_alone, the_old_leader_is_read),
+    STAGED(leader_reads_nothing_first, read_nothing_first, the_new_leader_has_missed_a_write),
+    STAGED(minority_value_shown, show_minority, an_unfinished_write_is_read),
+    STAGED(majority_value_shown, show_majority, the_earlier_of_two_unfinished_writes_is_copied),
+    STAGED(joint_write_needs_one_side, write_one_side, a_joint_write_misses_the_next_owners, two_join),
+    STAGED(joint_read_needs_one_side, show_one_side, a_write_that_missed_the_next_owners_is_read, two_join),
+    STAGED(switched_before_the_copy, switch_unproven, a_write_follows_the_copy, two_join),
+    STAGED(only_newcomers_compared, compare_only_new, the_owners_that_stay_have_missed_a_write, five_owners),
+    STAGED(former_owners_let_go_early, release_early, former_owners_miss_the_switch, two_join),
+    STAGED(gap_counts_for_reads, count_gap, an_empty_owner_is_read),
+    STAGED(earlier_owners_trusted, trust_earlier_owners, a_former_owner_returns_with_a_later_write, two_join),
+    STAGED(repeats_forgotten, forget_repeats, a_first_try_outlives_its_record),
+    STAGED(empty_disk_votes, vote_when_wiped, the_witness_loses_its_disk),
+    STAGED(older_disk_votes, trust_old_copy, the_witness_is_set_back),
+    STAGED(purged_under_an_open_ballot, forget_tombstones_early, a_write_arrives_after_the_purge),
+    STAGED(ids_forgotten, forget_ids, a_first_try_follows_its_repeat),
+    STAGED(ids_purged, forget_purge, a_first_try_arrives_after_the_purge),
+    STAGED(refusal_not_noted, forget_refusal, a_first_try_follows_its_refusal),
+    STAGED(expiry_not_written, skip_expiry, the_next_leader_has_a_slower_clock),
+};
+#undef STAGED
+
+SerialStage::Outcome perform(void (*play)(SerialStage&), Sabotage planted, SerialStage::Cast cast = {}) {
+    SerialStage stage(cast, planted, std::getenv("ASHLAR_SIM_VERBOSE") != nullptr);
+    play(stage);
+    return stage.end();
+}
+
+class SerialPlay : public testing::TestWithParam<Staged> {};
+
+TEST_P(SerialPlay, IsClean) {
+    const auto outcome = perform(GetParam().play, Sabotage::none, GetParam().cast);
+    EXPECT_EQ(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+}
+
+TEST_P(SerialPlay, CatchesTheMistake) {
+    const auto outcome = perform(GetParam().play, GetParam().planted, GetParam().cast);
+    EXPECT_NE(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+    RecordProperty("anomaly", outcome.anomaly);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, SerialPlay, testing::ValuesIn(staged),
+                         [](const auto& param) { return std::string(param.param.name); });
+
+TEST(SerialPlays, EachMistakeOfTheModelHasOne) {
+    ASSERT_EQ(std::size(staged) + 1, winner::mistake_names.size());
+    for (std::size_t i = 0; i < std::size(staged); ++i) EXPECT_EQ(static_cast<std::size_t>(staged[i].of_model), i + 1);
+}
+
+/// An empty disk has two guards, of which `vote_when_wiped` takes both: a new id, and no vote before a new epoch.
+TEST(SerialPlays, AnEmptyNodeThatKeptItsIdWouldStillWaitForAnEpoch) {
+    const auto outcome = perform(the_witness_loses_its_disk, Sabotage::keep_id_when_wiped);
+    EXPECT_EQ(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+}
+
+TEST(SerialPlays, TheSamePlayLeavesTheSameTrace) {
+    const auto first = perform(the_witness_is_set_back, Sabotage::none);
+    EXPECT_EQ(perform(the_witness_is_set_back, Sabotage::none).trace_hash, first.trace_hash);
+}
+
+}  // namespace
+}  // namespace ashlar::sim
