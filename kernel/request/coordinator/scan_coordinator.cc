@@ -150,15 +150,20 @@ void ScanCoordinator::send_page(const port::Turn& turn, base::SlotId id) {
     const Operation& op = *ops_.find(id);
     ScanPlan& plan = plan_of(op);
     const tables::LoadedResolver& resolver = context_.catalogue.find(op.table)->resolver;
-    std::vector<Bytes> contexts(plan.entries().size());
+    ScannedEntries& entries = plan.entries();
     std::vector<port::ReplyItem> items;
-    items.reserve(contexts.size());
-    for (std::size_t i = 0; i < contexts.size(); ++i) {
-        OwnedAnswer& entry = plan.entries()[i];
-        entry.point();
-        wrap_context(ContextOf{op.table, resolver.tag, entry.key},
-                     Given{entry.context, resolver.stamps_decide() ? entry.stamp : WallTime{0}}, contexts[i]);
-        items.push_back(port::ReplyItem{entry.key, entry.versions, contexts[i], {}, nullptr});
+    items.reserve(entries.size());
+    std::size_t room = 0;
+    for (std::size_t i = 0; i < entries.size(); ++i)
+        room += wrapped_bytes_max(items.emplace_back(entries.item(i)).context);
+    Bytes contexts(room, '\0');
+    char* at = contexts.data();
+    const bool is_stamped = resolver.stamps_decide();
+    for (std::size_t i = 0; i < items.size(); ++i) {
+        port::ReplyItem& item = items[i];
+        item.context = wrap_context_at(ContextOf{op.table, resolver.tag, item.key},
+                                       Given{item.context, is_stamped ? entries.stamp(i) : WallTime{0}}, at);
+        at += item.context.size();
     }
     port::Reply reply;
     reply.call = port::Call::scan;

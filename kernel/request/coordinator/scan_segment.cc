@@ -172,6 +172,10 @@ void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart p
 void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
     SegmentState& state = segment_of(op);
     if (state.digests.empty() || (state.parts.empty() && awaits_entries(op))) return;
+    for (RangePart& part : state.parts) {
+        if (part.hash != 0) continue;
+        for (const wire::ScanLine& line : part.lines) part.add_to_hash(line.key, line.entry);
+    }
     for (const auto& [from, answer] : std::exchange(state.digests, {})) {
         ReplicaRequest* ask = op.awaited(from);
         if (ask == nullptr || !ask->digest) continue;
@@ -205,7 +209,7 @@ bool ScanCoordinator::is_short(const SegmentState& state) {
     std::size_t lines = 0, bytes = 0;
     for (const RangePart& part : state.parts) {
         lines += part.lines.size();
-        for (const RangeLine& line : part.lines) bytes += line.key.size() + line.entry.size();
+        bytes += part.bytes();
     }
     return lines <= loop_lines_max && bytes <= loop_bytes_max;
 }
@@ -242,12 +246,8 @@ void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::Scan
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
     RangePart part;
     part.more = answer.more;
-    const bool is_list = plan_of(segment_of(*op)).filter.keys.is_list;
     part.lines.reserve(answer.lines.size());
-    for (const wire::ScanLine& line : answer.lines) {
-        part.lines.push_back(RangeLine{line.token, Bytes(line.key), Bytes(line.entry)});
-        if (is_list) part.add_to_hash(line.key, line.entry);
-    }
+    for (const wire::ScanLine& line : answer.lines) part.keep(line);
     LocalReadResult outcome{answer.fault.none(), {}, {}, answer.complete, answer.digest, answer.returned};
     if (!outcome.ok) outcome.error = ops_.told_by(from, answer.fault.error());
     take_part(turn, id, from, std::move(part), outcome);

@@ -193,15 +193,14 @@ void ReplicaServer::scan_done(const port::Turn& turn, const ScanAsked& scan, con
                               Result<void> outcome) {
     wire::ScanResponse answer;
     answer.ref = scan.ref;
-    const std::vector<RangeLine>& lines = part.lines;
+    const std::vector<wire::ScanLine>& lines = part.lines;
     if (outcome && lines.size() == 1) outcome = check_travels(lines[0].key.size() + lines[0].entry.size());
     if (!outcome) {
         answer.fault = wire::Fault::of(outcome.error());
     } else if (scan.digest) {
         answer.digest = part.digest();
     } else {
-        answer.lines.reserve(lines.size());
-        for (const RangeLine& line : lines) answer.lines.push_back(wire::ScanLine{line.token, line.key, line.entry});
+        answer.lines = lines;
     }
     if (scan.is_list && !lines.empty()) catalogue_.count_list({lines.front().token, scan.table, lines.front().key});
     answer.more = part.more;

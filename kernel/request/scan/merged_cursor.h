@@ -19,6 +19,9 @@ public:
     EntryKey key() const noexcept override { return EntryKey{token_, table_, key_}; }
     View entry() const noexcept override { return entry_; }
 
+    /// Of the longest part: about what it yields in all.
+    std::size_t lines_about() const;
+    std::size_t bytes_about() const;
     /// Whether next() would find nothing, and no replica has more.
     bool is_finished() const;
     /// Whether a part was cut short. Then all parts are complete up to cut_token() and cut_key().
@@ -39,8 +42,9 @@ private:
     Token cut_token_ = 0;
     Bytes cut_key_;
     Token token_ = 0;
-    Bytes key_;
-    Bytes entry_;
+    View key_;
+    View entry_;    ///< of a part, or `joined_`
+    Bytes joined_;  ///< where the parts differ
 };
 
 }  // namespace ashlar::request

@@ -1,4 +1,4 @@
-// An answer for one key that owns its bytes, kept until a multi_* or a scan page is complete.
+// An answer for one key that owns its bytes, kept until a multi_* is complete.
 #pragma once
 
 #include <optional>
@@ -14,8 +14,6 @@ struct OwnedAnswer {
     Bytes values;                              ///< concatenated
     std::vector<port::ReplyVersion> versions;  ///< views into `values`
     Bytes context;
-    Token token = 0;    ///< of the key; only for a scan
-    WallTime stamp{0};  ///< the latest of its versions; only for a scan
     port::Achieved achieved;
     std::optional<port::Failure> failure;
 

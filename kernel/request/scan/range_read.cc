@@ -1,11 +1,20 @@
 #include "request/scan/range_read.h"
 
-#include "kit/hash.h"
+#include <algorithm>
+#include <utility>
+
+#include "kit/checksum.h"
 #include "request/scan/key_window.h"
 #include "wire/frame.h"
 
 namespace ashlar::request {
 namespace {
+
+constexpr std::size_t usual_lines = 24;
+/// A block is made for the usual number of lines like its first, up to this size.
+constexpr std::size_t line_block_bytes_max = 64 * 1024;
+/// A larger line has a block of its own, so that little of one stays unused.
+constexpr std::size_t shared_line_bytes_max = line_block_bytes_max / 8;
 
 /// Whether nothing of the range's table can follow this entry of another one.
 bool is_behind_table(const EntryKey& key, const ScanRange& range) {
@@ -44,23 +53,39 @@ Result<bool> read_lines(Cursor& cursor, const RangeQuery& query, bool on_loop, R
         }
         if (on_loop && with_it > loop_bytes_max) return false;
         bytes = with_it;
-        if (query.is_list) part.add_to_hash(key.key, entry);
-        if (lines++ == 0 || !query.only_digest)
-            part.lines.push_back(RangeLine{key.token, Bytes(key.key), query.only_digest ? Bytes() : Bytes(entry)});
+        if (query.only_digest) part.add_to_hash(key.key, entry);
+        if (lines++ == 0 || !query.only_digest) part.keep({key.token, key.key, query.only_digest ? View() : entry});
     }
 }
 
 }  // namespace
 
+char* RangePart::take_room(std::size_t size) {
+    const auto new_block = [this](std::size_t bytes) {
+        return std::span(blocks_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes)).get(), bytes);
+    };
+    if (size > shared_line_bytes_max) return new_block(size).data();
+    if (size > room_.size()) room_ = new_block(std::min(size * usual_lines, line_block_bytes_max));
+    return std::exchange(room_, room_.subspan(size)).data();
+}
+
+void RangePart::keep(const wire::ScanLine& line) {
+    const std::size_t size = line.key.size() + line.entry.size();
+    char* const key = take_room(size);
+    char* const entry = std::copy(line.key.begin(), line.key.end(), key);
+    std::copy(line.entry.begin(), line.entry.end(), entry);
+    lines.push_back({line.token, View(key, line.key.size()), View(entry, line.entry.size())});
+    bytes_ += size;
+}
+
 void RangePart::add_to_hash(View key, View entry) {
-    hash = kit::hash64(entry, kit::hash64(key, hash));
+    hash = kit::checksum(entry, kit::hash64(key, hash));
 }
 
 std::optional<RangePart> read_list_now(StorageEngine& engine, const RangeQuery& query) {
     if (!query.is_list) return std::nullopt;
     const std::unique_ptr<Cursor> cursor = engine.scan_now(of_all_tables(query.range));
     if (cursor == nullptr) return std::nullopt;
-    constexpr std::size_t usual_lines = 24;
     RangePart part;
     if (!query.only_digest) part.lines.reserve(usual_lines);
     // What has failed here fails there again, and is told then.

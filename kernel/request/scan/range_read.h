@@ -4,31 +4,38 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "ashlar/storage_engine.h"
+#include "wire/scan_line.h"
 
 namespace ashlar::request {
 
 /// So much of a list is read, and joined, on the loop.
 inline constexpr std::size_t loop_lines_max = 128, loop_bytes_max = 128 * 1024;
 
-/// One entry, owning its bytes.
-struct RangeLine {
-    Token token = 0;
-    Bytes key;
-    Bytes entry;
-};
-
 /// What one replica holds of a range, in the order of the scan. `more`: it was cut short by its limits.
-struct RangePart {
-    std::vector<RangeLine> lines;
+class RangePart {
+public:
+    std::vector<wire::ScanLine> lines;  ///< their bytes are this part's, and stay in place when it is moved
     bool more = false;
-    std::uint64_t hash = 0;  ///< of the lines of a list, also of those that were not kept
+    std::uint64_t hash = 0;  ///< of the lines of a list; of those that were kept only once they are compared
 
+    /// Copies a line.
+    void keep(const wire::ScanLine& line);
+    /// Of the keys and entries that were kept.
+    std::size_t bytes() const { return bytes_; }
     void add_to_hash(View key, View entry);
     /// Replicas that give the same have read the same; never 0.
     std::uint64_t digest() const { return hash << 2 | (more ? 3 : 1); }
+
+private:
+    char* take_room(std::size_t size);
+
+    std::vector<std::unique_ptr<char[]>> blocks_;
+    std::span<char> room_;  ///< what is free of the block that small lines share
+    std::size_t bytes_ = 0;
 };
 
 struct RangeQuery {

@@ -45,13 +45,14 @@ std::size_t ScanPlan::width() const {
     if (done_ == 0) return 1;
     const std::uint64_t by_entries =
         (bounds_.entries - entries_.size()) * done_ / std::max<std::size_t>(entries_.size(), 1);
-    const std::uint64_t by_bytes = (bounds_.bytes - bytes_) * done_ / std::max<std::uint64_t>(bytes_, 1);
+    const std::uint64_t by_bytes =
+        (bounds_.bytes - entries_.bytes()) * done_ / std::max<std::uint64_t>(entries_.bytes(), 1);
     return std::clamp<std::uint64_t>(std::min(by_entries, by_bytes), 1, side_by_side);
 }
 
 ScanBounds ScanPlan::share() const {
     return ScanBounds{bounds_.entries - static_cast<std::uint32_t>(entries_.size()),
-                      std::max<std::uint64_t>((bounds_.bytes - bytes_) / width(), 1)};
+                      std::max<std::uint64_t>((bounds_.bytes - entries_.bytes()) / width(), 1)};
 }
 
 std::uint32_t ScanPlan::entries_to_read(std::uint32_t ceiling) const {
@@ -86,15 +87,19 @@ void ScanPlan::add(ScannedRange result) {
     looked_ += result.looked;
     next_ = std::move(result.next);
     if (next_ && !filter.keys.tokens.holds(next_->token)) next_.reset();
-    if (entries_.empty()) entries_.reserve(result.entries.size());
-    for (OwnedAnswer& entry : result.entries) {
+    // It was read within the bounds of the whole page.
+    if (entries_.empty()) {
+        entries_ = std::move(result.entries);
+        return;
+    }
+    for (std::size_t i = 0; i < result.entries.size(); ++i) {
         // Segments read in parallel may bring more than the page can take.
         if (full()) {
-            next_ = Page{table, reverse, entries_.back().token, entries_.back().key};
+            const std::size_t last = entries_.size() - 1;
+            next_ = Page{table, reverse, entries_.token(last), Bytes(entries_.key(last))};
             return;
         }
-        bytes_ += entry.bytes();
-        entries_.push_back(std::move(entry));
+        entries_.add(result.entries, i);
     }
 }
 

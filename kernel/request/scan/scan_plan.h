@@ -52,7 +52,7 @@ public:
     const std::optional<Error>& failure() const { return failure_; }
 
     const ScanBounds& bounds() const { return bounds_; }
-    std::vector<OwnedAnswer>& entries() { return entries_; }
+    ScannedEntries& entries() { return entries_; }
     /// Where the next page begins; nullopt: the scan is finished.
     const std::optional<Page>& next() const { return next_; }
     /// What holds for all segments.
@@ -66,13 +66,12 @@ public:
     base::Budget::Share room;  ///< reserved memory
 
 private:
-    bool full() const { return entries_.size() >= bounds_.entries || bytes_ >= bounds_.bytes; }
+    bool full() const { return entries_.size() >= bounds_.entries || entries_.bytes() >= bounds_.bytes; }
     std::size_t width() const;
     void add(ScannedRange result);
 
     ScanBounds bounds_;
-    std::vector<OwnedAnswer> entries_;
-    std::uint64_t bytes_ = 0;
+    ScannedEntries entries_;
     std::uint64_t looked_ = 0;
     port::Achieved achieved_;
     std::optional<Error> failure_;

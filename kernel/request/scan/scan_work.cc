@@ -1,15 +1,14 @@
 #include "request/scan/scan_work.h"
 
-#include "tables/hybrid_clock.h"
+#include <algorithm>
 
 namespace ashlar::request {
 
 Result<void> ScanWork::walk() {
     Reading reading;
-    std::vector<port::ReplyVersion> values;
-    std::uint64_t bytes = 0;
+    ScannedEntries& entries = result.entries;
     const KeyWindow& keys = filter_.keys;
-    while (result.entries.size() < bounds_.entries && bytes < bounds_.bytes) {
+    while (entries.size() < bounds_.entries && entries.bytes() < bounds_.bytes) {
         auto more = gathered_->next();
         if (!more) return more.error();
         if (!*more) {
@@ -25,14 +24,10 @@ Result<void> ScanWork::walk() {
         if (!keys.holds(key.key)) continue;
         if (auto read = resolver_.read(gathered_->entry(), now_, reading); !read) return read;
         if (reading.values == 0) continue;
-        OwnedAnswer& entry = result.entries.emplace_back();
-        entry.key.assign(key.key);
-        entry.token = key.token;
-        entry.context = reading.context;
-        entry.stamp = tables::latest_of(reading);
-        values_of(reading, values);
-        if (!filter_.keys_only) entry.keep(values);
-        bytes += entry.bytes();
+        if (entries.empty())
+            entries.reserve(std::min<std::size_t>(gathered_->lines_about(), bounds_.entries),
+                            filter_.keys_only ? 0 : std::min<std::uint64_t>(gathered_->bytes_about(), bounds_.bytes));
+        entries.add(key.token, key.key, reading, filter_.keys_only);
     }
     // A list that just fills its page needs no other one.
     if (keys.is_list && gathered_->is_finished())

@@ -4,13 +4,12 @@
 
 #include <memory>
 #include <optional>
-#include <vector>
 
 #include "ashlar/conflict_resolver.h"
 #include "request/scan/key_window.h"
 #include "request/scan/merged_cursor.h"
-#include "request/scan/owned_answer.h"
 #include "request/scan/page_token.h"
+#include "request/scan/scanned_entries.h"
 
 namespace ashlar::request {
 
@@ -28,7 +27,7 @@ struct ScanFilter {
 
 /// The result for a segment.
 struct ScannedRange {
-    std::vector<OwnedAnswer> entries;
+    ScannedEntries entries;
     std::optional<Page> next;  ///< where the scan continues; nullopt: it is finished
     std::uint64_t looked = 0;  ///< number of entries it has looked at
     port::Achieved achieved;   ///< what the replicas achieved
@@ -50,7 +49,7 @@ public:
 
     void run() noexcept override { outcome_ = walk(); }
     Result<void> finish() noexcept override { return outcome_; }
-    ScannedRange result;  ///< valid after finish(); call OwnedAnswer::point() on each entry first
+    ScannedRange result;  ///< valid after finish()
 
 private:
     Result<void> walk();

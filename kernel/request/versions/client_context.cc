@@ -1,5 +1,8 @@
 #include "request/versions/client_context.h"
 
+#include <algorithm>
+#include <cstring>
+
 #include "kit/bytes.h"
 #include "kit/context.h"
 #include "kit/hash.h"
@@ -18,17 +21,31 @@ constexpr std::size_t sum_bytes = 8;
 
 }  // namespace
 
-void wrap_context(const ContextOf& of, const Given& given, Bytes& out) {
-    out.clear();
+std::size_t wrapped_bytes_max(View causal) {
+    return head_bytes + sizeof(std::uint64_t) + sizeof(WallTime) + std::max(causal.size(), nothing.size()) + sum_bytes;
+}
+
+View wrap_context_at(const ContextOf& of, const Given& given, char* out) {
+    char* at = out;
+    const auto put = [&at](auto number) {
+        std::memcpy(at, &number, sizeof number);
+        at += sizeof number;
+    };
     const bool stamped = given.stamp.us != 0;
-    kit::Writer writer(out);
-    writer.u8(stamped ? format_of_key_stamped : format_of_key);
-    writer.u32(of.table.value);
-    writer.u32(of.tag);
-    writer.u64(kit::hash64(of.key));
-    if (stamped) writer.i64(given.stamp.us);
-    writer.bytes(given.causal.empty() ? nothing : given.causal);
-    writer.u64(kit::hash64(out));
+    put(stamped ? format_of_key_stamped : format_of_key);
+    put(std::uint32_t{of.table.value});
+    put(std::uint32_t{of.tag});
+    put(kit::hash64(of.key));
+    if (stamped) put(std::int64_t{given.stamp.us});
+    const View causal = given.causal.empty() ? nothing : given.causal;
+    at = std::copy(causal.begin(), causal.end(), at);
+    put(kit::hash64(View(out, at)));
+    return View(out, at);
+}
+
+void wrap_context(const ContextOf& of, const Given& given, Bytes& out) {
+    out.resize(wrapped_bytes_max(given.causal));
+    out.resize(wrap_context_at(of, given, out.data()).size());
 }
 
 bool saw_nothing(View causal) {

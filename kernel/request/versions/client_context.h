@@ -30,6 +30,9 @@ struct ContextOf {
 
 /// Replaces `out`. A stamp of 0 means none.
 void wrap_context(const ContextOf& of, const Given& given, Bytes& out);
+/// The same into memory that has room for wrapped_bytes_max(given.causal). Returns what it wrote.
+View wrap_context_at(const ContextOf& of, const Given& given, char* out);
+std::size_t wrapped_bytes_max(View causal);
 
 /// Fails with invalid_request.
 Result<Given> open_context(View bytes, const ContextOf& of);

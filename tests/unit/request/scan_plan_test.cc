@@ -41,10 +41,11 @@ protected:
     static void come(ScanPlan& plan, std::uint64_t place, std::uint32_t entries, bool cut = false) {
         ScannedRange result;
         for (std::uint32_t i = 0; i < entries; ++i) {
-            OwnedAnswer entry;
-            entry.token = claim(place) + i + 1;
-            entry.key = kit::text("key-", place, "-", i);
-            result.entries.push_back(std::move(entry));
+            const Bytes key = kit::text("key-", place, "-", i), sibling = "beside " + key;
+            Reading reading{std::vector<Version>(3), 2, false, "seen by " + key};
+            reading.versions[0].value = key;
+            reading.versions[1].value = sibling;
+            result.entries.add(claim(place) + i + 1, key, reading, false);
         }
         result.looked = entries;
         result.next = cut ? Page{{}, false, claim(place) + entries, kit::text("key-", place, "-", entries - 1)}
@@ -100,6 +101,36 @@ TEST_F(SweepTest, TheNextPageBeginsBehindTheLastThatFoundRoom) {
     ASSERT_TRUE(plan.next());
     EXPECT_EQ(plan.next()->key, "key-2-4");
     EXPECT_EQ(plan.next()->token, claim(2) + 5);
+}
+
+TEST_F(SweepTest, EntriesKeepTheirValuesAndContextsOnThePage) {
+    ScanPlan plan(Page{}, ScanBounds{30, 1 << 20}, {}, Instant{1});
+    ask(plan);
+    come(plan, 0, 2);
+    ask(plan);
+    come(plan, 1, 2);
+    std::size_t index = 0, bytes = 0;
+    for (const Bytes& key : std::vector<Bytes>{"key-0-0", "key-0-1", "key-1-0", "key-1-1"}) {
+        const port::ReplyItem item = plan.entries().item(index++);
+        EXPECT_EQ(item.key, key);
+        EXPECT_EQ(item.context, "seen by " + key);
+        ASSERT_EQ(item.values.size(), 2u);
+        EXPECT_EQ(item.values[0].value, key);
+        EXPECT_EQ(item.values[1].value, "beside " + key);
+        bytes += item.key.size() + item.context.size() + item.values[0].value.size() + item.values[1].value.size();
+    }
+    EXPECT_EQ(plan.entries().bytes(), bytes);
+}
+
+TEST(RangePart, LinesOfAnySizeStayWhereTheyAreWhileItGrowsAndMoves) {
+    const auto entry = [](std::size_t i) { return Bytes(i % 7 == 6 ? 20'000 : i * i % 3000, static_cast<char>(i)); };
+    RangePart part;
+    for (std::size_t i = 0; i < 300; ++i) part.keep({i, kit::text("key-", i), entry(i)});
+    const RangePart moved = std::move(part);
+    for (std::size_t i = 0; i < 300; ++i) {
+        EXPECT_EQ(moved.lines[i].key, kit::text("key-", i));
+        EXPECT_TRUE(moved.lines[i].entry == entry(i)) << i;
+    }
 }
 
 TEST_F(SweepTest, LooksAtAsManyMoreAsItPassesOver) {
