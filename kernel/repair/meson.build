@@ -7,5 +7,5 @@ kernel_sources += files(
   'scheduler/repair_jobs.cc', 'session/entry_scan.cc', 'session/fetch_entries.cc',
   'session/group_exchange.cc', 'session/group_hashes.cc', 'session/peer_exchange.cc',
   'session/pending_requests.cc', 'session/send_entries.cc', 'session/sync_round.cc', 'tombstones/purge_proofs.cc',
-  'hash_tree/key_slices.cc', 'hash_tree/large_tokens.cc', 'session/key_exchange.cc',
+  'hash_tree/key_slices.cc', 'hash_tree/large_tokens.cc', 'session/key_exchange.cc', 'scheduler/group_watch.cc',
 )

@@ -150,6 +150,38 @@ class Groups(WholeCluster):
         self.assertIn(b"not touched", alone.stderr)
 
 
+class GroupWithoutReplicas(unittest.TestCase):
+    def named_until_it_shrinks(self, nodes):
+        with Workspace() as workspace:
+            cluster = Cluster(workspace, nodes, limits__group_keys_warn=300, repair__convergence_target="3s").start()
+            create(cluster, "large", "--group-by", "/", "--replicas", "1")
+
+            def warns(words):
+                return any(words in warning for warning in cluster.status(0).warnings)
+
+            def scans():
+                return sum(cluster.counter(number, "repair_scans") for number in range(nodes))
+
+            def rests():
+                before = scans()
+                time.sleep(2.5)
+                return scans() == before
+            with cluster.store(0) as store:
+                fill(store, "large", ["%s/%d" % (name, number) for name, keys in (("ann", 299), ("zoe", 320)) for number in range(keys)])
+            wait_until("the large group", lambda: warns("group 'zoe/' of table large has 320 keys"))
+            wait_until("the advice", lambda: any("divides group 'zoe/'" in advice for advice in cluster.status(0).advice))
+            wait_until("that idle nodes read nothing", rests)
+            self.assertEqual((warns("group 'zoe/' of table large has"), warns("group 'ann/' of table large has")), (True, False))
+            self.assertEqual(Cli(cluster.daemons[0])("remove", "-t", "large", "--prefix", "zoe/1").stdout, b"removed 111 keys\n")
+            wait_until("no warning", lambda: not warns("of table large has"))
+
+    def test_a_node_that_is_alone_names_a_large_group(self):
+        self.named_until_it_shrinks(1)
+
+    def test_the_only_owner_names_a_large_group(self):
+        self.named_until_it_shrinks(3)
+
+
 class RepairInAGroup(unittest.TestCase):
     def test_one_missed_write_in_twenty_thousand_moves_few_bytes(self):
         with Workspace() as workspace:

@@ -215,12 +215,13 @@ void AntiEntropy::pump(const port::Turn& turn) {
         if (!unproven_joint_.empty() || !unproven_joint_groups_.empty()) prioritise_joint(turn);
         has_priority_work_ = partitions_.has_priority_work(turn.now.steady);
     }
+    group_watch_.pump(turn, interval(), limits_.repair_window);
     begin_rounds(turn);
 }
 
 Instant AntiEntropy::due() const {
     if (stopped_) return port::never;
-    Instant due = std::min(requests_.due(), look_at_);
+    Instant due = std::min({requests_.due(), look_at_, group_watch_.due()});
     if (running() < most_rounds()) due = std::min(due, check_at_);
     return due;
 }

@@ -21,6 +21,7 @@
 
 #include "port/limits.h"
 #include "repair/scheduler/exchange_responder.h"
+#include "repair/scheduler/group_watch.h"
 #include "repair/scheduler/partition_schedule.h"
 #include "repair/scheduler/repair_jobs.h"
 #include "repair/session/group_exchange.h"
@@ -186,6 +187,7 @@ private:
     ExchangeResponder responder_;
     PartitionSchedule partitions_;
     RepairJobs jobs_;
+    GroupWatch group_watch_{tools_};
     std::map<TableId, PurgeProofs> proofs_;
     std::map<std::uint64_t, Running> running_;
     std::map<std::uint64_t, RunningGroup> running_groups_;
