@@ -122,6 +122,9 @@ private:
     void draw_groups(SeededRandom random);
     void compare_lists();
     void compare_list(const std::string& table, const Bytes& prefix, bool reverse);
+    void let_owner_miss_writes();
+    void write_in_group(Machine& asked, const Bytes& key, Duration ttl);
+    bool is_proven_since(const std::string& table, Instant since) const;
 
     // cluster_crowd.cc
     void draw_crowd(SeededRandom random);

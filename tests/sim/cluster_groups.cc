@@ -1,5 +1,5 @@
 // Cluster: tables whose keys are in groups, clients that list them and touch values, and in the end: a list equals the
-// gets.
+// gets, and the comparison of replicas alone brings an owner the writes and the touch that it has missed.
 #include <algorithm>
 
 #include "ashlar/plugin.h"
@@ -7,6 +7,20 @@
 #include "kit/text.h"
 
 namespace ashlar::sim {
+namespace {
+
+constexpr Duration owner_stopped_within = seconds(10), owner_back_within = seconds(30);
+/// The second is more than any two clocks differ.
+constexpr Duration first_life = seconds(8), touched_life = seconds(86'400);
+/// Of a group that clients leave alone: so many are written before an owner goes away, and the others meanwhile.
+constexpr int keys_before_absence = 3, keys_with_absence = 10;
+
+/// Long enough to have one token under the partitioner `ordered`, too.
+Bytes missed_key(int number) {
+    return kit::text("while one is away/", number);
+}
+
+}  // namespace
 
 void Cluster::draw_groups(SeededRandom random) {
     swarm_.key_shape = KeyShape::grouped;
@@ -64,6 +78,83 @@ void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool r
         if (!wrong() && before.at(key) == values && listed[key] != values)
             complain(kit::text("a list does not equal the gets: key ", table, "/", key, " has ", values.size(),
                                " values, and ", listed[key].size(), " in the list"));
+}
+
+/// Whether it lands does not matter: owners must agree on it.
+void Cluster::write_in_group(Machine& asked, const Bytes& key, Duration ttl) {
+    OwnedOrder put;
+    put.call = port::Call::put;
+    put.table = town_->tables.front().name;
+    put.item.key = put.item.value = key;
+    put.item.has_ttl = ttl.us != 0;
+    put.item.ttl = ttl;
+    put.consistency = Consistency{Level::one, 0};
+    if (!wrong()) ask(asked, put);
+}
+
+bool Cluster::is_proven_since(const std::string& name, Instant since) const {
+    return std::ranges::all_of(serving(), [&](const Post* post) {
+        if (!post->machine->up()) return false;
+        const auto& tables = post->machine->node()->tables();
+        const auto table = std::ranges::find(tables, name, &port::Table::name);
+        const node::Facts facts = post->machine->node()->facts();
+        const auto& all = facts.convergence.tables;
+        const auto state = std::ranges::find(all, table->id, &repair::Convergence::Table::table);
+        // Of few partitions a member may own none.
+        return state == all.end() || (state->never_proven == 0 && state->oldest < agenda_.now() - since);
+    });
+}
+
+/// In every other cluster. Under faults hints and reads repair nearly all of this first, and most values have expired
+/// by the end. Here no hint arrives and nobody reads. If the owner that was away leads the comparison, it must fetch
+/// the keys that it lacks; if another does, that one meets the touched value in the form in which it has expired.
+void Cluster::let_owner_miss_writes() {
+    SeededRandom random(plan_.seed ^ 0x6d6973736564);
+    if (!persistent_ || storm_.older != 0 || town_->tables.empty() || !random.one_in(2)) return;
+    const std::string table = town_->tables.front().name;
+    const Bytes session = missed_key(0);
+    std::vector<Machine*> owners;
+    for (const Post* post : serving())
+        if (const auto held = post->machine->held(table, session, post->machine->wall()); held && held->owner)
+            owners.push_back(post->machine.get());
+    if (owners.size() < 2) return;
+    const std::size_t drawn = random.below(owners.size());
+    Machine &away = *owners[drawn], &asked = *owners[(drawn + 1) % owners.size()];
+    for (int i = 1; i < keys_before_absence; ++i) write_in_group(asked, missed_key(i), Duration{0});
+    write_in_group(asked, session, first_life);
+    const Instant expired = agenda_.now() + first_life;
+    agenda_.run(agenda_.now() + seconds(1));
+
+    away.stop([] {});
+    agenda_.run(agenda_.now() + owner_stopped_within, [&away] { return !away.up(); });
+    if (away.up()) return complain("a node does not stop when asked");
+    OwnedOrder touch;
+    touch.table = table;
+    touch.item.key = session;
+    touch.item.touch = touched_life;
+    touch.consistency = Consistency{Level::one, 0};
+    const WallTime promised = asked.wall() + touched_life;
+    const std::vector<WallTime> expiries = ask(asked, touch).item.expiries;
+    const bool is_touched = !expiries.empty() && promised <= expiries.front();
+    for (int i = keys_before_absence; i < keys_with_absence; ++i) write_in_group(asked, missed_key(i), Duration{0});
+    agenda_.run(std::max(expired, agenda_.now() + seconds(5)));
+
+    network_->lose_hints(true);
+    start_all();
+    agenda_.run(agenda_.now() + seconds(1));  // it has made its schedule
+    const Instant back = agenda_.now(), until = back + Duration{3 * swarm_.limits.convergence_target.us};
+    while (!wrong() && !is_proven_since(table, back)) {
+        if (until < agenda_.now()) return complain("an owner is back, and its table is not proven equal without hints");
+        agenda_.run(agenda_.now() + seconds(1));
+    }
+    for (int i = 0; i < keys_with_absence && !wrong(); ++i)
+        if (const std::string what = difference(Place{{}, table, missed_key(i)}); !what.empty())
+            complain("an owner was away, and though proven equal " + what);
+    if (wrong()) return;
+    if (const auto held = away.held(table, session, away.wall()); is_touched && held && held->values.empty())
+        return complain("early: a touched value is gone, since an owner that missed the touch has let it expire");
+    network_->lose_hints(false);
+    agenda_.run(agenda_.now() + owner_back_within, [this] { return !hints_owed(); });
 }
 
 }  // namespace ashlar::sim

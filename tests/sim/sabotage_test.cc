@@ -212,11 +212,13 @@ TEST_P(PlantedInGroups, IsCaughtByASeedThatIsCleanWithoutIt) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
-                         testing::Values(Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 1},
+                         testing::Values(Planted{Sabotage::expired_beats_touch, "expired_beats_touch", 4},
+                                         Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 1},
                                          Planted{Sabotage::touch_makes_version, "touch_makes_version", 6},
                                          Planted{Sabotage::list_misses_first, "list_misses_first", 2},
                                          Planted{Sabotage::list_includes_end, "list_includes_end", 2},
-                                         Planted{Sabotage::list_trusts_digest, "list_trusts_digest", 72}),
+                                         Planted{Sabotage::list_trusts_digest, "list_trusts_digest", 72},
+                                         Planted{Sabotage::skip_slices, "skip_slices", 1}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 class PlantedInSerial : public testing::TestWithParam<Planted> {};
