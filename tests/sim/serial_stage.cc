@@ -229,7 +229,7 @@ void SerialStage::let_move(Move until) {
 
 void SerialStage::start_all() {
     // A start that is refused ends with an empty disk, and the next one is that of a new node.
-    const auto is_in = [this](const auto& machine) {
+    const auto is_in = [](const auto& machine) {
         return machine->up() && (machine->joins() || machine->agreed().epoch().value != 0);
     };
     for (int waited = 0; waited < 60 && !std::ranges::all_of(machines_, is_in); ++waited) {
