@@ -231,9 +231,9 @@ private:
         std::size_t leader = 0;          ///< the machine that has led last
         bool purges_soon = false;
     } serial_faults_;
-    std::map<Epoch, Agreed> agreed_;  ///< as first seen
+    std::map<Epoch, Agreed> agreed_;              ///< as first seen
     std::map<TableId, std::string> table_names_;  ///< each has had one only
-    std::string rival_;               ///< a table of the other operator
+    std::string rival_;                           ///< a table of the other operator
     std::uint64_t rivals_ = 0;
     bool rival_busy_ = false;
     std::vector<SteadyTable> crowd_;           ///< wanted; Town::tables are there
@@ -242,14 +242,15 @@ private:
     bool healed_ = false;
     std::uint32_t unlucky_ = 0;          ///< whose disk goes bad
     std::optional<std::uint32_t> away_;  ///< who does not start again for now
-    SeededRandom operator_{0};  ///< for changes of the ring
+    SeededRandom operator_{0};           ///< for changes of the ring
     bool ring_busy_ = false;
-    std::string move_waits_for_;  ///< as a node told behind the faults
-    Instant complains_since_{0};         ///< the unlucky machine, of a block that it cannot heal; 0: it does not
+    std::string move_waits_for_;           ///< as a node told behind the faults
+    Instant complains_since_{0};           ///< the unlucky machine, of a block that it cannot heal; 0: it does not
     std::optional<std::uint32_t> buried_;  ///< who never starts again
     bool allows_loss_ = false;             ///< the operator was told what would be lost with it
     std::unique_ptr<Scaling> scaling_;     ///< where the size follows a load
     bool began_another_ = false;           ///< behind the faults, before it was given up
+    bool is_buried_nameless_ = false;      ///< the members were restarted before any had stored its name
     std::uint32_t refusals_ = 0;           ///< how often such a plan was tried
     bool is_altered_made_ = false;
     std::optional<std::uint32_t> replicas_;  ///< of the table `altered`, if that is certain

@@ -83,12 +83,17 @@ bool Cluster::bury() {
     const Machine& asked = *posts_[place]->machine;
     if (!buried_ || ring_busy_ || !asked.up() || asked.stopping() || !is_to_be_given_up(asked)) return false;
     port::RingRequest request = giving_up();
+    // As `ashlar ring` shows it then.
+    if (is_buried_nameless_) request.dead = {kit::hex16(posts_[*buried_]->machine->node_id().value)};
     if (!asked.moves() && refusals_ < refusals_most && !began_another_) {
         request.dead.clear();
         request.capacity = {{kit::text("n", place), static_cast<std::uint32_t>(2 + operator_.below(3))}};
     }
-    send_ring_request(place, request,
-                      [this, place, request](const OwnedAnswer& answer) { ring_planned(place, request, answer); });
+    send_ring_request(place, request, [this, place, request](const OwnedAnswer& answer) {
+        if (!request.dead.empty() && answer.failure.error.detail.starts_with("no member is called"))
+            is_buried_nameless_ = true;
+        ring_planned(place, request, answer);
+    });
     return true;
 }
 
