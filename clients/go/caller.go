@@ -157,7 +157,8 @@ func (c *caller) limit(ctx context.Context) (*limit, error) {
 func newID() ([]byte, error) {
 	id := make([]byte, 16)
 	binary.BigEndian.PutUint64(id, uint64(time.Now().UnixMilli())<<16)
-	_, err := rand.Read(id[6:])
+	copy(id[6:], "ms")
+	_, err := rand.Read(id[8:])
 	return id, err
 }
 

@@ -140,7 +140,7 @@ struct RequestOptions {
    * 16 bytes chosen by the client for one write of a key, or one multi_put. A write that comes again with them is not made
    * anew (docs/guarantees.md says for how long, and in which tables). Another write of the key with the same id is refused
    * where the first is known. For a serial table the first six bytes are the time at which the id was made: milliseconds
-   * since 1970 UTC, big-endian, as in a UUID of version 7.
+   * since 1970 UTC, big-endian. The next two are the letters "ms", by which the time is believed however old it is.
    */
   4: optional binary request_id
   /** W3C traceparent; reserved: taken and not used yet */

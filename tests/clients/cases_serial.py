@@ -31,7 +31,8 @@ def request_ids_begin_with_the_time(t: Trial) -> None:
     t.ask("remove", key="a")
     made = ids([one for call in ("put_if", "put", "multi_put", "remove") for one in t.calls(call)])
     expect(all(began <= int.from_bytes(one[:6], "big") <= time.time() * 1000 for one in made), f"the ids are {[one.hex() for one in made]}")
-    expect(len({one[6:] for one in made}) == 4, "what follows the time is not drawn")
+    expect(all(one[6:8] == b"ms" for one in made), "the letters ms do not follow the time")
+    expect(len({one[8:] for one in made}) == 4, "the last eight bytes are not drawn")
 
 
 @case(nodes=2, values="text")

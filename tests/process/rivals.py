@@ -29,7 +29,7 @@ logging.getLogger("thrift").setLevel(logging.CRITICAL)  # it tells of each node 
 
 def new_id():
     """It begins with the time, as serial tables need."""
-    return (time.time_ns() // 1_000_000).to_bytes(6, "big") + os.urandom(10)
+    return (time.time_ns() // 1_000_000).to_bytes(6, "big") + b"ms" + os.urandom(8)
 
 
 class NoAnswer(Exception):

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "kit/text.h"
+#include "request/serial/key_changes.h"
 
 namespace ashlar::sim {
 namespace {
@@ -122,6 +123,7 @@ void SerialClients::draw_write(Effort& effort) {
     const auto ms = static_cast<std::uint64_t>(town_.machines[effort.home]->wall().us / 1000);
     for (std::size_t i = 0; i < order.request.bytes.size(); ++i)
         order.request.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random_.next());
+    request::mark_as_timed(order.request);
 }
 
 void SerialClients::attempt(const Shared& effort) {

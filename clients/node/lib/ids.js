@@ -9,6 +9,7 @@ const { crypto } = require('./system.js')
 function newId() {
   const id = crypto.randomBytes(16)
   id.writeUIntBE(Date.now(), 0, 6)
+  id.write('ms', 6)
   return id
 }
 

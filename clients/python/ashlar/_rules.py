@@ -78,7 +78,7 @@ def given_up(request: Optional[Try], why: BaseException) -> None:
 
 def new_id() -> bytes:
     """The field. It begins with the time, by which a serial table knows whether it can still remember the write."""
-    return codec.text(api.REQUEST_OPTIONS_REQUEST_ID, (time.time_ns() // 10**6).to_bytes(6, "big") + os.urandom(10))
+    return codec.text(api.REQUEST_OPTIONS_REQUEST_ID, (time.time_ns() // 10**6).to_bytes(6, "big") + b"ms" + os.urandom(8))
 
 
 class Limits(NamedTuple):

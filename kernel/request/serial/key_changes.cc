@@ -12,6 +12,12 @@ constexpr Duration id_time_span = seconds(86'400);
 /// The record of a repeat keeps out first tries up to its time, so that may not be far ahead.
 constexpr Duration repeat_ahead_most = seconds(60);
 
+bool is_marked_as_timed(const RequestId& id) {
+    RequestId marked = id;
+    mark_as_timed(marked);
+    return marked.bytes == id.bytes;
+}
+
 std::uint64_t serial_writer(const RequestId& id) {
     return kit::hash64(View(reinterpret_cast<const char*>(id.bytes.data()), id.bytes.size())) | 1;
 }
@@ -115,7 +121,8 @@ std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequ
     const WallTime made = kit::time_of(asked.request);
     if (!asked.repeated) {
         const WallTime limit = std::max(entry_.forgotten_repeat, purged_before_);
-        if (limit < made || made.us <= limit.us - id_time_span.us) return {};
+        const bool may_be_drawn = made.us <= limit.us - id_time_span.us && !is_marked_as_timed(asked.request);
+        if (limit < made || may_be_drawn) return {};
         return serial_failure(Code::invalid_request,
                               "the time in the request_id is older than what the key remembers, and nothing was "
                               "written: look at the client's clock, and send the write with a new id",

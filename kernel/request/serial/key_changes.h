@@ -11,6 +11,12 @@
 
 namespace ashlar::request {
 
+/// Bytes 6 and 7 of a request id say so that the six before them are a time, however long ago.
+inline void mark_as_timed(RequestId& id) {
+    id.bytes[6] = 'm';
+    id.bytes[7] = 's';
+}
+
 class KeyChanges {
 public:
     /// Records stay while there are no more than these, and up to `records_max` while they are younger than `young`.

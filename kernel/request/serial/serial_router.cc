@@ -4,6 +4,7 @@
 
 #include "kit/text.h"
 #include "request/coordinator/request_errors.h"
+#include "request/serial/key_changes.h"
 
 namespace ashlar::request {
 namespace {
@@ -114,6 +115,7 @@ void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
                                        draw()};
         for (std::size_t i = 0; i < op.request.bytes.size(); ++i)
             op.request.bytes[i] = static_cast<std::uint8_t>(parts[i / 8] >> (56 - i % 8 * 8));
+        mark_as_timed(op.request);
     }
     if (op.awaits_replicas()) {
         op.asks.back().state = ReplicaRequest::State::no;

@@ -169,6 +169,17 @@ TEST_F(OneKey, WhoHasWaitedBehindManyOthersIsServed) {
     EXPECT_EQ(apply(mine).outcome, Outcome::done);
 }
 
+TEST_F(OneKey, AFirstTryIsKeptOutWeeksAfterItWasSettled) {
+    auto late = put("late");
+    mark_as_timed(late.request);
+    EXPECT_EQ(apply(settling(late)).outcome, Outcome::refused);
+    now_ = now_ + seconds(20 * 86'400);
+    others_write(KeyChanges::records_max, seconds(1));
+    purged_ = WallTime{now_.us - seconds(10 * 86'400).us};
+    EXPECT_EQ(apply(late).outcome, Outcome::failed);
+    EXPECT_EQ(value(), "other");
+}
+
 TEST_F(OneKey, IdsWithoutATimeAreKnownAndKeepNobodyOut) {
     auto drawn = put("old library");
     drawn.request.bytes.fill(0xee);
