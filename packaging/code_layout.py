@@ -139,6 +139,16 @@ def serve_load(command: pathlib.Path, environment: pathlib.Path, options: tuple[
     run("sh", "-c", '. "$0" && exec "$@"', environment, command, "bench", *MIX, "--keys", "3000", "--spread", "uniform", "--for", "2s", *options)
 
 
+def serve_other_tables(command: pathlib.Path, environment: pathlib.Path) -> None:
+    """Lists of groups and serial tables: what no load has run is put far away, with the handling of errors."""
+    run("sh", "-ec", """. "$0"
+        "$1" table create seats --resolver serial
+        "$1" table create carts --group-by /
+        for n in $(seq 20); do "$1" put -t carts ann/$n value; done
+        for n in $(seq 300); do "$1" scan -t carts --prefix ann/ --limit 20; done""", environment, command)
+    serve_load(command, environment, ("-t", "seats", "--conditional"))
+
+
 def lay_out(build: pathlib.Path, command: pathlib.Path, work: pathlib.Path) -> None:
     linked, counting, done = (tree_of(build, work / name) for name in ("linked", "counting", "done"))
     run("as", "-o", work / "note.o", given=SPARE_NOTE)
@@ -151,6 +161,8 @@ def lay_out(build: pathlib.Path, command: pathlib.Path, work: pathlib.Path) -> N
         with playground(command, counting, nodes) as environment:
             for load in loads:
                 serve_load(command, environment, load)
+    with playground(command, counting, ("--nodes", "3")) as environment:
+        serve_other_tables(command, environment)
     for name in HOT:
         counts = sorted(work.glob(f"{pathlib.Path(name).name}.*.fdata"))
         if not counts:
