@@ -17,6 +17,7 @@ from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 
 PACKAGES = os.path.join(ROOT, "build-packages")
 RELEASED = os.path.join(PACKAGES, "released-0.6.0")
+UNITS_SINCE_RELEASE = ("ashlar.target", "ashlar-backup.service", "ashlar-backup.timer")
 BASE = os.path.join(PACKAGES, "root")
 LOWEST = "/" if os.environ.get("ASHLAR_PACKAGES") == "short" else BASE
 CLONE_NEWNS = 0x20000
@@ -113,6 +114,12 @@ def pack_released():
         control.write("\n\n".join(text for text in stanzas if "Package: ashlar-dev\n" not in text) + "\n")
     os.remove(source + "/debian/ashlar-dev.install")
     os.remove(source + "/debian/ashlar-dev.lintian-overrides")
+    for package in ("ashlar", "ashlar-server"):
+        with open(source + "/debian/%s.install" % package, "r+") as files:
+            kept = [line for line in files if os.path.basename(line.strip()) not in UNITS_SINCE_RELEASE]
+            files.seek(0)
+            files.truncate()
+            files.writelines(kept)
     with open(source + "/debian/rules", "a") as rules:
         rules.write("\noverride_dh_missing:\n")
     run("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", cwd=source,
