@@ -33,6 +33,7 @@ def examples(language, fences):
     with open(os.path.join(CLIENTS, language, "README.md"), encoding="utf-8") as text:
         found = re.findall(r"```(?:%s)\n(.*?)```" % fences, text.read(), re.DOTALL)
     return [one.replace("connect()", "connect(undefined, { timeout: 30_000 })")
+            .replace("{ timeout: 500 }", "{ timeout: 30_000 }").replace("timeout=0.5)", "timeout=30)")
             .replace('ashlar.Open("")', 'ashlar.Open("", ashlar.Options{Timeout: 30e9})') for one in found]
 
 

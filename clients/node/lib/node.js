@@ -163,7 +163,8 @@ class Node {
 
   /** Why a call has no connection yet. */
   get busy() {
-    if (this.#open.some(one => !one.hello)) return 'no connection yet'
+    // Also where one has come just as the call's time was over.
+    if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'no connection yet'
     return `all ${this.options.connections} connections to it have ${CALLS_MAX} calls under way`
   }
 
