@@ -5,7 +5,7 @@ heartbeat_folder = '../../../plugins/failure_detector/heartbeat'
 wire_folders = include_directories('../../../kernel', heartbeat_folder)
 wire_modules = [member_sources, files(heartbeat_folder / 'heartbeat.cc')]
 foreach module : ['base/repeats', 'base/token_ranges', 'consensus/acceptor', 'ledger/agreed', 'ledger/agreed_move', 'ledger/codec',
-                  'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame']
+                  'ledger/agreed_machines', 'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame']
   wire_modules += files('../../../kernel' / module + '.cc')
 endforeach
 heard = static_library('fuzzed-wire', wire_modules, include_directories: wire_folders, dependencies: interfaces, cpp_args: fuzzed_args)
