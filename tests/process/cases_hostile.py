@@ -260,6 +260,19 @@ class Stalling(Strangers):
         connection.sendall(struct.pack(">I", 1000) + b"\x80\x01\x00\x01")
         self.assertEqual(read_all(connection), b"")
 
+    def test_a_pause_of_the_node_does_not_count_against_a_client(self):
+        def in_time():
+            connection = self.connect()
+            with contextlib.suppress(ConnectionError):
+                connection.sendall(HELLO[:10])
+                self.served()
+                with self.daemon.paused():
+                    time.sleep(1.5)
+                self.served()
+                connection.sendall(HELLO[10:])
+                return connection.recv(1)
+        wait_until("an answer", in_time)
+
     def test_a_trickle_does_not_keep_a_frame_alive(self):
         connection = self.connect()
         connection.sendall(struct.pack(">I", 100_000))

@@ -6,6 +6,7 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -193,14 +194,20 @@ void Handshakes::admit() {
 void Handshakes::look_for_silence() {
     is_looking_ = true;
     timer_.expires_after(look_each);
-    timer_.async_wait([this](const boost::system::error_code& error) {
+    const Instant due = reactor_.now().steady + milliseconds(look_each.count());
+    timer_.async_wait([this, due](const boost::system::error_code& error) {
         is_looking_ = false;
-        if (error) return;
+        if (error || waiting_ == 0) return;
         const Instant now = reactor_.now().steady;
+        // While the loop did not run, no client could be heard.
+        const Duration stood = std::max(now, due) - due;
         const std::vector<std::shared_ptr<Handshake>> all = inside_;
-        for (const auto& one : all)
-            if (one->silent_since_ != Handshake::no_silence && now - one->silent_since_ >= limits_.silence)
+        for (const auto& one : all) {
+            if (one->silent_since_ == Handshake::no_silence) continue;
+            one->silent_since_ = std::min(one->silent_since_ + stood, now);
+            if (now - one->silent_since_ >= limits_.silence)
                 one->end("the client was silent in the middle of its TLS handshake while others waited for theirs");
+        }
         admit();
     });
 }

@@ -117,6 +117,21 @@ TEST_F(HandshakesTest, WhoIsSilentInTheMiddleLosesItsPlaceToWhoWaits) {
     for (const Pair& pair : silent) EXPECT_NE(pair.ended.find("silent in the middle"), std::string::npos) << pair.ended;
 }
 
+TEST_F(HandshakesTest, APauseOfTheLoopIsNoSilenceOfTheClient) {
+    Handshakes all(reactor_, {.places = 1, .places_per_address = 1, .silence = milliseconds(400)});
+    Pair first(reactor_);
+    Pair second(reactor_);
+    begin(all, first);
+    begin(all, second);
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    reactor_.post([this] { reactor_.stop(); });
+    expected_ = 1;
+    reactor_.run();
+    EXPECT_EQ(first.ended, "");
+    run_until_ended(1);
+    EXPECT_NE(first.ended.find("silent in the middle"), std::string::npos) << first.ended;
+}
+
 TEST_F(HandshakesTest, AConnectionMayCloseAtAnyMoment) {
     Handshakes all(reactor_, {.places = 4, .places_per_address = 4, .silence = seconds(60)});
     std::deque<Pair> pairs;
