@@ -134,6 +134,17 @@ TEST_F(ReplicaRoom, ASyncWaitsAMomentForTheClientsThatWereJustAnswered) {
     EXPECT_TRUE(synced_all);
 }
 
+TEST_F(ReplicaRoom, APauseDuringASyncDoesNotHoldBackTheNextForLong) {
+    for (const std::uint32_t name : {1u, 2u}) {
+        EXPECT_FALSE(replica.write(turn(), write_ask(name, Sync::always)));
+        syncs.pump(turn());
+    }
+    stage.pass(seconds(40));
+    works.done(turn(), stage.run_oldest());
+    syncs.pump(turn());
+    EXPECT_EQ(syncs.due(), stage.now.steady + milliseconds(500));
+}
+
 TEST_F(ReplicaRoom, AHintIsKeptInTheSameBatchOrNothingIs) {
     const auto applies = stage.engine->applies;
     keeper.room = 0;
