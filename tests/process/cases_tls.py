@@ -67,6 +67,28 @@ class Required(unittest.TestCase):
             found = store.multi_get(MultiGetRequest(table="default", keys=[item.key for item in items]))
             self.assertEqual([item.values[0].value for item in found.items], [item.value for item in items])
 
+    def test_requests_that_come_with_the_end_of_tls_are_all_answered(self):
+        connection = raw_connection(self.daemon.client_port)
+        self.addCleanup(connection.close)
+        received, out = ssl.MemoryBIO(), ssl.MemoryBIO()
+        client = self.authority.context(self.shop).wrap_bio(received, out, server_hostname="localhost")
+        while True:
+            with contextlib.suppress(ssl.SSLWantReadError):
+                client.do_handshake()
+                break
+            connection.sendall(out.read())
+            received.write(connection.recv(65536))
+        client.write(frame(binary_call("hello", b"\x0c\x00\x01\0\0")) * 200)
+        with contextlib.suppress(ssl.SSLWantReadError):
+            client.unwrap()
+        connection.sendall(out.read())
+        received.write(read_all(connection))
+        replies = b""
+        with contextlib.suppress(ssl.SSLZeroReturnError):
+            while piece := client.read(65536):
+                replies += piece
+        self.assertEqual(replies.count(b"\x80\x01\x00\x02\0\0\0\x05hello"), 200)
+
     def test_only_tls_1_2_and_1_3_are_spoken(self):
         for version, name in (ssl.TLSVersion.TLSv1_2, "TLSv1.2"), (ssl.TLSVersion.TLSv1_3, "TLSv1.3"):
             context = self.authority.context(self.shop)
