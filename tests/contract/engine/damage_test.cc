@@ -362,7 +362,8 @@ TEST_P(EngineDamage, WhatRotsUnderARunningEngineAndIsAtHandCostsNoStart) {
     auto disk = at_rest(GetParam(), model);
     sim::SeededRandom random(12);
     std::uint64_t healed = 0;
-    for (std::uint64_t round = 0; round < scaled(60, 600); ++round) {
+    // A brief run takes no fewer: only some rounds hit what is at hand.
+    for (std::uint64_t round = 0; round < (deep() ? 600U : 60U); ++round) {
         Rig rig(GetParam(), std::shared_ptr<sim::FaultyDisk>(disk->crash(0, sim::Loss::nothing)));
         ASSERT_TRUE(rig.open()) << rig.log();
         for (const auto& [key, entry] : model) {

@@ -5,3 +5,4 @@ foreach oddity : ['nothing', 'small', 'symbol', 'magic', 'layout', 'kind', 'cont
     cpp_args: '-DODD_' + oddity.to_upper())
 endforeach
 odd_plugin_directory = meson.current_build_dir()
+alias_target('odd_plugins', odd_plugins)
