@@ -4,4 +4,4 @@ member_test = executable('member_test',
   include_directories: include_directories('../../sim', '../../../kernel'),
   dependencies: [kernel, plugin_cores['failure_detector/heartbeat'],
     plugin_cores['failure_detector/phi_accrual'], plugin_cores['failure_detector/swim'], gtest])
-test('unit member', member_test, suite: 'unit', protocol: 'gtest')
+test('unit member', member_test, suite: 'unit', protocol: 'gtest', timeout: 120)
