@@ -81,10 +81,9 @@ class OneServer(OneNode):
         before = heard(self.daemon)
         run = begin(self.cli, "--for", "4s", *KEYS, "--no-fill", "--rate", "500", "--connections", "4")
         wait_until("its requests", lambda: heard(self.daemon) > before + 20_000 or run.poll() is not None)
-        self.daemon.process.send_signal(signal.SIGSTOP)
-        time.sleep(0.7)
-        is_within = run.poll() is None
-        self.daemon.process.send_signal(signal.SIGCONT)
+        with self.daemon.paused():
+            time.sleep(0.7)
+            is_within = run.poll() is None
         out, words = run.communicate(timeout=PATIENCE_S)
         self.assertEqual(run.returncode, 0, words)
         return json.loads(out) if is_within and WAS_PAUSED.encode() not in out else None

@@ -13,8 +13,6 @@ from harness import PATIENCE_S, SANITIZER, Workspace, wait_until
 # A claim of 2 GB that was believed would show; buffers and caches stay far below, sanitizers' shadows too.
 GROWTH_KIB = (64 if SANITIZER == "none" else 512) * 1024
 
-HELLO = frame(binary_call("hello", b"\x0c\x00\x01\0\0"))
-
 
 def send_last(connection, data):
     """Sends it and says that nothing follows. The other side may have closed before that."""

@@ -78,7 +78,7 @@ class Required(unittest.TestCase):
                 break
             connection.sendall(out.read())
             received.write(connection.recv(65536))
-        client.write(frame(binary_call("hello", b"\x0c\x00\x01\0\0")) * 200)
+        client.write(HELLO * 200)
         with contextlib.suppress(ssl.SSLWantReadError):
             client.unwrap()
         connection.sendall(out.read())

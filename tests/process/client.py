@@ -96,6 +96,9 @@ def binary_call(name, body, sequence=1, length=None):
     return struct.pack(">II", 0x80010001, len(name) if length is None else length) + name + struct.pack(">i", sequence) + body
 
 
+HELLO = frame(binary_call("hello", b"\x0c\x00\x01\0\0"))
+
+
 def raw_connection(port, timeout_s=harness.PATIENCE_S):
     out = socket.create_connection(("127.0.0.1", port), timeout=timeout_s)
     out.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

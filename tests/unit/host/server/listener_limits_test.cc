@@ -87,7 +87,8 @@ TEST_P(ListenerLimitsTest, WhoeverWasSilentLongestMakesRoom) {
     EXPECT_EQ(silent.ask("one"), "one");
     Bytes answer;
     // Only after it was idle for a while.
-    while (answer != "free") answer = peer().ask("free");
+    for (int i = 0; i < 10'000 && answer != "free"; ++i) answer = peer().ask("free");
+    EXPECT_EQ(answer, "free");
     EXPECT_TRUE(silent.closes());
     EXPECT_GE(counted("closed_made_room"), 1);
     EXPECT_EQ(waiting.reply(), "hold");
