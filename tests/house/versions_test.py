@@ -1,0 +1,85 @@
+"""versions.py fails for each way in which a version can be wrong, and for nothing else."""
+import pathlib
+import runpy
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from versions import later_formats, later_versions, problems
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = (0, 8, 0)
+
+
+class Texts(unittest.TestCase):
+    def test_later_versions_are_found(self) -> None:
+        for text in ('"Start them with 0.9.0 first"', "It needs 0.8.1.", "since 0.10.0", "ashlar-server_0.9.0_amd64.deb", "Ashlar 2.0", "v0.9.0",
+                     "nodes of 0.9", "release\n0.9", "all members at 1.0.0", "use 1.0.0 or later", "| 12 | 0.9.0 |"):
+            with self.subTest(text):
+                self.assertEqual(len(list(later_versions("page", text, BUILD))), 1)
+
+    def test_other_numbers_are_left_alone(self) -> None:
+        for text in ("0.8.0 or later", "release 0.8", "0.6.0", "10.0.0.1:7311", "10.9.9.9", "0.9 times", "Thrift 0.17.0", "esbuild@0.28.2",
+                     "Python 3.9 or later", '"hash_ring", "1.0.0"', "libzmq 4.3.4 or later"):
+            with self.subTest(text):
+                self.assertEqual(list(later_versions("page", text, BUILD)), [])
+
+    def test_formats_are_numbered_after_versions(self) -> None:
+        for text in ("what is numbered %d", "| u32 | format: %d once", "constexpr std::uint32_t format_with_more = %d;", "if (format >= %d)",
+                     "format_of(next) >= %d", "constexpr Format formats[] = {{1, 1},\n{%d, 11}};"):
+            with self.subTest(text):
+                self.assertEqual([len(list(later_formats("page", text % number, BUILD))) for number in (800, 801, 900, 10000)], [0, 1, 1, 1])
+        self.assertEqual(list(later_formats("page", "format_bytes = 4096", BUILD)), [])
+
+
+class Tree(unittest.TestCase):
+    """Works on a copy of the files that state the version."""
+
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.root = pathlib.Path(folder.name)
+        self.copies = list(runpy.run_path(str(ROOT / "tools/version"))["COPIES"])
+        for name in (*self.copies, "tools/version", "meson.build", "CHANGELOG.md", "docs/wire.md", "kernel/wire/roster_entry.h"):
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(ROOT / name, self.root / name)
+        self.version = self.tool().strip()
+
+    def tool(self, *words: str) -> str:
+        return subprocess.run([sys.executable, self.root / "tools/version", *words], capture_output=True, text=True, check=True).stdout
+
+    def change(self, name: str, old: str, new: str) -> None:
+        text = (self.root / name).read_text()
+        self.assertIn(old, text)
+        (self.root / name).write_text(text.replace(old, new, 1))
+
+    def blamed(self) -> set[str]:
+        return {problem.split()[0].split(":")[0] for problem in problems(self.root)}
+
+    def test_a_new_version_needs_its_copies_and_its_changelog(self) -> None:
+        self.assertEqual(self.blamed(), set())
+        self.change("meson.build", self.version, "77.0.0")
+        self.assertEqual(self.blamed(), {*self.copies, "CHANGELOG.md"})
+        self.tool("--write")
+        self.assertEqual(self.blamed(), {"CHANGELOG.md"})
+        self.change("CHANGELOG.md", "\n## ", "\n## 77.0.0\n\n## ")
+        self.assertEqual(self.blamed(), set())
+
+    def test_a_build_that_is_older_than_its_documents_fails(self) -> None:
+        self.change("meson.build", self.version, "0.6.0")
+        self.tool("--write")
+        self.assertLessEqual({"CHANGELOG.md", "docs/wire.md", "kernel/wire/roster_entry.h"}, self.blamed())
+
+    def test_a_new_protocol_needs_a_row_with_its_release(self) -> None:
+        self.change("kernel/wire/roster_entry.h", "protocol_max = ", "protocol_max = 1")
+        self.assertIn("docs/wire.md", self.blamed())
+
+    def test_a_message_in_a_new_file_is_read(self) -> None:
+        (self.root / "kernel/new.cc").write_text('auto advice = "use Ashlar 77.1.0";\nconstexpr int format = 770100;\n')
+        self.assertEqual([problem.split(": ")[0] for problem in problems(self.root)], ["kernel/new.cc:1", "kernel/new.cc:2"])
+
+
+if __name__ == "__main__":
+    unittest.main()
