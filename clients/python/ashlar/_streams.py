@@ -12,7 +12,7 @@ from typing import Any, AsyncGenerator, Callable, Dict, List, Optional, Set, Tup
 from . import _codec as codec
 from ._codec import Fields
 from ._connection import OPENING, host_and_port, keep_alive, sentence, written
-from ._nodes import PATIENCE
+from ._dialing import dial
 from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, T, Try, given_up
 from ._sockets import CLOSED
 from .errors import AshlarError
@@ -346,8 +346,7 @@ class Streams:
                     made.end("")
                     raise Elsewhere
             tls, name = self.tls(), host_and_port(self.core.names.get(node, node))[0]
-            opening: Any = loop.create_connection(lambda: made, host, port, ssl=tls, server_hostname=name if tls else None,
-                                                  happy_eyeballs_delay=PATIENCE)
+            opening = dial(made, host, port, ssl=tls, server_hostname=name if tls else None)
             await asyncio.wait_for(opening, max(until - time.monotonic(), 0.001))
             assert made.transport
             keep_alive(made.transport.get_extra_info("socket"))
