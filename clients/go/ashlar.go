@@ -99,7 +99,10 @@ func Open(nodes string, options ...Options) (*Store, error) {
 		return nil, rejected("no node is named, or connections are %d", chosen.Connections)
 	}
 	made := newCaller(addresses, chosen)
-	made.memory = memoryOf(nodes)
+	var err error
+	if made.memory, err = memoryOf(nodes); err != nil {
+		return nil, err
+	}
 	return &Store{made}, nil
 }
 

@@ -2,7 +2,8 @@ package ashlar
 
 import (
 	"bytes"
-	"encoding/binary"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -12,75 +13,20 @@ import (
 // requests as a real one, so all else is the library itself. tests/process/cases_memory.py compares the two.
 const (
 	memoryAddress = "memory://"
-	entryMax      = 4 << 20 // bytes of a key with its value: the most that nodes can be set to take
 	latestWins    = "last_write_wins"
 	crdt          = "crdt"
 	serial        = "serial"
 )
 
-type memoryVersion struct {
-	version
-	number uint64
-	leaves leaves
-}
+// The default limits of a node.
+const (
+	entryBytes, entryBytesMin, entryBytesMax = 10 << 10, 64, 4 << 20
+	siblingsMax                              = 100
+	tablesMax                                = 1024
+	ttlMax                                   = 1000 * 366 * 86400
+)
 
-// memoryCell is what is under a key. A context is the number of the last change, and those of the versions before it that it has not seen.
-type memoryCell struct {
-	last     uint64
-	versions []memoryVersion
-}
-
-// keep drops the versions that have expired, and those that this is false for.
-func (c *memoryCell) keep(wanted func(memoryVersion) bool) {
-	now, left := time.Now().UnixMicro(), []memoryVersion(nil)
-	for _, one := range c.versions {
-		if (one.expires == 0 || one.expires > now) && wanted(one) {
-			left = append(left, one)
-		}
-	}
-	c.versions = left
-}
-
-func (c *memoryCell) alive() []memoryVersion {
-	c.keep(func(memoryVersion) bool { return true })
-	return c.versions
-}
-
-// context of a read, or of the write that made the version `made`.
-func (c *memoryCell) context(made uint64) []byte {
-	out := binary.BigEndian.AppendUint64(nil, c.last)
-	for _, one := range c.versions {
-		if made != 0 && one.number != made {
-			out = binary.BigEndian.AppendUint64(out, one.number)
-		}
-	}
-	return out
-}
-
-func hasSeen(context []byte, number uint64) bool {
-	if len(context) < 8 || number > binary.BigEndian.Uint64(context) {
-		return false
-	}
-	for at := 8; at < len(context); at += 8 {
-		if binary.BigEndian.Uint64(context[at:]) == number {
-			return false
-		}
-	}
-	return true
-}
-
-func (c *memoryCell) found(withoutValues bool) (all []version) {
-	for _, one := range c.alive() {
-		if one.kind = "plain"; one.leaves != nil {
-			one.kind, one.value = one.leaves.kind(), one.leaves.shown()
-		}
-		if one.value = append([]byte{}, one.value...); withoutValues { // a copy: the program may change it
-			one.value = nil
-		}
-		all = append(all, one.version)
-	}
-	return all
-}
+var tableName = regexp.MustCompile(`^[a-z0-9_-]{1,48}$`)
 
 type memoryTable struct {
 	resolver  string
@@ -98,9 +44,12 @@ func (t *memoryTable) cell(key string) *memoryCell {
 
 func (t *memoryTable) hasSiblings() bool { return t.resolver != latestWins && t.resolver != serial }
 
-// hasChanged since the read of a context. In a serial table the end of a life is a change, too.
-func (t *memoryTable) hasChanged(cell *memoryCell, context []byte) bool {
-	return !bytes.Equal(context, cell.context(0)) || t.resolver == serial && len(cell.alive()) == 0
+// isUnchanged is the condition of a put_if. In a serial table the expiry of a value counts as a change.
+func (t *memoryTable) isUnchanged(cell *memoryCell, context []byte) bool {
+	if sawNothing(context) {
+		return len(cell.alive()) == 0
+	}
+	return cell.isSeenBy(context) && (t.resolver != serial || len(cell.alive()) > 0)
 }
 
 func (t *memoryTable) touch(cell *memoryCell, life int64) error {
@@ -109,10 +58,13 @@ func (t *memoryTable) touch(cell *memoryCell, life int64) error {
 	} else if t.resolver == serial {
 		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a serial table takes no touch"}
 	}
-	now := time.Now().UnixMicro()
-	for at, one := range cell.alive() {
-		if one.expires > 0 && one.expires < now+life {
-			cell.versions[at].expires = now + int64(spare*float64(life))
+	now, isDue := time.Now().UnixMicro(), false
+	for _, one := range cell.alive() {
+		isDue = isDue || one.expires > 0 && one.expires < now+life
+	}
+	for _, one := range cell.alive() {
+		if until := now + int64(spare*float64(life)); isDue && one.expires > 0 && one.expires < until {
+			one.expires = until
 		}
 	}
 	return nil
@@ -121,8 +73,9 @@ func (t *memoryTable) touch(cell *memoryCell, life int64) error {
 // memory is all that the stores of one address share.
 type memory struct {
 	sync.Mutex
-	tables  map[string]*memoryTable
-	written int64
+	entryBytes int
+	tables     map[string]*memoryTable
+	written    int64
 }
 
 var memories = struct {
@@ -131,32 +84,43 @@ var memories = struct {
 }{all: map[string]*memory{}}
 
 // memoryOf gives every store of an address in this process the same tables.
-func memoryOf(address string) *memory {
+func memoryOf(address string) (*memory, error) {
 	if !strings.HasPrefix(address, memoryAddress) {
-		return nil
+		return nil, nil
+	}
+	limit := entryBytes
+	if _, given, _ := strings.Cut(address, "?entry_bytes="); given != "" {
+		if limit, _ = strconv.Atoi(given); limit < entryBytesMin || limit > entryBytesMax {
+			return nil, rejected("entry_bytes is %q: give a number of bytes from %d to %d", given, entryBytesMin, entryBytesMax)
+		}
 	}
 	memories.Lock()
 	defer memories.Unlock()
 	if memories.all[address] == nil {
-		memories.all[address] = &memory{tables: map[string]*memoryTable{"default": {cells: map[string]*memoryCell{}}}}
+		memories.all[address] = &memory{entryBytes: limit, tables: map[string]*memoryTable{"default": {cells: map[string]*memoryCell{}}}}
 	}
-	return memories.all[address]
+	return memories.all[address], nil
 }
 
 func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	m.Lock()
 	defer m.Unlock()
+	if !tableName.MatchString(name) {
+		return false, rejected("a table name has 1 to 48 of the characters a-z, 0-9, _ and -")
+	}
 	switch how.Resolver {
 	case "", "dotted_version_vector", "vector_clock", latestWins, crdt, serial:
 	default:
 		return false, rejected("there is no resolver %s", how.Resolver)
 	}
-	if m.tables[name] != nil {
-		return false, nil
-	}
 	separator, err := separatorOf(how.GroupBy)
 	if err != nil {
 		return false, err
+	}
+	if m.tables[name] != nil {
+		return false, nil
+	} else if len(m.tables) >= tablesMax {
+		return false, rejected("there are %d tables, the limit is %d", len(m.tables), tablesMax)
 	}
 	life, err := lifeOf(ofTheTable, []TTL{how.TTL})
 	m.tables[name] = &memoryTable{resolver: how.Resolver, separator: separator, ttl: life.seconds, cells: map[string]*memoryCell{}}
@@ -164,25 +128,22 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 }
 
 // send answers a request as caller.send does.
-func (m *memory) send(l *limit, q *request, tell func(Event)) (out found, unsure bool, err error) {
+func (m *memory) send(c *caller, l *limit, q *request) (out found, unsure bool, err error) {
 	began, w := time.Now(), writer{}
-	if err := l.ctx.Err(); err != nil {
-		return out, false, &Error{kind: ErrUnavailable, why: err.Error(), cause: err}
-	}
 	w.begin(q.call, 0)
-	q.put(&w, &hello{batchMax: 1000, frameMax: entryMax}, l.end, "")
+	q.put(&w, &hello{batchMax: 1000, frameMax: entryBytesMax}, l.end, "")
 	w.end()
 	r := &reader{data: w.data[19+len(q.call):]}
 	wanted := r.fields()
 	m.Lock()
-	out, err = m.answer(q.call, wanted)
+	out, err = m.answer(q.call, q.level, wanted)
 	m.Unlock()
-	if tell != nil {
+	if c.options.OnCall != nil {
 		event := Event{Call: q.call, Table: q.table, Node: memoryAddress, Try: 1, Duration: time.Since(began), Failed: err != nil, Bytes: len(w.data)}
 		if err != nil {
 			event.Code = err.(*Error).Code
 		}
-		tell(event)
+		c.onCall(event)
 	}
 	return out, false, err
 }
@@ -217,7 +178,7 @@ func (r *reader) fields() map[int]any {
 	return out
 }
 
-func (m *memory) answer(call string, wanted map[int]any) (out found, err error) {
+func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out found, err error) {
 	if call == "hello" {
 		return out, nil
 	}
@@ -226,9 +187,12 @@ func (m *memory) answer(call string, wanted map[int]any) (out found, err error) 
 	if t == nil {
 		return out, &Error{Code: CodeNotFound, kind: ErrRejected, why: "there is no table " + string(name) + ": CreateTable makes it"}
 	}
+	if call != "scan" && t.resolver == serial && level != (Consistency{}) && level != Quorum {
+		return out, rejected("a serial table needs a majority for every request: leave out the consistency level, or use quorum")
+	}
 	switch call {
 	case "scan":
-		return t.scan(wanted), nil
+		return t.scan(wanted)
 	case "multi_get", "multi_put":
 		all := wanted[multiGetRequestKeys]
 		if call == "multi_put" {
@@ -261,8 +225,9 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 	}
 	if len(key) == 0 {
 		return out, rejected("the key is empty; a key has at least 1 byte")
-	} else if len(key)+len(value) > entryMax {
-		return out, rejected("key and value have more than %d bytes", entryMax)
+	} else if size := len(key) + len(value); size > m.entryBytes {
+		return out, rejected("key and value have %d bytes together, over the limit of %d (limits.entry_bytes): "+
+			"if your nodes allow more, open memory://?entry_bytes=N", size, m.entryBytes)
 	}
 	cell := t.cell(string(key))
 	switch call {
@@ -271,7 +236,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 			err = t.touch(cell, seconds*1e6)
 		}
 		out.versions = cell.found(wanted[getRequestWithoutValues] == true)
-		out.context, out.wins, out.serial = cell.context(0), t.resolver == latestWins, t.resolver == serial
+		out.context, out.wins, out.serial = cell.context(), t.resolver == latestWins, t.resolver == serial
 	case "put":
 		if t.resolver == crdt && bytes.HasPrefix(value, []byte("\xcdcrdt\x01")) {
 			return m.operate(cell, value[6:])
@@ -279,32 +244,27 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 			return out, rejected("the table's values do not merge: CreateTable with the Resolver crdt makes one whose do")
 		}
 		context, _ := wanted[putRequestContext].([]byte)
-		out.context, err = m.write(t, cell, value, context, wanted[putRequestTtlS], wanted[putRequestExpiresUs])
+		var end int64
+		if end, err = t.end(wanted[putRequestTtlS], wanted[putRequestExpiresUs]); err == nil {
+			out.context, err = m.write(t, cell, context, memoryVersion{version: version{value: value, expires: end}})
+		}
 	case "put_if":
 		expected, _ := wanted[putIfRequestExpected].([]byte)
-		if out.yes = !t.hasChanged(cell, expected); len(expected) == 0 {
-			out.yes = len(cell.alive()) == 0
+		var end int64
+		if end, err = t.end(wanted[putIfRequestTtlS], wanted[putIfRequestExpiresUs]); err != nil {
+			return out, err
 		}
-		if out.context = cell.context(0); out.yes {
-			out.context, err = m.write(t, cell, value, out.context, wanted[putIfRequestTtlS], wanted[putIfRequestExpiresUs])
+		if out.context, out.yes = cell.context(), t.isUnchanged(cell, expected); out.yes {
+			out.context, err = m.write(t, cell, out.context, memoryVersion{version: version{value: value, expires: end}})
 			out.written = m.written
 		}
 	case "remove":
 		context, _ := wanted[removeRequestContext].([]byte)
-		if t.resolver == serial && context != nil && t.hasChanged(cell, context) {
+		if t.resolver == serial && context != nil && !t.isUnchanged(cell, context) {
 			return out, &Error{Code: CodeConflict, kind: ErrRejected, why: "the key has changed since it was read"}
 		}
 		out.yes = len(cell.alive()) > 0
-		cell.keep(func(one memoryVersion) bool {
-			for name, leaf := range one.leaves { // what was added since then stays
-				if hasSeen(context, leaf.number) {
-					delete(one.leaves, name)
-				}
-			}
-			return len(one.leaves) > 0 || one.leaves == nil && t.hasSiblings() && !hasSeen(context, one.number)
-		})
-		cell.last++
-		out.context = cell.context(0)
+		out.context, err = m.write(t, cell, context, memoryVersion{removed: true})
 	}
 	return out, err
 }
@@ -318,24 +278,35 @@ func (m *memory) now() int64 {
 	return m.written
 }
 
-func (m *memory) write(t *memoryTable, cell *memoryCell, value, context []byte, ttl, expires any) ([]byte, error) {
+// end returns when a value expires that is written now, or 0 for never.
+func (t *memoryTable) end(ttl, expires any) (int64, error) {
 	now := time.Now().UnixMicro()
-	end, isSet := expires.(int64)
-	if isSet && end <= now {
-		return nil, rejected("expires_us has passed")
-	} else if !isSet {
-		seconds, given := ttl.(int64)
-		if !given {
-			seconds = t.ttl
-		}
-		if seconds > 0 {
-			end = now + seconds*1e6
-		}
+	if end, isSet := expires.(int64); isSet && end <= now {
+		return 0, rejected("expires_us has passed")
+	} else if isSet {
+		return end, nil
 	}
-	cell.keep(func(one memoryVersion) bool { return t.hasSiblings() && !hasSeen(context, one.number) })
-	cell.last++
-	cell.versions = append(cell.versions, memoryVersion{version: version{value: value, written: m.now(), expires: end}, number: cell.last})
-	return cell.context(cell.last), nil
+	seconds, given := ttl.(int64)
+	if !given {
+		seconds = t.ttl
+	}
+	if seconds > ttlMax {
+		return 0, rejected("the time to live must lie between 0 (never expires) and 1,000 years")
+	} else if seconds == 0 {
+		return 0, nil
+	}
+	return now + seconds*1e6, nil
+}
+
+func (m *memory) write(t *memoryTable, cell *memoryCell, context []byte, made memoryVersion) ([]byte, error) {
+	if !t.hasSiblings() {
+		context = cell.context()
+	} else if count := len(cell.alive()); sawNothing(context) && count >= siblingsMax {
+		return nil, rejected("the key has %d siblings, the limit is %d (limits.siblings_refuse): read it and write with the context of the read",
+			count, siblingsMax)
+	}
+	made.written = m.now()
+	return cell.replace(context, made), nil
 }
 
 func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
@@ -344,8 +315,8 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 		return out, err
 	}
 	before := leaves{}
-	if held := cell.alive(); len(held) > 0 {
-		if before = held[0].leaves; before == nil {
+	for _, held := range cell.alive() {
+		if before = held.leaves; before == nil {
 			return out, rejected("the key holds a plain value")
 		}
 	}
@@ -355,7 +326,10 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 	}
 	cell.last++
 	if cell.versions = nil; len(after) > 0 {
-		cell.versions = []memoryVersion{{version: version{written: m.now()}, number: cell.last, leaves: after}}
+		cell.versions = []*memoryVersion{{version: version{written: m.now()}, number: cell.last, leaves: after}}
+	}
+	if !after.has(cell.last) { // An operation that only removes leaves a tombstone.
+		cell.versions = append(cell.versions, &memoryVersion{number: cell.last, removed: true})
 	}
 	if after.kind() == "counter" {
 		for _, one := range after {
@@ -363,6 +337,6 @@ func (m *memory) operate(cell *memoryCell, data []byte) (out found, err error) {
 			out.sum = &sum
 		}
 	}
-	out.context = cell.context(0)
+	out.context = cell.context()
 	return out, nil
 }

@@ -1,12 +1,15 @@
 package ashlar
 
 import (
+	"bytes"
 	"encoding/hex"
 	"sort"
 	"strings"
 )
 
 // Groups and lists of the store in memory.
+
+const pageMark = "\xa5page" // precedes the last key in a page token
 
 func separatorOf(groupBy string) (string, error) {
 	if data, err := hex.DecodeString(strings.TrimPrefix(groupBy, "0x")); err == nil && len(data) == 1 && len(groupBy) == 4 {
@@ -32,9 +35,13 @@ func (t *memoryTable) precedes(a, b string) bool {
 }
 
 // scan knows a page by its last key. The library itself leaves out what is beyond the range.
-func (t *memoryTable) scan(wanted map[int]any) (out found) {
+func (t *memoryTable) scan(wanted map[int]any) (out found, err error) {
 	prefix, _ := wanted[scanRequestPrefix].([]byte)
 	last, goesOn := wanted[scanRequestPage].([]byte)
+	if goesOn = len(last) > 0; goesOn && !bytes.HasPrefix(last, []byte(pageMark)) {
+		return out, rejected("the page token is not one that a scan returned")
+	}
+	last = bytes.TrimPrefix(last, []byte(pageMark))
 	precedes := t.precedes
 	if wanted[scanRequestReverse] == true {
 		precedes = func(a, b string) bool { return t.precedes(b, a) }
@@ -42,12 +49,12 @@ func (t *memoryTable) scan(wanted map[int]any) (out found) {
 	for key, cell := range t.cells {
 		if strings.HasPrefix(key, string(prefix)) && len(cell.alive()) > 0 && (!goesOn || precedes(string(last), key)) {
 			versions := cell.found(wanted[scanRequestKeysOnly] == true)
-			out.items = append(out.items, found{key: []byte(key), versions: versions, context: cell.context(0)})
+			out.items = append(out.items, found{key: []byte(key), versions: versions, context: cell.context()})
 		}
 	}
 	sort.Slice(out.items, func(a, b int) bool { return precedes(string(out.items[a].key), string(out.items[b].key)) })
 	if limit, _ := wanted[scanRequestLimit].(int); limit > 0 && limit < len(out.items) {
-		out.items, out.page = out.items[:limit], out.items[limit-1].key
+		out.items, out.page = out.items[:limit], append([]byte(pageMark), out.items[limit-1].key...)
 	}
-	return out
+	return out, nil
 }

@@ -24,6 +24,8 @@ type leaf struct {
 	value   []byte
 }
 
+const crdtBytesMax, leafBytes = 1 << 20, 8 // a node's default limit for a CRDT, and what each element or field adds
+
 type leaves map[string]leaf
 
 var kindsOfVerbs = map[byte]string{increment: "counter", add: "set", remove: "set", assign: "register", clearField: ""}
@@ -119,7 +121,28 @@ func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 			out[name] = one
 		}
 	}
+	if size := out.storedBytes(); size > crdtBytesMax && size > l.storedBytes() {
+		return nil, rejected("the value would take about %d bytes, over the limit of %d (crdt.entry_bytes_max)", size, crdtBytesMax)
+	}
 	return out, nil
+}
+
+// storedBytes is an estimate. A node stores everything twice: as facts, and as the text for readers.
+func (l leaves) storedBytes() (sum int) {
+	for _, one := range l {
+		sum += 2*(len(strings.Join(one.path, ""))+len(one.value)) + leafBytes
+	}
+	return sum
+}
+
+// has tells whether the change with this number has left anything.
+func (l leaves) has(number uint64) bool {
+	for _, one := range l {
+		if one.number == number {
+			return true
+		}
+	}
+	return false
 }
 
 // plain is text, or what stands for bytes that are none.

@@ -1,5 +1,7 @@
 """The address memory:// of the client libraries gives what a real node gives: the same calls on both, by programs of tests/clients/README.md."""
 
+import os
+import random
 import unittest
 
 from cases_libraries import Program, programs
@@ -72,8 +74,40 @@ CASES = {
     "removed as it was read": [*crdt("set", ["add", "x"]), do("get", table="hits"), *crdt("set", ["add", "y"]), do("remove", entry=True, table="hits"),
                                do("merged", table="hits", type="set")],
     "some fail": [do("put_many", items=[["a", "1"], [None, "2"], ["b", "3"]]), do("get_many", keys=["a", "b"]), do("get_many", keys=["a", None])],
+    "limits": [do("put", value="x" * 10_000), do("put", value="x" * 10_240), do("put_many", items=[["a", "x"], ["b", "x" * 10_240]]), GET,
+               do("get", "k" * 10_240), do("put", value="x", table="seats", consistency="one"), do("get", table="seats", consistency="quorum"),
+               do("page", table="carts", prefix="", limit=1, after="bm90aGluZw")],
     "odd keys": [do("put", "", value="x"), do("get", ""), do("put", "\xff\x00", value="x"), do("get", "\xff\x00"), do("put", "k" * 70000, value="x")],
 }
+
+
+TABLES = {"t": {}, "hits": {"resolver": "crdt"}, "latest": {"resolver": "last_write_wins"}, "short": {"ttl_s": 1000}, "carts": {"group_by": "/"},
+          "seats": {"resolver": "serial"}, "clocks": {"resolver": "vector_clock"}}
+BAD_TABLES = [{"name": "Carts"}, {"name": ""}, {"name": "c" * 49}, {"name": "a b", "group_by": "/"}, {"name": "new", "resolver": "none"},
+              {"name": "new", "group_by": "ab"}, {"name": "t", "resolver": "none"}, {"name": "new", "resolver": "crdt", "ttl_s": 60}]
+# ASHLAR_SEED and ASHLAR_RUNS choose other random cases, or more of them.
+SEED, RUNS = int(os.environ.get("ASHLAR_SEED", 1)), int(os.environ.get("ASHLAR_RUNS", 4))
+
+
+def random_case(chance, table):
+    """Calls on two keys. Saves and removes use the entry of the last get, which is often out of date by then."""
+    def call(at):
+        key, value = chance.choice("aaab"), chance.choice(["v%d" % at] * 15 + ["x" * 10_240])
+        ttl = chance.choice(({}, {}, {"ttl_s": 0}, {"ttl_s": 3000}, {"ttl_s": 9000}))
+        plain = [do("get", key), do("get", key), do("put", key, value=value, **ttl), do("save", key, value=value, **ttl), do("save", key, value=value, **ttl),
+                 do("save_if_unchanged", key, value=value, **ttl), do("save_if_unchanged", key, value=value, **ttl), do("remove", key), do("remove", key, entry=True)]
+        if table != "hits":
+            return chance.choice([*plain, do("update", key, add="+", **ttl), do("get", key, touch_s=4000), do("create", key, value=value, **ttl),
+                                  do("put_many", items=[["a", value], ["b", "many"]], **ttl), do("remove_many", keys=["a", "b"]), do("count", prefix="")])
+        element = chance.choice("xy")
+        kind, step = chance.choice([("counter", ["increment", chance.choice((-1, 1))]), ("register", ["assign", value]), ("set", ["add", element]),
+                                    ("set", ["add", element]), ("set", ["remove", element]), ("map", ["add", element, "f"]),
+                                    ("map", ["increment", 1, element]), ("map", ["clear", None, "f"])])
+        return chance.choice([*plain, do("remove", key), *[do("operate", key, type=kind, steps=[step])] * 12, do("merged", key, type=kind)])
+    return [{**one, "table": table} for one in (GET, do("get", "b"), *map(call, range(30)), GET, do("get", "b"))]
+
+
+RANDOM = {"seed %d %s %d" % (SEED, table, run): random_case(random.Random("%d %s %d" % (SEED, table, run)), table) for table in TABLES for run in range(RUNS)}
 
 
 def named(command, case):
@@ -100,7 +134,7 @@ def timeless(answer):
     if "next" in answer:
         out["next"] = bool(answer["next"])
     if "expires_ms" in answer:
-        out["lives_s"] = 10 * round((answer["expires_ms"] - answer["written_ms"]) / 10000)
+        out["lives_s"] = 50 * round((answer["expires_ms"] - answer["written_ms"]) / 50_000)
     return out
 
 
@@ -111,17 +145,16 @@ class Memory(unittest.TestCase):
     def setUpClass(cls):
         cls.workspace = Workspace()
         cls.addClassCleanup(cls.workspace.close)
-        cls.node = cls.workspace.daemon(limits__entry_bytes="4MiB").start()
+        cls.node = cls.workspace.daemon().start()
 
-    def answers(self, name, command, nodes, **options):
+    def answers(self, name, command, nodes, cases, **options):
         program = Program(command)
         self.addCleanup(program.stop)
         program.ask("connect", nodes=nodes, timeout_ms=30_000, **options)
-        for table, more in (("t", {}), ("hits", {"resolver": "crdt"}), ("latest", {"resolver": "last_write_wins"}), ("short", {"ttl_s": 1000}),
-                            ("carts", {"group_by": "/"}), ("seats", {"resolver": "serial"})):
+        for table, more in TABLES.items():
             program.ask("create_table", name=table, admin=self.node.admin_endpoint, **more)
-        out = {}
-        for case, commands in CASES.items():
+        out = {str(one): timeless(program.told({"do": "create_table", "admin": self.node.admin_endpoint, **one})) for one in BAD_TABLES}
+        for case, commands in cases.items():
             for at, one in enumerate(commands):
                 asked = named(one, "%s %s %s" % (name, case, options.get("merge")))
                 answer = program.told(asked)
@@ -131,12 +164,22 @@ class Memory(unittest.TestCase):
                 out[case, at, one["do"], str(one)[:200]] = sorted(answer["ok"]) if unordered else timeless(answer)
         return out
 
+    def test_the_entry_limit_can_be_raised(self):
+        for name, command in programs():
+            with self.subTest(name):
+                program = Program(command)
+                self.addCleanup(program.stop)
+                program.ask("connect", nodes=["memory://large?entry_bytes=20000"], timeout_ms=30_000)
+                program.ask("put", table="default", key="a", value="x" * 19_999)
+                program.ask("put", table="default", key="a", value="x" * 20_000, fails="rejected")
+                program.ask("connect", nodes=["memory://?entry_bytes=much"], timeout_ms=30_000, fails="rejected")
+
 
 def compare(name, command):
     def test(self):
-        for merge in ({}, {"merge": "join"}):
-            real = self.answers(name, command, [self.node.endpoint], **merge)
-            memory = self.answers(name, command, ["memory://"], **merge)
+        for cases, merge in ((CASES, {}), ({**CASES, **RANDOM}, {"merge": "join"})):
+            real = self.answers(name, command, [self.node.endpoint], cases, **merge)
+            memory = self.answers(name, command, ["memory://"], cases, **merge)
             self.assertGreater(sum("ok" in one for one in real.values() if isinstance(one, dict)), 100)
             self.assertEqual([(at, memory[at], "but a node:", one) for at, one in real.items() if memory[at] != one], [])
     return test

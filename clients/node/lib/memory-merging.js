@@ -9,6 +9,7 @@ const { CODES, Rejected } = require('./errors.js')
 const MAGIC_BYTES = 6
 const KINDS = ['', 'counter', 'set', 'set', 'register', '']
 const MOST = 2n ** 63n - 1n
+const [VALUE_BYTES_MAX, LEAF_BYTES] = [1 << 20, 8] // a node's default limit for a CRDT, and what each element or field adds
 const NOTHING = Buffer.alloc(0)
 
 /** @param {string} why */
@@ -74,7 +75,22 @@ function changed(before, steps, number) {
     else if (verb === 4) out.set(name, { ...field, value: argument })
     else for (const [one, leaf] of out) if (path.every((part, at) => leaf.path[at] === part)) out.delete(one)
   }
+  if (storedBytes(out) > Math.max(VALUE_BYTES_MAX, storedBytes(before))) {
+    throw refused(`the value would take about ${storedBytes(out)} bytes, over the limit of ${VALUE_BYTES_MAX} (crdt.entry_bytes_max)`)
+  }
   return out
+}
+
+/**
+ * An estimate. A node stores everything twice: as facts, and as the text for readers.
+ * @param {Leaves} leaves
+ */
+function storedBytes(leaves) {
+  let sum = 0
+  for (const { path, kind, element, value } of leaves.values()) {
+    sum += 2 * (Buffer.byteLength(path.join('')) + element.length + (kind === 'register' ? value.length : 0)) + LEAF_BYTES
+  }
+  return sum
 }
 
 /**

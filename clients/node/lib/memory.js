@@ -7,13 +7,21 @@ const { Caller } = require('./caller.js')
 const { AshlarError, CODES, Rejected, Unavailable } = require('./errors.js')
 const { SPARE } = require('./expiry.js')
 const { cancelled } = require('./failure.js')
+const { Cell, now, sawNothing } = require('./memory-cell.js')
 const { changed, kindOf, shown, stepsOf } = require('./memory-merging.js')
 const { Reader, Writer } = require('./wire.js')
 
 const ADDRESS = 'memory://'
 const RESOLVERS = ['dotted_version_vector', 'vector_clock', 'last_write_wins', 'crdt', 'serial']
 const ONE_VALUE = ['last_write_wins', 'serial']
-const ENTRY_MAX = 4 << 20 // bytes of a key with its value: the most that nodes can be set to take
+const PAGE = '\xa5page' // precedes the last key in a page token
+
+// The default limits of a node.
+const [ENTRY_BYTES, ENTRY_BYTES_MIN, ENTRY_BYTES_MAX] = [10 * 1024, 64, 4 << 20]
+const SIBLINGS_MAX = 100
+const TABLES_MAX = 1024
+const TTL_MAX = 1000n * 366n * 86_400n
+
 const MAGIC = Buffer.from('cd6372647401', 'hex')
 const HELLO = { [api.HelloResponse.batch_max]: 1000, [api.HelloResponse.frame_bytes_max]: 4 << 20 }
 const TABLE = api.GetRequest.table // as in every request
@@ -21,9 +29,7 @@ const KEY = api.GetRequest.key // as in every request for one key
 const NOTHING = Buffer.alloc(0)
 
 /** @typedef {import('./wire.js').Fields} Fields */
-/** @typedef {{ number: bigint, value: Buffer, written: bigint, expires: bigint, leaves?: import('./memory-merging.js').Leaves }} Version */
-
-const now = () => BigInt(Date.now()) * 1000n
+/** @typedef {import('./memory-cell.js').Version} Version */
 
 /** @param {string} why @param {number} [code] */
 const refused = (why, code = CODES.INVALID_REQUEST) => new Rejected(why, code)
@@ -36,31 +42,6 @@ function fieldsOf({ value, written, expires, leaves }, withoutValue) {
     [api.VersionValue.expires_us]: expires || undefined,
     [api.VersionValue.kind]: Buffer.from(leaves ? kindOf(leaves) : 'plain')
   }
-}
-
-/** What is under a key. A context is the number of the last change, and those of the versions before it that it has not seen. */
-class Cell {
-  last = 0n
-  /** @type {Version[]} */
-  versions = []
-
-  alive() {
-    const time = now()
-    this.versions = this.versions.filter(one => !one.expires || one.expires > time)
-    return this.versions
-  }
-
-  /** @param {Version} [made] of the write that has made this one; else of a read */
-  context(made) {
-    const unseen = made ? this.versions.filter(one => one !== made).map(one => one.number) : []
-    return Buffer.from([this.last, ...unseen].join())
-  }
-}
-
-/** @param {Buffer | undefined} context @returns {(number: bigint) => boolean} */
-function seen(context) {
-  const [last, ...unseen] = context?.length ? String(context).split(',').map(BigInt) : [0n]
-  return number => number <= last && !unseen.includes(number)
 }
 
 class Kept {
@@ -93,27 +74,31 @@ class Kept {
   }
 
   /**
-   * Since the read of a context. In a serial table the end of a life is a change, too.
+   * The condition of a put_if. In a serial table the expiry of a value counts as a change.
    * @param {Cell} cell
    * @param {Buffer} context
    */
-  hasChanged(cell, context) {
-    return !cell.context().equals(context) || (this.resolver === 'serial' && !cell.alive().length)
+  isUnchanged(cell, context) {
+    if (sawNothing(context)) return !cell.alive().length
+    return cell.isSeenBy(context) && (this.resolver !== 'serial' || cell.alive().length > 0)
   }
 
   /** @param {Cell} cell @param {bigint} seconds */
   touch(cell, seconds) {
+    if (seconds > TTL_MAX) throw refused('the time of a touch must not exceed 1,000 years')
     if (this.resolver === 'crdt') throw refused('values that merge never expire: get them without a touch')
     if (this.resolver === 'serial') throw refused('a serial table takes no touch', CODES.UNSUPPORTED)
-    for (const one of cell.alive()) {
-      if (one.expires && one.expires < now() + seconds * 1_000_000n) one.expires = now() + seconds * BigInt(SPARE * 1_000_000)
-    }
+    const expiring = cell.alive().filter(one => one.expires)
+    if (!expiring.some(one => one.expires < now() + seconds * 1_000_000n)) return
+    const until = now() + seconds * BigInt(SPARE * 1_000_000)
+    for (const one of expiring) if (one.expires < until) one.expires = until
   }
 
   /** @param {bigint | undefined} ttl @param {bigint | undefined} expires */
   end(ttl, expires) {
     if (expires && expires <= now()) throw refused('expires_us has passed')
     const seconds = ttl ?? this.ttl
+    if (!expires && seconds > TTL_MAX) throw refused('the time to live must lie between 0 (never expires) and 1,000 years')
     return expires || (seconds ? now() + seconds * 1_000_000n : 0n)
   }
 }
@@ -138,6 +123,22 @@ class Place {
   tables = new Map([['default', new Kept()]])
   written = 0n
 
+  /** @param {string} address */
+  constructor(address) {
+    const given = address.split('?entry_bytes=')[1] || String(ENTRY_BYTES)
+    this.entryBytes = Number(given)
+    if (!/^\d+$/.test(given) || this.entryBytes < ENTRY_BYTES_MIN || this.entryBytes > ENTRY_BYTES_MAX) {
+      throw refused(`entry_bytes is ${given}: give a number of bytes from ${ENTRY_BYTES_MIN} to ${ENTRY_BYTES_MAX}`)
+    }
+  }
+
+  /** @param {import('./caller.js').Request} request */
+  checkLevel({ call, table, consistency = 'quorum' }) {
+    if (call !== 'scan' && this.tables.get(table)?.resolver === 'serial' && consistency !== 'quorum') {
+      throw refused('a serial table needs a majority for every request: leave out the consistency level, or use quorum')
+    }
+  }
+
   /** @param {Fields} wanted @returns {Kept} */
   table(wanted) {
     const name = String(wanted[TABLE])
@@ -150,7 +151,11 @@ class Place {
   entry(wanted, value = NOTHING) {
     const table = this.table(wanted)
     if (!wanted[KEY].length) throw refused('the key is empty; a key has at least 1 byte')
-    if (wanted[KEY].length + value.length > ENTRY_MAX) throw refused(`key and value have more than ${ENTRY_MAX} bytes`)
+    const size = wanted[KEY].length + value.length
+    if (size > this.entryBytes) {
+      throw refused(`key and value have ${size} bytes together, over the limit of ${this.entryBytes} (limits.entry_bytes): ` +
+        'if your nodes allow more, connect to memory://?entry_bytes=N')
+    }
     return table
   }
 
@@ -179,13 +184,15 @@ class Place {
     }
   }
 
-  /** @param {Kept} table @param {Buffer} key @param {Buffer} value @param {Buffer} context @param {bigint} expires */
+  /** @param {Kept} table @param {Buffer} key @param {Buffer | undefined} value @param {Buffer} context @param {bigint} expires */
   write(table, key, value, context, expires) {
     const cell = table.cell(key)
-    const known = seen(context)
-    const made = { number: ++cell.last, value: Buffer.from(value), written: this.now(), expires }
-    cell.versions = [...cell.alive().filter(one => !ONE_VALUE.includes(table.resolver) && !known(one.number)), made]
-    return cell.context(made)
+    if (ONE_VALUE.includes(table.resolver)) context = cell.context()
+    else if (sawNothing(context) && cell.alive().length >= SIBLINGS_MAX) {
+      throw refused(`the key has ${cell.alive().length} siblings, the limit is ${SIBLINGS_MAX} (limits.siblings_refuse): ` +
+        'read it and write with the context of the read')
+    }
+    return cell.replace(context, { value: value && Buffer.from(value), written: this.now(), expires })
   }
 
   /** @param {Fields} wanted @returns {Fields} */
@@ -204,10 +211,12 @@ class Place {
   operate(table, wanted) {
     const cell = table.cell(wanted[KEY])
     const [held] = cell.alive()
-    if (held && !held.leaves) throw refused('the key holds a plain value')
+    if (cell.alive().some(one => !one.leaves)) throw refused('the key holds a plain value')
     const leaves = changed(held?.leaves ?? new Map(), stepsOf(wanted[api.PutRequest.value]), cell.last + 1n)
     ++cell.last
-    cell.versions = leaves.size ? [{ number: cell.last, value: NOTHING, written: this.now(), expires: 0n, leaves }] : []
+    cell.versions = leaves.size ? [{ number: cell.last, written: this.now(), expires: 0n, leaves }] : []
+    // An operation that only removes leaves a tombstone.
+    if (![...leaves.values()].some(leaf => leaf.number === cell.last)) cell.versions.push({ number: cell.last, written: 0n, expires: 0n })
     const sum = kindOf(leaves) === 'counter' ? BigInt(String(shown(leaves))) : undefined
     return { [api.PutResponse.context]: cell.context(), [api.PutResponse.sum]: sum }
   }
@@ -218,7 +227,7 @@ class Place {
     const table = this.entry(wanted, value)
     const cell = table.cell(wanted[KEY])
     const expires = table.end(wanted[api.PutIfRequest.ttl_s], wanted[api.PutIfRequest.expires_us])
-    const same = expected?.length ? !table.hasChanged(cell, expected) : !cell.alive().length
+    const same = table.isUnchanged(cell, expected)
     const context = same ? this.write(table, wanted[KEY], value, cell.context(), expires) : cell.context()
     const written = same && table.resolver === 'serial' ? this.written : undefined
     return { [api.PutIfResponse.stored]: same, [api.PutIfResponse.context]: context, [api.PutIfResponse.written_us]: written }
@@ -229,16 +238,8 @@ class Place {
     const table = this.entry(wanted)
     const cell = table.cell(wanted[KEY])
     const context = wanted[api.RemoveRequest.context]
-    if (table.resolver === 'serial' && context && table.hasChanged(cell, context)) throw refused('the key has changed since it was read', CODES.CONFLICT)
-    const known = seen(context)
-    const was = cell.alive().length > 0
-    cell.versions = cell.versions.flatMap(one => {
-      if (!one.leaves) return known(one.number) || ONE_VALUE.includes(table.resolver) ? [] : [one]
-      const leaves = new Map([...one.leaves].filter(([, leaf]) => !known(leaf.number))) // what was added since then stays
-      return leaves.size ? [{ ...one, leaves }] : []
-    })
-    ++cell.last
-    return { [api.RemoveResponse.context]: cell.context(), [api.RemoveResponse.found]: was }
+    if (table.resolver === 'serial' && context && !table.isUnchanged(cell, context)) throw refused('the key has changed since it was read', CODES.CONFLICT)
+    return { [api.RemoveResponse.found]: cell.alive().length > 0, [api.RemoveResponse.context]: this.write(table, wanted[KEY], undefined, context, 0n) }
   }
 
   /** @param {Fields} wanted @returns {Fields} */
@@ -276,16 +277,18 @@ class Place {
    */
   scan(wanted) {
     const prefix = wanted[api.ScanRequest.prefix]?.toString('latin1') ?? ''
-    const last = wanted[api.ScanRequest.page]?.toString('latin1')
+    const token = wanted[api.ScanRequest.page]?.toString('latin1')
     const table = this.table(wanted)
+    if (token && !token.startsWith(PAGE)) throw refused('the page token is not one that a scan returned')
+    const last = token?.slice(PAGE.length)
     const way = wanted[api.ScanRequest.reverse] ? -1 : 1
     const all = [...table.cells].filter(([key, cell]) => key.startsWith(prefix) && cell.alive().length && (!last || way * table.order(key, last) > 0))
     const found = all.sort(([a], [b]) => way * table.order(a, b)).slice(0, wanted[api.ScanRequest.limit] || undefined)
     return {
-      [api.ScanResponse.page]: found.length < all.length ? Buffer.from(found[found.length - 1][0], 'latin1') : undefined,
+      [api.ScanResponse.page]: found.length < all.length ? Buffer.from(PAGE + found[found.length - 1][0], 'latin1') : undefined,
       [api.ScanResponse.entries]: found.map(([key, cell]) => ({
         [api.ScanEntry.key]: Buffer.from(key, 'latin1'),
-        [api.ScanEntry.values]: cell.versions.map(one => fieldsOf(one, wanted[api.ScanRequest.keys_only])),
+        [api.ScanEntry.values]: cell.alive().map(one => fieldsOf(one, wanted[api.ScanRequest.keys_only])),
         [api.ScanEntry.context]: cell.context()
       }))
     }
@@ -302,7 +305,7 @@ class MemoryCaller extends Caller {
   /** @param {string} address @param {ConstructorParameters<typeof Caller>[0]} options */
   constructor(address, options) {
     super(options)
-    this.#place = places.get(address) ?? new Place()
+    this.#place = places.get(address) ?? new Place(address)
     places.set(address, this.#place)
   }
 
@@ -326,24 +329,28 @@ class MemoryCaller extends Caller {
     /** @type {number | undefined} */
     let code
     try {
+      this.#place.checkLevel(request)
       const good = /** @type {{ [call: string]: (wanted: Fields) => Fields }} */ (/** @type {any} */ (this.#place))[call](reader.struct())
       return { good, unsure: false }
     } catch (why) {
       if (why instanceof AshlarError) code = why.code
       throw why
     } finally {
-      this.options.onCall?.({ call, table, node: ADDRESS, try: 1, duration: performance.now() - began, code, bytes: writer.at })
+      this.report({ call, table, node: ADDRESS, try: 1, duration: performance.now() - began, code, bytes: writer.at })
     }
   }
 
   /** @param {string} name @param {import('./admin.js').TableFacts} facts */
-  async createTable(name, { resolver = '', groupBy = '', ttl = 0 }) {
+  async createTable(name, { resolver = '', groupBy = '', ttl = 0, signal }) {
     return this.within(undefined, async () => {
+      if (signal?.aborted) throw cancelled(signal)
       const { tables } = this.#place
-      if (tables.has(name)) return false
+      if (!/^[a-z0-9_-]{1,48}$/.test(name)) throw refused('a table name has 1 to 48 of the characters a-z, 0-9, _ and -')
       if (resolver && !RESOLVERS.includes(resolver)) throw refused(`there is no resolver ${resolver}: ${RESOLVERS.join(', ')}`)
       const separator = /^0x[0-9a-f]{2}$/i.test(groupBy) ? String.fromCharCode(Number(groupBy)) : Buffer.from(groupBy).toString('latin1')
       if (separator.length > 1) throw refused('groupBy is one byte, as / or 0x00')
+      if (tables.has(name)) return false
+      if (tables.size >= TABLES_MAX) throw refused(`there are ${tables.size} tables, the limit is ${TABLES_MAX}`)
       tables.set(name, new Kept(resolver, BigInt(ttl), separator))
       return true
     })

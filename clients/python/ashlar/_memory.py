@@ -6,64 +6,33 @@ from __future__ import annotations
 
 import json
 import re
-import struct
 import threading
 import time
 import zlib
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, Optional, Tuple
 
 from . import _api as api, _codec as codec
 from ._batches import MULTI_GET, MULTI_PUT, Batch
 from ._calls import SPARE, TABLE
 from ._codec import Fields
-from ._memory_merging import Leaves, Refused, changed, kind_of, shown, steps_of
+from ._memory_cell import Cell, Version, saw_nothing
+from ._memory_merging import Refused, changed, kind_of, shown, steps_of
 from ._values import MARK
-from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED
+from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, Rejected
 
 ADDRESS = "memory://"
 RESOLVERS = ("", "dotted_version_vector", "vector_clock", "last_write_wins", "crdt", "serial")
 ONE_VALUE = ("last_write_wins", "serial")
+PAGE = b"\xa5page"  # precedes the last key in a page token
 
+# The default limits of a node.
+ENTRY_BYTES, ENTRY_BYTES_RANGE = 10 * 1024, range(64, (4 << 20) + 1)
+SIBLINGS_MAX = 100
+TABLES_MAX = 1024
+TTL_MAX = 1000 * 366 * 86400
 
-ENTRY_MAX = 4 << 20  # bytes of a key with its value: the most that nodes can be set to take
-
-
-class Version:
-    __slots__ = ("number", "value", "written", "expires", "leaves")
-
-    def __init__(self, number: int, value: bytes, written: int, expires: int, leaves: Optional[Leaves] = None) -> None:
-        self.number, self.value, self.written, self.expires, self.leaves = number, value, written, expires, leaves
-
-    def fields(self, with_value: bool) -> Fields:
-        value = shown(self.leaves) if self.leaves else self.value
-        out = {api.VERSION_VALUE_VALUE: value if with_value else b"", api.VERSION_VALUE_WRITTEN_US: self.written,
-               api.VERSION_VALUE_KIND: kind_of(self.leaves).encode() if self.leaves else b"plain"}
-        return {**out, api.VERSION_VALUE_EXPIRES_US: self.expires} if self.expires else out
-
-
-class Cell:
-    """What is under a key. A context is the number of the last change, and those of the versions before it that it has not seen."""
-
-    __slots__ = ("last", "versions")
-
-    def __init__(self) -> None:
-        self.last = 0
-        self.versions: List[Version] = []
-
-    def alive(self) -> List[Version]:
-        now = int(time.time() * 1e6)
-        self.versions = [one for one in self.versions if not 0 < one.expires <= now]
-        return self.versions
-
-    def context(self, without: Optional[Version] = None) -> bytes:
-        """Of a read, or of the write that has made this version."""
-        unseen = [one.number for one in self.versions if one is not without] if without else []
-        return struct.pack(f">{1 + len(unseen)}Q", self.last, *unseen)
-
-
-def seen(context: bytes) -> Callable[[int], bool]:
-    last, *unseen = struct.unpack(f">{len(context) // 8}Q", context) if context else (0,)
-    return lambda number: number <= last and number not in unseen
+OPTIONS = {"get": api.GET_REQUEST_OPTIONS, "put": api.PUT_REQUEST_OPTIONS, "put_if": api.PUT_IF_REQUEST_OPTIONS, "remove": api.REMOVE_REQUEST_OPTIONS,
+           "multi_get": MULTI_GET.options, "multi_put": MULTI_PUT.options}
 
 
 def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
@@ -82,9 +51,11 @@ class Table:
     def cell(self, key: bytes) -> Cell:
         return self.cells.get(key) or self.cells.setdefault(key, Cell())
 
-    def has_changed(self, cell: Cell, context: Optional[bytes]) -> bool:
-        """Since the read of a context, if there is one. In a serial table the end of a life is a change, too."""
-        return bool(context) and (context != cell.context() or self.resolver == "serial" and not cell.alive())
+    def is_unchanged(self, cell: Cell, context: bytes) -> bool:
+        """The condition of a put_if. In a serial table the expiry of a value counts as a change."""
+        if saw_nothing(context):
+            return not cell.alive()
+        return cell.is_seen_by(context) and (self.resolver != "serial" or bool(cell.alive()))
 
     def order(self, key: bytes) -> Tuple[int, bytes]:
         """As on nodes it means something within a group alone."""
@@ -94,7 +65,8 @@ class Table:
 class Place:
     """All that the stores of one address share."""
 
-    def __init__(self) -> None:
+    def __init__(self, entry_bytes: int) -> None:
+        self.entry_bytes = entry_bytes
         self.lock = threading.Lock()
         self.tables = {"default": Table()}
         self.written = 0
@@ -104,9 +76,18 @@ class Place:
         wanted, _ = codec._struct(frame, end + 7)
         with self.lock:
             try:
-                return getattr(self, frame[12:end].decode())(wanted), None
+                call = frame[12:end].decode()
+                if call in OPTIONS:
+                    self.check_level(self.table(wanted), wanted[OPTIONS[call]])
+                return getattr(self, call)(wanted), None
             except Refused as why:
                 return None, codec.failure(why.code, str(why).encode(), True)
+
+    @staticmethod
+    def check_level(table: Table, options: Fields) -> None:
+        level = options.get(api.REQUEST_OPTIONS_CONSISTENCY, {}).get(api.CONSISTENCY_LEVEL, api.LEVEL_QUORUM)
+        if table.resolver == "serial" and level != api.LEVEL_QUORUM:
+            raise Refused(INVALID_REQUEST, "a serial table needs a majority for every request: leave out the consistency level, or use quorum")
 
     def table(self, wanted: Fields) -> Table:
         name = wanted[TABLE].decode()
@@ -119,8 +100,9 @@ class Place:
         table, key = self.table(wanted), wanted[at]
         if not key:
             raise Refused(INVALID_REQUEST, "the key is empty; a key has at least 1 byte")
-        if len(key) + len(value) > ENTRY_MAX:
-            raise Refused(INVALID_REQUEST, f"key and value have more than {ENTRY_MAX} bytes")
+        if len(key) + len(value) > self.entry_bytes:
+            raise Refused(INVALID_REQUEST, f"key and value have {len(key) + len(value)} bytes together, over the limit of {self.entry_bytes} "
+                                           "(limits.entry_bytes): if your nodes allow more, connect to memory://?entry_bytes=N")
         return table, key
 
     def now(self) -> int:
@@ -146,10 +128,14 @@ class Place:
         return self.make(wanted[api.SET_TABLE_REQUEST_NAME].decode(), settings.get(b"resolver", b"").decode(), int(settings.get(b"ttl", b"0s")[:-1]), separator)
 
     def make(self, name: str, resolver: str, ttl: int, separator: bytes) -> Fields:
-        if name in self.tables:
-            raise Refused(CONFLICT, f"the table {name} is there")
+        if not re.fullmatch(r"[a-z0-9_-]{1,48}", name):
+            raise Refused(INVALID_REQUEST, "a table name has 1 to 48 of the characters a-z, 0-9, _ and -")
         if resolver not in RESOLVERS:
             raise Refused(INVALID_REQUEST, f"there is no resolver {resolver}: {', '.join(RESOLVERS[1:])}")
+        if name in self.tables:
+            raise Refused(CONFLICT, f"the table {name} is there")
+        if len(self.tables) >= TABLES_MAX:
+            raise Refused(INVALID_REQUEST, f"there are {len(self.tables)} tables, the limit is {TABLES_MAX}")
         self.tables[name] = Table(resolver, ttl, separator)
         return {api.CREATE_TABLE_RESPONSE_STATUS: api.STATUS_OK}
 
@@ -163,12 +149,15 @@ class Place:
                 api.GET_RESPONSE_SERIAL: table.resolver == "serial"}
 
     def touch(self, table: Table, cell: Cell, life: int) -> None:
+        if life > TTL_MAX * 1_000_000:
+            raise Refused(INVALID_REQUEST, "the time of a touch must not exceed 1,000 years")
         if table.resolver in ("crdt", "serial"):
             raise Refused(UNSUPPORTED if table.resolver == "serial" else INVALID_REQUEST, f"a table with the resolver {table.resolver} takes no touch")
         now = int(time.time() * 1e6)
-        for one in cell.alive():
-            if 0 < one.expires < now + life:
-                one.expires = now + int(SPARE * life)
+        expiring = [one for one in cell.alive() if one.expires]
+        if any(one.expires < now + life for one in expiring):
+            for one in expiring:
+                one.expires = max(one.expires, now + int(SPARE * life))
 
     def end(self, table: Table, ttl: Optional[int], expires: Optional[int]) -> int:
         now = int(time.time() * 1e6)
@@ -177,14 +166,18 @@ class Place:
                 raise Refused(INVALID_REQUEST, "expires_us has passed")
             return expires
         seconds = table.ttl if ttl is None else ttl
+        if seconds > TTL_MAX:
+            raise Refused(INVALID_REQUEST, "the time to live must lie between 0 (never expires) and 1,000 years")
         return now + seconds * 1_000_000 if seconds else 0
 
-    def write(self, table: Table, key: bytes, value: bytes, context: bytes, end: int) -> bytes:
-        cell, known = table.cell(key), seen(context)
-        cell.last += 1
-        made = Version(cell.last, value, self.now(), end)
-        cell.versions = [one for one in cell.alive() if table.resolver not in ONE_VALUE and not known(one.number)] + [made]
-        return cell.context(made)
+    def write(self, table: Table, key: bytes, value: Optional[bytes], context: bytes, end: int) -> bytes:
+        cell = table.cell(key)
+        if table.resolver in ONE_VALUE:
+            context = cell.context()
+        elif saw_nothing(context) and len(cell.alive()) >= SIBLINGS_MAX:
+            raise Refused(INVALID_REQUEST, f"the key has {len(cell.alive())} siblings, the limit is {SIBLINGS_MAX} (limits.siblings_refuse): "
+                                           "read it and write with the context of the read")
+        return cell.replace(context, value, self.now(), end)
 
     def put(self, wanted: Fields) -> Fields:
         value = wanted[api.PUT_REQUEST_VALUE]
@@ -198,12 +191,14 @@ class Place:
 
     def operate(self, table: Table, key: bytes, value: bytes) -> Fields:
         cell, steps = table.cell(key), steps_of(value)
-        merging = [one.leaves for one in cell.alive() if one.leaves]
-        if len(cell.versions) > len(merging):
+        held = cell.alive()
+        if any(not one.leaves for one in held):
             raise Refused(INVALID_REQUEST, "the key holds a plain value")
-        leaves = changed(merging[0] if merging else {}, steps, cell.last + 1)
+        leaves = changed(held and held[0].leaves or {}, steps, cell.last + 1)
         cell.last += 1
-        cell.versions = [Version(cell.last, b"", self.now(), 0, leaves)] if leaves else []
+        cell.versions = [Version(cell.last, written=self.now(), leaves=leaves)] if leaves else []
+        if all(leaf[0] != cell.last for leaf in leaves.values()):  # An operation that only removes leaves a tombstone.
+            cell.versions.append(Version(cell.last))
         out: Fields = {api.PUT_RESPONSE_CONTEXT: cell.context()}
         return {**out, api.PUT_RESPONSE_SUM: json.loads(shown(leaves))} if kind_of(leaves) == "counter" else out
 
@@ -212,27 +207,17 @@ class Place:
         table, key = self.entry(wanted, api.PUT_IF_REQUEST_KEY, value)
         cell = table.cell(key)
         end = self.end(table, wanted.get(api.PUT_IF_REQUEST_TTL_S), wanted.get(api.PUT_IF_REQUEST_EXPIRES_US))
-        if cell.alive() and expected != cell.context() or expected and table.has_changed(cell, expected):
+        if not table.is_unchanged(cell, expected):
             return {api.PUT_IF_RESPONSE_STORED: False, api.PUT_IF_RESPONSE_CONTEXT: cell.context()}
         return {api.PUT_IF_RESPONSE_STORED: True, api.PUT_IF_RESPONSE_CONTEXT: self.write(table, key, value, cell.context(), end),
                 api.PUT_IF_RESPONSE_WRITTEN_US: self.written if table.resolver == "serial" else None}
 
     def remove(self, wanted: Fields) -> Fields:
         table, key = self.entry(wanted, api.REMOVE_REQUEST_KEY)
-        cell, known = table.cell(key), seen(wanted.get(api.REMOVE_REQUEST_CONTEXT, b""))
-        if table.resolver == "serial" and table.has_changed(cell, wanted.get(api.REMOVE_REQUEST_CONTEXT)):
+        cell, context = table.cell(key), wanted.get(api.REMOVE_REQUEST_CONTEXT, b"")
+        if table.resolver == "serial" and context and not table.is_unchanged(cell, context):
             raise Refused(CONFLICT, "the key has changed since it was read")
-        was = bool(cell.alive())
-        left = []
-        for one in cell.versions:
-            if one.leaves:  # what was added since then stays
-                one.leaves = {path: leaf for path, leaf in one.leaves.items() if not known(leaf[0])}
-                left += [one] if one.leaves else []
-            elif not known(one.number) and table.resolver not in ONE_VALUE:
-                left.append(one)
-        cell.last += 1
-        cell.versions = left
-        return {api.REMOVE_RESPONSE_CONTEXT: cell.context(), api.REMOVE_RESPONSE_FOUND: was}
+        return {api.REMOVE_RESPONSE_FOUND: bool(cell.alive()), api.REMOVE_RESPONSE_CONTEXT: self.write(table, key, None, context, 0)}
 
     def multi_get(self, wanted: Fields) -> Fields:
         def one(key: bytes) -> Fields:
@@ -252,14 +237,17 @@ class Place:
     def scan(self, wanted: Fields) -> Fields:
         """A page is known by its last key. The library itself leaves out what is beyond the range."""
         table, prefix, last = self.table(wanted), wanted.get(api.SCAN_REQUEST_PREFIX, b""), wanted.get(api.SCAN_REQUEST_PAGE)
+        if last and not last.startswith(PAGE):
+            raise Refused(INVALID_REQUEST, "the page token is not one that a scan returned")
+        last = last and last[len(PAGE):]
         cells, reverse, with_values = table.cells, bool(wanted.get(api.SCAN_REQUEST_REVERSE)), not wanted.get(api.SCAN_REQUEST_KEYS_ONLY)
         keys = sorted((key for key in cells if key.startswith(prefix) and cells[key].alive()), key=table.order, reverse=reverse)
         if last:
             keys = [key for key in keys if key != last and (table.order(key) < table.order(last)) == reverse]
         some = keys[:wanted.get(api.SCAN_REQUEST_LIMIT) or None]
-        return {api.SCAN_RESPONSE_ENTRIES: [{api.SCAN_ENTRY_KEY: key, api.SCAN_ENTRY_VALUES: [one.fields(with_values) for one in cells[key].versions],
+        return {api.SCAN_RESPONSE_ENTRIES: [{api.SCAN_ENTRY_KEY: key, api.SCAN_ENTRY_VALUES: [one.fields(with_values) for one in cells[key].alive()],
                                              api.SCAN_ENTRY_CONTEXT: cells[key].context()} for key in some],
-                api.SCAN_RESPONSE_PAGE: some[-1] if len(some) < len(keys) else b""}
+                api.SCAN_RESPONSE_PAGE: PAGE + some[-1] if len(some) < len(keys) else b""}
 
 
 PLACES: Dict[str, Place] = {}
@@ -268,4 +256,9 @@ PLACES: Dict[str, Place] = {}
 def place_of(nodes: Any) -> Optional[Place]:
     """Every store of an address in this process has the same tables."""
     one = nodes[0] if isinstance(nodes, (list, tuple)) and len(nodes) == 1 else nodes
-    return PLACES.setdefault(one, Place()) if isinstance(one, str) and one.startswith(ADDRESS) else None
+    if not (isinstance(one, str) and one.startswith(ADDRESS)):
+        return None
+    given = one.partition("?entry_bytes=")[2] or str(ENTRY_BYTES)
+    if not (re.fullmatch(r"[0-9]+", given) and int(given) in ENTRY_BYTES_RANGE):
+        raise Rejected(f"entry_bytes is {given!r}: give a number of bytes from {ENTRY_BYTES_RANGE[0]} to {ENTRY_BYTES_RANGE[-1]}")
+    return PLACES.setdefault(one, Place(int(given)))

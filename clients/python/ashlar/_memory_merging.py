@@ -13,6 +13,7 @@ Path = Tuple[bytes, ...]
 Leaf = Tuple[Path, str, bytes]                # the names that lead to a field, its kind, and of a set the element
 Leaves = Dict[Leaf, Tuple[int, Any]]          # the number of the last change, and the value
 MOST = 2**63 - 1
+VALUE_BYTES_MAX, LEAF_BYTES = 1 << 20, 8  # a node's default limit for a CRDT, and what each element or field adds
 
 
 class Refused(Exception):
@@ -79,7 +80,15 @@ def changed(before: Leaves, steps: List[Step], number: int) -> Leaves:
             out[path, "register", b""] = number, argument
         else:
             out = {leaf: one for leaf, one in out.items() if leaf[0][:len(path)] != path}
+    if stored_bytes(out) > max(VALUE_BYTES_MAX, stored_bytes(before)):
+        raise Refused(INVALID_REQUEST, f"the value would take about {stored_bytes(out)} bytes, over the limit of {VALUE_BYTES_MAX} (crdt.entry_bytes_max)")
     return out
+
+
+def stored_bytes(leaves: Leaves) -> int:
+    """An estimate. A node stores everything twice: as facts, and as the text for readers."""
+    return sum(2 * (sum(map(len, path)) + len(element) + (len(value) if kind == "register" else 0)) + LEAF_BYTES
+               for (path, kind, element), (_, value) in leaves.items())
 
 
 def plain(data: bytes) -> Any:

@@ -1,0 +1,66 @@
+// One key of the in-memory store: its versions, and the causal contexts that refer to them.
+
+/**
+ * A value, a CRDT (`leaves`), or a tombstone (neither). `number` counts the changes of the key.
+ * @typedef {{ number: bigint, value?: Buffer, written: bigint, expires: bigint, leaves?: import('./memory-merging.js').Leaves }} Version
+ */
+
+const now = () => BigInt(Date.now()) * 1000n
+
+/** @param {Buffer | undefined} context @returns {(number: bigint) => boolean} */
+function seen(context) {
+  const [last, ...unseen] = context?.length ? String(context).split(',').map(BigInt) : [0n]
+  return number => number <= last && !unseen.includes(number)
+}
+
+/** @param {Buffer | undefined} context */
+const sawNothing = context => !context?.length || String(context) === '0'
+
+/**
+ * The changes that a version consists of.
+ * @param {Version} version
+ */
+const numbersOf = version => version.leaves ? [...version.leaves.values()].map(leaf => leaf.number) : [version.number]
+
+/**
+ * As on a node, tombstones and expired values stay until a write has seen them. A context consists of the number of the last change, and
+ * those of the earlier changes that its holder has not seen.
+ */
+class Cell {
+  last = 0n
+  /** @type {Version[]} */
+  versions = []
+
+  alive() {
+    const time = now()
+    return this.versions.filter(one => one.leaves || (one.value && (!one.expires || one.expires > time)))
+  }
+
+  /** The context of a read. */
+  context() {
+    return Buffer.from(String(this.last))
+  }
+
+  /** @param {Buffer} context */
+  isSeenBy(context) {
+    return this.versions.flatMap(numbersOf).every(seen(context))
+  }
+
+  /**
+   * Puts a value or a tombstone in the place of what the context has seen, and returns the context of that write.
+   * @param {Buffer | undefined} context
+   * @param {Omit<Version, 'number'>} version
+   */
+  replace(context, version) {
+    const known = seen(context)
+    const left = this.versions.flatMap(one => {
+      if (!one.leaves) return known(one.number) ? [] : [one]
+      const leaves = new Map([...one.leaves].filter(([, leaf]) => !known(leaf.number)))
+      return leaves.size ? [{ ...one, leaves }] : []
+    })
+    this.versions = [...left, { ...version, number: ++this.last }]
+    return Buffer.from([this.last, ...new Set(left.flatMap(numbersOf))].join())
+  }
+}
+
+module.exports = { Cell, now, sawNothing }
