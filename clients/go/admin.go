@@ -2,6 +2,7 @@ package ashlar
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -28,9 +29,6 @@ type NewTable struct {
 // CreateTable makes a table unless it is there. False: it was, and stays as it is. Without a deadline it has ten seconds.
 func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (bool, error) {
 	c := s.caller
-	if c.memory != nil {
-		return c.memory.createTable(name, how)
-	}
 	if _, has := ctx.Deadline(); !has {
 		inner, done := context.WithTimeout(ctx, madeWithin)
 		defer done()
@@ -39,6 +37,16 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	l, err := c.limit(ctx)
 	if err != nil {
 		return false, err
+	}
+	switch {
+	case l.cancelled() != nil:
+		return false, l.cancelled()
+	case how.TTL < 0:
+		return false, rejected("the TTL of a table is %v: give a positive duration, or 0 for never", time.Duration(how.TTL))
+	case how.Resolver == crdt && how.TTL > 0:
+		return false, s.refuseCrdtTTL(l, name)
+	case c.memory != nil:
+		return c.memory.createTable(name, how)
 	}
 	ports := c.adminPorts(how.Admin)
 	var tries []Try
@@ -72,6 +80,17 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 			return false, &Error{Tries: tries, kind: kindOf(0, landed), why: why, cause: ctx.Err()}
 		}
 	}
+}
+
+// refuseCrdtTTL refuses a new CRDT table with a TTL, which its counters would ignore. It returns nil if such a table exists already, so
+// that a deployed application that asks for it at each start keeps starting.
+func (s *Store) refuseCrdtTTL(l *limit, name string) error {
+	_, err := s.Table(name).glance(l, "-")
+	if errors.Is(err, ErrRejected) {
+		return rejected("table %s was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "+
+			"Leave out the TTL, or keep counters that must expire in a serial table", name)
+	}
+	return err
 }
 
 func (c *caller) adminPorts(given string) (out []*node) {

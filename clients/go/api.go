@@ -57,6 +57,7 @@ const (
 	helloRequestClient     = 1
 	helloRequestApiVersion = 2
 
+	helloResponseApiVersion    = 2
 	helloResponseNode          = 5
 	helloResponseEpoch         = 6
 	helloResponseBatchMax      = 8

@@ -86,6 +86,14 @@ type limit struct {
 
 func (l *limit) left() time.Duration { return time.Until(l.end) }
 
+// cancelled is the error of a request whose context ended before it was sent, or nil.
+func (l *limit) cancelled() error {
+	if err := l.ctx.Err(); err != nil {
+		return &Error{kind: ErrUnavailable, why: "the request was not sent: " + err.Error(), cause: err}
+	}
+	return nil
+}
+
 // caller has what all calls of a store share.
 type caller struct {
 	learner
@@ -240,7 +248,7 @@ func (c *caller) try(l *limit, n *node, stay bool, q *request, trace string, out
 		n.give(made, false)
 		return nil, 0, &lost{why: noConnection, busy: true}
 	}
-	if l.left() <= 0 { // nobody waits for it any more
+	if l.left() <= 0 || l.ctx.Err() != nil { // nobody waits for it any more
 		n.give(made, true)
 		return nil, 0, &lost{why: "its time was over before it could be sent", busy: true}
 	}
@@ -350,12 +358,18 @@ func (c *caller) rest(n *node, why string) {
 
 // log writes at most one line a minute about a node.
 func (c *caller) log(n *node, what string) {
-	now := time.Now()
-	if before, told := c.told.Load(n.address); told && now.Sub(before.(time.Time)) < logPause {
-		return
+	if c.isLogDue(n.address) {
+		c.print("node %s %s", n.address, what)
 	}
-	c.told.Store(n.address, now)
-	c.print("node %s %s", n.address, what)
+}
+
+func (c *caller) isLogDue(subject string) bool {
+	now := time.Now()
+	if before, told := c.told.Load(subject); told && now.Sub(before.(time.Time)) < logPause {
+		return false
+	}
+	c.told.Store(subject, now)
+	return true
 }
 
 func (c *caller) print(format string, values ...any) {

@@ -24,11 +24,14 @@ type hello struct {
 	node               string
 	epoch              int64
 	batchMax, frameMax int
+	apiVersion         int
 }
 
 func (r *reader) hello() (h hello) {
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
+		case helloResponseApiVersion:
+			h.apiVersion = r.i32()
 		case helloResponseNode:
 			h.node = r.text()
 		case helloResponseEpoch:

@@ -118,6 +118,11 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 			out.latest = len(out.Siblings) - 1
 		}
 	}
+	if t.latest && out.Exists { // The value that wins keeps its own expiry.
+		if out.end = never; last.expires > 0 {
+			out.end = lifetime(last.expires)
+		}
+	}
 	if out.Exists {
 		out.Written, out.Expires = time.UnixMicro(written), out.end.time()
 	}

@@ -102,6 +102,13 @@ func rejected(format string, values ...any) error {
 	return &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: fmt.Sprintf(format, values...)}
 }
 
+// isCrowded tells that a write that had read nothing was refused because others have since filled the key with siblings. Another read
+// resolves that.
+func isCrowded(err error) bool {
+	known, is := err.(*Error)
+	return is && known.kind == ErrRejected && known.Code == CodeInvalidRequest && strings.Contains(known.Error(), " siblings")
+}
+
 // kindOf a failure that stands.
 func kindOf(code Code, landed bool) error {
 	switch {

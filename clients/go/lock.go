@@ -52,6 +52,12 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%x"`, name), ttl: time.Duration(seconds) * time.Second,
 		lost: make(chan struct{}), over: make(chan struct{})}
 	end := time.Now().Add(wait)
+	var unknown func(context.Context) (bool, error) // settles the last attempt that may have been applied
+	defer func() {
+		if lock == nil && unknown != nil {
+			go k.abandon(unknown)
+		}
+	}()
 	for longest := firstPause; ; longest = shorter(2*longest, lockPauseMax) {
 		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, longest > firstPause) })
 		known, is := err.(*Error)
@@ -61,6 +67,9 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 			return k, nil
 		case !is || known.kind == ErrRejected:
 			return nil, err
+		}
+		if known.settle != nil {
+			unknown = known.settle
 		}
 		left := time.Until(end)
 		stopped := t.caller.pause(&limit{ctx: ctx}, shorter(time.Duration(random(int64(longest)))+1, left))
@@ -74,6 +83,27 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 		return nil, known
 	}
 }
+
+// abandon frees a lock that was taken for a caller who has given up. If that fails, the lock ends with its TTL.
+func (k *Lock) abandon(settle func(context.Context) (bool, error)) {
+	if taken, _ := settle(context.Background()); !taken {
+		return
+	}
+	_ = k.within(context.Background(), callMax, func(l *limit) error {
+		there, err := k.table.read(l, k.key)
+		if err == nil && k.isMine(there) {
+			_, err = k.remove(l, there.context)
+		}
+		return err
+	})
+}
+
+// detached keeps the values of a context, but neither its deadline nor its cancellation.
+type detached struct{ context.Context }
+
+func (detached) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (detached) Done() <-chan struct{}       { return nil }
+func (detached) Err() error                  { return nil }
 
 func shorter(a, b time.Duration) time.Duration {
 	if a < b {
@@ -178,7 +208,7 @@ func (k *Lock) keep() {
 
 func (k *Lock) renewal() (err error) {
 	ctx := context.Background()
-	defer k.table.caller.begin(&ctx, "Renew", k.table.name).end(&err)
+	defer k.table.caller.beginUnstoppable(&ctx, "Renew", k.table.name).end(&err)
 	return k.within(ctx, time.Until(k.until), func(l *limit) error {
 		e, until, err := k.claim(l, k.context, true)
 		var there found
@@ -205,6 +235,7 @@ func (k *Lock) renewal() (err error) {
 }
 
 // Release gives ErrLockLost if the lock was not held all the time. One that cannot be removed ends by its ttl: that is no error.
+// It works with a context that has ended, so that it can be deferred, and takes at most the timeout of the store.
 func (k *Lock) Release(ctx context.Context) (err error) {
 	k.mutex.Lock()
 	held, again, read, why := k.held(), k.released, k.context, k.why
@@ -214,9 +245,9 @@ func (k *Lock) Release(ctx context.Context) (err error) {
 		return nil
 	}
 	close(k.over)
-	defer k.table.caller.begin(&ctx, "Release", k.table.name).end(&err)
+	defer k.table.caller.beginUnstoppable(&ctx, "Release", k.table.name).end(&err)
 	removed := false
-	if err := k.within(ctx, callMax, func(l *limit) (err error) {
+	if err := k.within(detached{ctx}, callMax, func(l *limit) (err error) {
 		removed, err = k.remove(l, read)
 		return err
 	}); err != nil {

@@ -230,9 +230,34 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 		items = append(items, item{key: key, value: data})
 	}
 	sort.Slice(items, func(a, b int) bool { return items[a].key < items[b].key })
-	ready, unread, err := t.prepared(ctx, items)
+	failed, err := t.putAll(ctx, items, life)
 	if err != nil {
 		return err
+	}
+	var crowded []item
+	for _, one := range items {
+		if isCrowded(failed[one.key]) {
+			crowded = append(crowded, one)
+		}
+	}
+	if len(crowded) > 0 {
+		again, err := t.putAll(ctx, crowded, life)
+		for _, one := range crowded {
+			if delete(failed, one.key); err != nil {
+				failed[one.key] = err
+			} else if again[one.key] != nil {
+				failed[one.key] = again[one.key]
+			}
+		}
+	}
+	return summary(failed, len(items))
+}
+
+// putAll reads the keys and replaces what it found. It returns the keys that failed.
+func (t *Table[T]) putAll(ctx context.Context, items []item, life span) (map[string]error, error) {
+	ready, unread, err := t.prepared(ctx, items)
+	if err != nil {
+		return nil, err
 	}
 	_, failed, err := t.all(ctx, "multi_put", ready, func(w *writer, items []item) {
 		w.list(multiPutRequestItems, typeStruct, len(items))
@@ -249,12 +274,12 @@ func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL)
 		}
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for key, why := range unread {
 		failed[key] = why
 	}
-	return summary(failed, len(items))
+	return failed, nil
 }
 
 // prepared gives the items with the contexts of what is there, and why others have none. Without the right to read they overwrite,

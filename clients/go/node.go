@@ -48,6 +48,7 @@ type node struct {
 	host    string      // for which its certificate is
 	named   bool        // by the program: it may stand for several
 	known   atomic.Bool // it has answered once
+	noTouch atomic.Bool // its last hello had an API version without touches
 
 	mutex     sync.Mutex
 	idle      []*connection // the one used last is at the end
@@ -352,6 +353,7 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 	case made.hello.epoch == 0:
 		why = &lost{why: "it is in no ring yet"}
 	default:
+		n.noTouch.Store(made.hello.apiVersion < touchSince)
 		if n.heard(); !n.known.Swap(true) {
 			n.answered()
 		}

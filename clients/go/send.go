@@ -33,8 +33,11 @@ type setback struct {
 // send makes a call: it asks until there is an answer that stands, or the deadline has come. unsure: an earlier try may have
 // written, too.
 func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) {
+	if err := l.cancelled(); err != nil {
+		return out, false, err
+	}
 	if c.memory != nil {
-		return c.memory.send(l, q, c.options.OnCall)
+		return c.memory.send(c, l, q)
 	}
 	if q.write && q.id == nil {
 		if q.id, err = newID(); err != nil {
@@ -43,7 +46,7 @@ func (c *caller) send(l *limit, q *request) (out found, unsure bool, err error) 
 	}
 	s := sending{caller: c, l: l, q: q, backoff: firstPause}
 	if c.options.Trace != nil {
-		s.trace = c.options.Trace(l.ctx)
+		s.trace = c.traceparent(l.ctx)
 	}
 	for {
 		n, bad := s.ask(&out)
@@ -99,7 +102,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 			if bad != nil {
 				event.Failed, event.Code = true, bad.code
 			}
-			s.options.OnCall(event)
+			s.onCall(event)
 		}
 		return n, bad
 	}

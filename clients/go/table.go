@@ -79,26 +79,6 @@ func lifeOf(kept lifetime, ttl []TTL) (span, error) {
 	return span{seconds: int64(math.Ceil(time.Duration(ttl[0]).Seconds()))}, nil
 }
 
-// begin calls what the program does around its calls. The result is to be ended with the error of the call.
-func (c *caller) begin(ctx *context.Context, name, table string) begun {
-	if c.options.Around == nil {
-		return nil
-	}
-	inner, done := c.options.Around(*ctx, Call{Name: name, Table: table})
-	*ctx = inner
-	return done
-}
-
-// begun is the program's function for the end of a call; nil: it has none.
-type begun func(error)
-
-// end is a method, since an error whose address a closure gets would be allocated for each call.
-func (done begun) end(err *error) {
-	if done != nil {
-		done(*err)
-	}
-}
-
 func (t *Table[T]) request(call, key string, options int, fields func(w *writer)) *request {
 	q := &request{call: call, table: t.name, key: key, routed: true, options: options, level: t.level}
 	if fields != nil {
@@ -224,6 +204,13 @@ func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (er
 	if err != nil {
 		return err
 	}
+	if err = t.putOnce(l, key, data, life); isCrowded(err) {
+		err = t.putOnce(l, key, data, life)
+	}
+	return err
+}
+
+func (t *Table[T]) putOnce(l *limit, key string, data []byte, life span) error {
 	before, blind, err := t.before(l, key)
 	if blind {
 		_, err = t.overwrite(l, t.request("put", key, putRequestOptions, func(w *writer) {
@@ -297,29 +284,29 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	return err
 }
 
-// Update reads, changes and saves: what to use by default. change gets the zero value where nothing is. Of several values without a
-// function to merge them it gets the one written last. In a serial table it is called again whenever somebody else was faster.
+// Update reads, changes and saves. change gets the zero value where nothing is. Of several values without a function to merge them it
+// gets the one written last, so concurrent changes are lost. In a serial table it is called again whenever somebody else was faster.
 func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, error), ttl ...TTL) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Update", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if t.merge == nil {
-		t = t.Latest()
-	}
 	for again := (overtaken{}); ; {
 		before, err := t.read(l, key)
 		if err != nil {
 			return nil, err
 		}
-		if e, err = t.entry(key, before); err != nil {
+		if e, err = t.entry(key, before); t.merge == nil && errors.Is(err, ErrSiblings) {
+			e.Value, e.unsettled = e.Siblings[e.latest], nil
+		} else if err != nil {
 			return e, err
 		}
 		if e.Value, err = change(e.Value); err != nil {
 			return nil, err
 		}
-		if err = t.save(l, e, ttl); !t.isConflict(err) || !errors.Is(err, ErrRejected) {
+		err = t.save(l, e, ttl)
+		if overtaken := t.isConflict(err) && errors.Is(err, ErrRejected) || isCrowded(err) && !e.Exists; !overtaken {
 			return e, err
 		}
 		if err = again.await(t.caller, l); err != nil {

@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	spare   = 1.25 // times the life that a touch asks for, as nodes give it
-	touches = 3    // tries at a node that does not touch, while others write the key
+	spare      = 1.25 // times the life that a touch asks for, as nodes give it
+	touches    = 3    // tries at a node that does not touch, while others write the key
+	touchSince = 7    // the first API version with touches
 )
 
 // wholeSeconds of a time that cannot be for ever.
@@ -18,6 +19,16 @@ func wholeSeconds(name string, given time.Duration) (int64, error) {
 		return 0, rejected("%s is %v: give a time from now, more than 0", name, given)
 	}
 	return int64(math.Ceil(given.Seconds())), nil
+}
+
+// mayIgnoreTouches tells that a member is too old for touches. No node of the cluster applies them then.
+func (c *caller) mayIgnoreTouches() bool {
+	for _, one := range c.ring.Load().nodes {
+		if one.noTouch.Load() {
+			return true
+		}
+	}
+	return false
 }
 
 // Touch is a Get after which what is found lives at least so long, from now on; in whole seconds. Expires of the entry tells what holds.
@@ -39,10 +50,11 @@ func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e
 		if err != nil {
 			return nil, err
 		}
-		if e, err = t.entry(key, out); err != nil || e.end <= 0 || int64(e.end) >= wanted {
+		if e, err = t.entry(key, out); err != nil || e.end <= 0 || int64(e.end) >= wanted || !t.caller.mayIgnoreTouches() {
 			return e, err
 		}
-		// An older node leaves the end as it is. Then the value is stored again, but only if it is unchanged: else a remove would be undone.
+		// A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a
+		// newer cluster has missed is never turned into a write, because that write would survive a concurrent remove.
 		data := out.versions[0].value
 		if len(e.Siblings) > 1 {
 			if data, err = t.dataOf(e); err != nil {

@@ -12,8 +12,8 @@ from trial import PATIENCE, Trial, case, expect
 TTL = 15  # seconds, of a lock that must stay: a busy machine has two thirds of that for a renewal
 
 
-def until(what: str, holds: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
+def until(what: str, holds: Callable[[], object], seconds: float = PATIENCE) -> None:
+    end = time.monotonic() + seconds
     while not holds() and time.monotonic() < end:
         time.sleep(0.05)
     expect(holds(), what)

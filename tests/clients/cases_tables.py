@@ -66,13 +66,13 @@ def table_made_by_the_program(t: Trial) -> None:
     """At the port for operators, which knows no `hello`. A node may not have heard of the table when the first call comes."""
     kept, dead = dead_address()
     admin = Node()
-    names: dict[str, Any] = {"name": "hits", "resolver": "crdt", "ttl_s": 60, "admin": f"{dead},{admin.address}"}
+    names: dict[str, Any] = {"name": "hits", "resolver": "serial", "ttl_s": 60, "admin": f"{dead},{admin.address}"}
     t.nodes[0].does(get=[error("NOT_FOUND")])
     t.nodes[1].does(get=[error("NOT_FOUND"), answer()])
     t.ask("get", key="a", table="hits", fails="rejected")
     expect(t.ask("create_table", **names) is True, "the table is not new")
     request, = admin.calls("create_table")
-    expect((request.request["name"], request.request["resolver"], request.request["ttl_s"]) == (b"hits", b"crdt", 60), f"it asked for {request.request}")
+    expect((request.request["name"], request.request["resolver"], request.request["ttl_s"]) == (b"hits", b"serial", 60), f"it asked for {request.request}")
     t.ask("get", key="a", table="hits")
     t.ask("get", key="a", table="others", fails="rejected")
     admin.does(create_table=[error("CONFLICT")])
@@ -86,6 +86,19 @@ def table_made_by_the_program(t: Trial) -> None:
     admin.close()
     t.ask("create_table", **names, timeout_ms=600, fails="unavailable")
     kept.close()
+
+
+@case()
+def crdt_table_with_a_ttl_is_refused(t: Trial) -> None:
+    """Its counters would never expire. If the table exists already, the application still starts."""
+    admin = Node()
+    names: dict[str, Any] = {"name": "hits", "resolver": "crdt", "admin": admin.address}
+    t.nodes[0].does(get=[error("NOT_FOUND"), answer()])
+    expect("never expire" in t.ask("create_table", **names, ttl_s=60, fails="rejected")["detail"], "the error does not say why")
+    expect(t.ask("create_table", **names, ttl_s=60) is False, "a table that exists is refused")
+    expect(not admin.calls("create_table"), "the table was created")
+    expect(t.ask("create_table", **names, ttl_s=0) is True, "a TTL of 0 is refused")
+    admin.close()
 
 
 @case()

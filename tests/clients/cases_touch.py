@@ -7,6 +7,7 @@ from scripted_node import Step, answer, error, value
 from trial import Trial, case, expect
 
 HOUR = 3600
+OLDER = answer(api_version=6)
 
 
 def ending(seconds: int, data: str = "tea", context: str = "read") -> Step:
@@ -25,8 +26,18 @@ def touch_is_one_call(t: Trial) -> None:
 
 
 @case(values="text")
+def missed_touch_is_not_a_write(t: Trial) -> None:
+    """A current node misses one when its disk is slow. A write in its place would survive a concurrent remove."""
+    t.nodes[0].does(get=[ending(600)])
+    found = t.ask("get", key="a", touch_s=HOUR)
+    expect(found["value"] == "tea" and found["expires_ms"] < (time.time() + 601) * 1000, f"the entry is {found}")
+    expect(not t.calls("put") and not t.calls("put_if"), "the value was written")
+
+
+@case(values="text")
 def touch_at_an_older_node(t: Trial) -> None:
-    """It leaves the end as it is. So does a newer one for a program whose clock is far ahead."""
+    """It leaves the end as it is."""
+    t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600)], put_if=[answer(context="saved")])
     found = t.ask("get", key="a", touch_s=HOUR)
     expect(found["value"] == "tea" and found["expires_ms"] > (time.time() + HOUR) * 1000, f"the entry is {found}")
@@ -39,6 +50,7 @@ def touch_at_an_older_node(t: Trial) -> None:
 @case(values="text")
 def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
     """They come between the read and the write at an older node."""
+    t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600), answer(values=[])], put_if=[answer(stored=False)])
     expect(not t.ask("get", key="a", touch_s=HOUR)["exists"], "what was removed is shown")
     t.nodes[0].does(get=[ending(600), ending(600, "milk", "newer")], put_if=[answer(stored=False), answer()])
@@ -50,6 +62,7 @@ def touch_undoes_no_remove_and_no_change(t: Trial) -> None:
 @case(values="text")
 def touch_that_is_not_stored_is_still_a_read(t: Trial) -> None:
     """The entry tells when it ends. What can never succeed is an error."""
+    t.nodes[0].does(hello=[OLDER])
     t.nodes[0].does(get=[ending(600)], put_if=[error("NO_SPACE")])
     found = t.ask("get", key="a", touch_s=HOUR)
     expect(found["value"] == "tea" and found["expires_ms"] < (time.time() + 601) * 1000, f"the entry is {found}")

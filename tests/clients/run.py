@@ -19,12 +19,14 @@ import cases_certificates  # noqa: F401
 import cases_connections  # noqa: F401
 import cases_frames  # noqa: F401
 import cases_groups  # noqa: F401
+import cases_hooks  # noqa: F401
 import cases_locks  # noqa: F401
 import cases_manners  # noqa: F401
 import cases_repeats  # noqa: F401
 import cases_rights  # noqa: F401
 import cases_routing  # noqa: F401
 import cases_serial  # noqa: F401
+import cases_siblings  # noqa: F401
 import cases_tables  # noqa: F401
 import cases_touch  # noqa: F401
 import cases_writes  # noqa: F401

@@ -33,7 +33,7 @@ module.exports = Object.freeze({
   GetRequest: Object.freeze({ table: 1, key: 2, options: 3, without_values: 4, touch_s: 5 }),
   GetResponse: Object.freeze({ values: 2, context: 3, achieved: 4, latest_wins: 5, serial: 6 }),
   HelloRequest: Object.freeze({ client: 1, api_version: 2 }),
-  HelloResponse: Object.freeze({ node: 5, epoch: 6, batch_max: 8, frame_bytes_max: 11 }),
+  HelloResponse: Object.freeze({ api_version: 2, node: 5, epoch: 6, batch_max: 8, frame_bytes_max: 11 }),
   MultiGetItem: Object.freeze({ status: 1, values: 3, context: 4, error_code: 6, detail: 7, retry_after_ms: 9 }),
   MultiGetRequest: Object.freeze({ table: 1, keys: 2, options: 3 }),
   MultiGetResponse: Object.freeze({ items: 2 }),

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { PAUSE_MOST_MS } = require('./caller.js')
-const { AshlarError, CODES, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
+const { AshlarError, CODES, isCrowded, NotAuthorized, OutcomeUnknown, Rejected, rejectionOf, Unavailable } = require('./errors.js')
 const { Entry } = require('./entry.js')
 const { PASSING } = require('./failure.js')
 const { newId } = require('./ids.js')
@@ -259,6 +259,25 @@ class Batches {
 
   /** @param {Item[]} items @param {() => Promise<void>} first what else is read before them */
   async put(items, first) {
+    let failed = await this.#putAll(items, first)
+    const crowded = failed.filter(one => !one.unsure && isCrowded(one.code, one.why))
+    if (crowded.length) {
+      const again = await this.#putAll(crowded.map(one => one.item), first).catch(why => {
+        if (!(why instanceof AshlarError)) throw why
+        return crowded.map(one => failure(one.item, why))
+      })
+      const retried = new Set(crowded)
+      failed = failed.filter(one => !retried.has(one)).concat(again)
+    }
+    if (failed.length) throw summary(failed, items.length)
+  }
+
+  /**
+   * Reads the keys and replaces what it found. Returns the items that failed.
+   * @param {Item[]} items
+   * @param {() => Promise<void>} first
+   */
+  async #putAll(items, first) {
     const { ttl } = this.options
     const { tables } = this.caller
     const read = await tables.before(this.kind.name, () => first().then(() => tables.serial.has(this.kind.name) ? undefined : this.#withContexts(items)))
@@ -270,8 +289,7 @@ class Batches {
       writer.flag(api.PutItem.overwrite, how.overwrites || undefined)
       writer.i64(api.PutItem.ttl_s, ttl)
     }))
-    const all = failed.concat(read?.failed ?? [])
-    if (all.length) throw summary(all, items.length)
+    return failed.concat(read?.failed ?? [])
   }
 }
 

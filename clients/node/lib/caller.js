@@ -7,7 +7,7 @@ const { ELSEWHERE, failure, LATER } = require('./failure.js')
 const { newId, settler } = require('./ids.js')
 const { Learner } = require('./learner.js')
 const { Limit, Over } = require('./limit.js')
-const { log } = require('./log.js')
+const { hookFailed, log } = require('./log.js')
 const { Names } = require('./names.js')
 const { LEAST_TRY_MS, Node } = require('./node.js')
 const { LEVELS } = require('./options.js')
@@ -19,6 +19,7 @@ const BUDGET = 1000 // repeats of the whole store, so that a killed node with as
 const BUDGET_BACK = 0.1 // for each success
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
+const TOUCH_SINCE = 7 // the first API version with touches
 const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -135,7 +136,7 @@ class Caller {
     const { write = false, operation = false } = request
     let id = write ? request.id ?? newId() : undefined
     const settles = () => id && request.key && this.tables.serial.has(request.table) ? settler(this, request.table, request.key, id) : undefined
-    const traceparent = this.options.trace?.()
+    const traceparent = this.options.trace && this.#traceparent()
     /** @type {Try[]} */
     const tries = []
     /** @type {Set<string>} */
@@ -184,6 +185,7 @@ class Caller {
         }
         const connection = found // without a pause until it is used: the next call sees its load
         const hello = /** @type {Fields} */ (connection.hello)
+        node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
         const seen = hello[api.HelloResponse.epoch]
         if (!seen) throw new Lost(connection.close('it is in no ring yet'), false)
         if (this.#learner.outdated(seen)) {
@@ -292,11 +294,30 @@ class Caller {
    */
   #tell(request, node, attempt, began, code, bytes) {
     const { call, table } = request
+    this.report({ call, table, node: node.address, try: attempt, duration: performance.now() - began, code, bytes })
+  }
+
+  /** @param {object} event for the onCall hook, which may be an async function */
+  report(event) {
     try {
-      this.options.onCall?.({ call, table, node: node.address, try: attempt, duration: performance.now() - began, code, bytes })
+      const result = /** @type {unknown} */ (this.options.onCall?.(event))
+      if (result instanceof Promise) result.catch(why => hookFailed('onCall', why))
     } catch (why) {
-      log('', `onCall threw ${why}`)
+      hookFailed('onCall', why)
     }
+  }
+
+  #traceparent() {
+    try {
+      return this.options.trace?.()
+    } catch (why) {
+      return void hookFailed('trace', why)
+    }
+  }
+
+  /** Whether a member is too old for touches. No node of the cluster applies them then. */
+  get mayIgnoreTouches() {
+    return this.ring.all.some(one => this.#nodes.get(one)?.withoutTouch)
   }
 
   /**

@@ -89,4 +89,11 @@ class SiblingsError extends AshlarError {
   }
 }
 
-module.exports = { CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, LockLost, Unavailable, OutcomeUnknown, SiblingsError, rejectionOf }
+/**
+ * Whether a write that had read nothing was refused because others have since filled the key with siblings. Another read resolves that.
+ * @param {number} code
+ * @param {string} message
+ */
+const isCrowded = (code, message) => code === CODES.INVALID_REQUEST && message.includes(' siblings')
+
+module.exports = { isCrowded, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, LockLost, Unavailable, OutcomeUnknown, SiblingsError, rejectionOf }

@@ -32,6 +32,8 @@ class Lock {
   #until = 0
   /** The last renewal failed. */
   #why = ''
+  /** @type {OutcomeUnknown | undefined} the last attempt to take the lock that may have been applied */
+  #unknown
   #released = false
   #lost = new AbortController()
   /** @type {NodeJS.Timeout | undefined} */
@@ -47,19 +49,45 @@ class Lock {
   }
 
   /** @param {Requests} requests @param {Buffer} key @param {LockOptions} options */
-  static async take(requests, key, { ttl, waitMs, timeout, signal }) {
-    if (!ttl) throw new Rejected('lock needs the option ttlMs, more than 0: so long after its holder has died the lock is free')
-    const lock = new Lock(requests, key, ttl, timeout)
-    const ms = waitMs ?? 2000 * ttl
+  static async take(requests, key, options) {
+    if (!options.ttl) throw new Rejected('lock needs the option ttlMs, more than 0: so long after its holder has died the lock is free')
+    const lock = new Lock(requests, key, options.ttl, options.timeout)
+    try {
+      await lock.#acquire(options)
+      return lock
+    } catch (why) {
+      const unknown = why instanceof Error && why.cause instanceof OutcomeUnknown ? why.cause : lock.#unknown
+      if (unknown) lock.#abandon(unknown).catch(() => {}) // Otherwise the lock ends with its TTL.
+      throw why
+    }
+  }
+
+  /**
+   * Frees a lock that was taken for a caller who has given up.
+   * @param {OutcomeUnknown} unknown
+   */
+  async #abandon(unknown) {
+    if (!await unknown.settle()) return
+    await this.#requests.limited({ timeout: this.#timeout }, async limit => {
+      const entry = await this.#read(limit)
+      if (this.#isMine(entry)) await this.#requests.removeRead(this.#key, entry, undefined, limit)
+    })
+  }
+
+  /** @param {LockOptions} options */
+  async #acquire({ waitMs, timeout, signal }) {
+    const requests = this.#requests
+    const ms = waitMs ?? 2000 * this.#ttl
     const end = performance.now() + ms
     for (let longest = FIRST_PAUSE_MS; ; longest = Math.min(2 * longest, PAUSE_MOST_MS)) {
       /** @type {AshlarError | undefined} */
       let failure
       try {
-        if (await requests.limited({ timeout, signal }, limit => lock.#try(longest > FIRST_PAUSE_MS, limit))) return lock
+        if (await requests.limited({ timeout, signal }, limit => this.#try(longest > FIRST_PAUSE_MS, limit))) return
       } catch (why) {
         if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
         failure = why
+        if (why instanceof OutcomeUnknown) this.#unknown = why
       }
       const left = end - performance.now()
       if (left <= 0) {

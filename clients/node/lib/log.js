@@ -19,4 +19,11 @@ function log(node, what) {
   write('%s', node ? `${node} ${what}` : what)
 }
 
-module.exports = { log }
+/**
+ * A hook only observes: its exception must not fail a call whose write may have been applied.
+ * @param {string} hook
+ * @param {unknown} why
+ */
+const hookFailed = (hook, why) => log(hook, `threw, and the call went on without it: ${why}`)
+
+module.exports = { hookFailed, log }

@@ -16,6 +16,8 @@ const OPENING_MS = 2000 // however little time each call has
 /** @typedef {import('./wire.js').Answer} Answer */
 
 class Node {
+  /** Its last hello had an API version without touches. */
+  withoutTouch = false
   /** @type {Connection[]} */
   #open = []
   /**

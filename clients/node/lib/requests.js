@@ -4,6 +4,7 @@ const api = require('./api.js')
 const { CODES, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
 const { encoded, Entry, inside, removed, written } = require('./entry.js')
 const { expiry, lifetime, SPARE } = require('./expiry.js')
+const { hookFailed } = require('./log.js')
 const { check } = require('./options.js')
 const { valuesOf } = require('./values.js')
 
@@ -12,6 +13,7 @@ const { valuesOf } = require('./values.js')
 /** @typedef {import('./table.js').WriteOptions} WriteOptions */
 
 const NOTHING = Buffer.alloc(0)
+const UNSTOPPABLE = ['renew', 'release'] // the calls of a lock that no hook may prevent
 const TOUCHES = 3 // tries at a node that does not touch, while others write the key
 
 // The calls that put a value in the place of another, and the numbers of their fields.
@@ -98,10 +100,16 @@ class Requests {
   async #around(around, name, work) {
     /** @type {Promise<T> | undefined} */
     let done
-    await around({ name, table: this.name }, () => {
-      done ??= work()
-      return done
-    })
+    try {
+      await around({ name, table: this.name }, () => {
+        done ??= work()
+        return done
+      })
+    } catch (why) {
+      // A hook that throws first prevents the call. Once the call has started, its own result stands.
+      if (!done && !UNSTOPPABLE.includes(name)) throw why
+      if (why !== await done?.catch(own => own)) hookFailed('around', why)
+    }
     return done ?? work()
   }
 
@@ -179,7 +187,8 @@ class Requests {
   }
 
   /**
-   * An older node leaves the end as it is. Then the value is stored again, but only if it is unchanged: else a remove would be undone.
+   * A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
+   * cluster has missed is never turned into a write, because that write would survive a concurrent remove.
    * @param {Buffer} key
    * @param {number} seconds
    * @param {CallOptions | undefined} options
@@ -190,7 +199,7 @@ class Requests {
       const wanted = Date.now() + seconds * 1000 - Math.min(seconds * 100, 1000) // clocks differ a little
       const entry = await this.read(key, options, limit, undefined, seconds)
       const { expires, found } = inside(entry)
-      if (!expires || Number(expires / 1000n) >= wanted) return entry
+      if (!expires || Number(expires / 1000n) >= wanted || !this.caller.mayIgnoreTouches) return entry
       const data = found.length === 1 ? found[0] : encoded(entry)
       try {
         if (await this.replaceIfUnchanged(entry, data, { ...options, ttl: Math.ceil(SPARE * seconds) }, limit) || tries === TOUCHES) return entry

@@ -8,6 +8,7 @@ const { Rejected } = require('./errors.js')
 const { keysOf } = require('./keys.js')
 const { ADDRESS, MemoryCaller } = require('./memory.js')
 const { check, inSeconds } = require('./options.js')
+const { Requests } = require('./requests.js')
 const { Table } = require('./table.js')
 const { VERSION } = require('./version.js')
 
@@ -64,7 +65,24 @@ class Store {
   async createTable(name, options) {
     check(options, 'createTable')
     const facts = inSeconds(options) ?? {}
+    if (facts.resolver === 'crdt' && facts.ttl) return this.#refuseCrdtTtl(name, facts)
     return this.#caller instanceof MemoryCaller ? this.#caller.createTable(name, facts) : createTable(this.#caller, name, facts)
+  }
+
+  /**
+   * Refuses a new CRDT table with a TTL, which its counters would ignore. Returns false if such a table exists already, so that a deployed
+   * application that asks for it at each start keeps starting.
+   * @param {string} name
+   * @param {import('./admin.js').TableFacts} facts
+   */
+  async #refuseCrdtTtl(name, { timeout, signal }) {
+    const requests = new Requests(this.#caller, name, {})
+    await requests.limited({ timeout, signal }, limit => requests.find(Buffer.from('-'), undefined, limit, true)).catch(why => {
+      if (!(why instanceof Rejected)) throw why
+      throw new Rejected(`table ${name} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. ` +
+        'Leave out the TTL, or keep counters that must expire in a serial table')
+    })
+    return false
   }
 
   close() {

@@ -2,7 +2,7 @@
 
 const api = require('./api.js')
 const { Batches } = require('./batch.js')
-const { CODES, KeyTaken, Rejected, Unavailable } = require('./errors.js')
+const { CODES, isCrowded, KeyTaken, Rejected, Unavailable } = require('./errors.js')
 const { encoded, Entry, inside, settled } = require('./entry.js')
 const { OF_THE_TABLE } = require('./expiry.js')
 const { pause } = require('./failure.js')
@@ -52,10 +52,16 @@ class Table {
     const bytes = keyBytes(key)
     const data = this.#requests.kind.values.encode(value) // now: the program may change the value while the call is under way
     await this.#requests.within('put', 'write', options, async limit => {
-      const entry = await this.#requests.before(bytes, options, limit)
-      if (!entry) return this.#requests.overwrite(bytes, data, options, limit)
-      inside(entry).expires = OF_THE_TABLE
-      await this.#requests.write(entry, data, options, limit)
+      for (let first = true; ; first = false) {
+        const entry = await this.#requests.before(bytes, options, limit)
+        if (!entry) return this.#requests.overwrite(bytes, data, options, limit)
+        inside(entry).expires = OF_THE_TABLE
+        try {
+          return await this.#requests.write(entry, data, options, limit)
+        } catch (why) {
+          if (!(first && why instanceof Rejected && isCrowded(why.code, why.message))) throw why
+        }
+      }
     })
   }
 
@@ -80,7 +86,8 @@ class Table {
           await this.#requests.write(entry, encoded(entry), options, limit)
           return entry
         } catch (why) {
-          if (!(why instanceof Rejected && why.code === CODES.CONFLICT && this.#requests.serial)) throw why
+          if (!(why instanceof Rejected)) throw why
+          if (this.#requests.serial ? why.code !== CODES.CONFLICT : entry.exists || !isCrowded(why.code, why.message)) throw why
         }
         const ms = Math.random() * longest
         if (ms + TRY_LEAST_MS > limit.left) {

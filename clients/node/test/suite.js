@@ -28,6 +28,8 @@ const around = async ({ name, table }, work) => {
   await work()
   call[2] = false
 }
+const fail = () => { throw new Own('this hook fails') }
+const FAILING = { onCall: fail, trace: fail, around: ({ name }, work) => name === 'release' ? fail() : work().finally(fail) }
 const entries = new Map()
 const lines = []
 const written = process.stderr.write.bind(process.stderr)
@@ -57,8 +59,8 @@ const listed = ({ prefix, from_key: from, to_key: to, reverse, limit, after }, o
 })
 
 const work = {
-  connect({ nodes, timeout_ms: timeout, values, merge, consistency, datacentre, trace, addresses, tls }) {
-    store = connect(nodes, { timeout, consistency, datacentre, addresses, tls, around, trace: () => trace, onCall: event => events.push(event) })
+  connect({ nodes, timeout_ms: timeout, values, merge, consistency, datacentre, trace, addresses, tls, hooks }) {
+    store = connect(nodes, { timeout, consistency, datacentre, addresses, tls, around, trace: () => trace, onCall: event => events.push(event), ...hooks && FAILING })
     tableOptions = { ...values && { values }, ...merge && { merge: MERGES[merge] } }
   },
   async get(c, table, options) {
@@ -178,7 +180,8 @@ async function answer(c) {
       ...c.timeout_ms && { timeout: c.timeout_ms },
       ...c.consistency && { consistency: c.consistency },
       ...c.ttl_s !== undefined && { ttl: c.ttl_s },
-      ...c.cancel_ms && { signal: AbortSignal.timeout(c.cancel_ms) }
+      ...c.cancel_ms && { signal: AbortSignal.timeout(c.cancel_ms) },
+      ...c.given_up && { signal: AbortSignal.abort(new DOMException('given up', 'TimeoutError')) }
     }
     const call = work[c.do](c, store?.table(c.table ?? 't', tableOptions), options)
     if (c.busy_ms) for (const end = Date.now() + c.busy_ms; Date.now() < end;);

@@ -7,12 +7,12 @@ import time
 from typing import TYPE_CHECKING, List, Optional, Sequence, Tuple, Union
 
 from . import _api as api, _codec as codec
-from ._calls import checked
+from ._calls import Calls, checked
 from ._connect import addresses_of
 from ._connection import OPENING, Answer, host_and_port, sentence
 from ._entry import Ttl, ttl_seconds
-from ._rules import ELSEWHERE, LATER, Core
-from .errors import CONFLICT, OutcomeUnknown, Unavailable, rejection
+from ._rules import ELSEWHERE, LATER, Core, Steps
+from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavailable, rejection
 
 if TYPE_CHECKING:
     from ._sockets import Pool
@@ -66,6 +66,20 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
     if ttl is not None:
         fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, ttl_seconds(ttl)))
     return b"create_table", fields, api.CREATE_TABLE_REQUEST_TIMEOUT_MS
+
+
+def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout: float) -> Steps[bool]:
+    """Refuses a new CRDT table with a TTL, which its counters would ignore. Returns False if such a table exists already, so that a deployed
+    application that asks for it at each start keeps starting."""
+    if resolver != "crdt" or not ttl or not ttl_seconds(ttl):
+        return True
+    calls: Calls[bytes] = Calls(core, name, None, None, timeout, None)
+    try:
+        yield from calls.glance(b"-", calls.limits(None, None))
+    except Rejected:
+        raise Rejected(f"table {name!r} was not created: counters, sets, registers and maps never expire, so a CRDT table cannot have a TTL. "
+                       "Leave out the TTL, or keep counters that must expire in a serial table", INVALID_REQUEST) from None
+    return False
 
 
 def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replicas: int, ttl: Optional[Ttl],

@@ -1,13 +1,19 @@
-"""What the program does around each of its calls: `around` of connect()."""
+"""Runs the `around` hook of connect() for each call of the application.
+
+A hook that raises before the call starts prevents it, except for the renewal and the release of a lock. Once the call has started, its own
+result or error stands, and an exception from the hook is only logged.
+"""
 from __future__ import annotations
 
-from typing import Any, Awaitable, Callable, ContextManager, Optional, Protocol, TypeVar
+import contextlib
+from typing import Any, Awaitable, Callable, ContextManager, Iterator, Optional, Protocol, TypeVar
 
-from ._rules import Call, Steps
+from ._rules import Call, Core, Steps
 
 T = TypeVar("T")
 Around = Callable[[Call], ContextManager[Any]]
-NAMES = {"read": "get", "operate": "change", "add": "change", "merged": "value"}
+NAMES = {"read": "get", "operate": "change", "add": "change", "merged": "value", "abandon": "release"}
+UNSTOPPABLE = ("renew", "release")
 
 
 class Run(Protocol):
@@ -18,28 +24,47 @@ class RunTask(Protocol):
     def __call__(self, steps: Steps[T]) -> Awaitable[T]: ...
 
 
-def told(steps: Steps[T], table: str) -> Call:
+@contextlib.contextmanager
+def observed(core: Core, around: Around, steps: Steps[T], table: str) -> Iterator[None]:
     name = getattr(steps, "__name__", "")
-    return Call(NAMES.get(name, name), table)
+    call, hook = Call(NAMES.get(name, name), table), contextlib.ExitStack()
+    try:
+        hook.enter_context(around(call))
+    except Exception:
+        if call.name not in UNSTOPPABLE:
+            raise
+        core.hook_failed("around")
+    failure: Optional[BaseException] = None
+    try:
+        yield
+    except BaseException as why:
+        failure = why
+        raise
+    finally:
+        try:
+            hook.__exit__(type(failure) if failure else None, failure, failure.__traceback__ if failure else None)
+        except Exception as why:
+            if why is not failure:
+                core.hook_failed("around")
 
 
-def within(run: Run, around: Optional[Around], table: str) -> Run:
+def within(run: Run, core: Core, around: Optional[Around], table: str) -> Run:
     if not around:
         return run
-    begin = around
+    hook = around
 
     def work(steps: Steps[T]) -> T:
-        with begin(told(steps, table)):
+        with observed(core, hook, steps, table):
             return run(steps)
     return work
 
 
-def within_task(run: RunTask, around: Optional[Around], table: str) -> RunTask:
+def within_task(run: RunTask, core: Core, around: Optional[Around], table: str) -> RunTask:
     if not around:
         return run
-    begin = around
+    hook = around
 
     async def work(steps: Steps[T]) -> T:
-        with begin(told(steps, table)):
+        with observed(core, hook, steps, table):
             return await run(steps)
     return work

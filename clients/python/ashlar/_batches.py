@@ -4,7 +4,7 @@ from __future__ import annotations
 from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence, Tuple, TypeVar, Union
 
 from . import _api as api, _codec as codec
-from ._calls import Calls, reading
+from ._calls import Calls, is_crowded, reading
 from ._codec import Fields, flag, i64, text
 from ._entry import Entry, Ttl, key_text, ttl_seconds
 from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
@@ -120,15 +120,28 @@ def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Opti
     pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
     limits, life = calls.limits(timeout, consistency), b"" if ttl is None else i64(api.PUT_ITEM_TTL_S, ttl_seconds(ttl))
+    failed = yield from put_all(calls, data, life, limits, timeout, consistency)
+    crowded = {key: data[key] for key, why in failed.items() if is_crowded(why)}
+    if crowded:
+        try:
+            again = yield from put_all(calls, crowded, life, calls.limits(timeout, consistency), timeout, consistency)
+        except AshlarError as why:
+            again = dict.fromkeys(crowded, why)
+        failed = {**{key: one for key, one in failed.items() if key not in crowded}, **again}
+    if failed:
+        raise summary(failed, len(data))
+
+
+def put_all(calls: Calls[V], data: Dict[bytes, bytes], life: bytes, limits: Limits, timeout: Optional[float],
+            consistency: Optional[Consistency]) -> Steps[Dict[bytes, AshlarError]]:
+    """Reads the keys and replaces what it found. Returns the keys that failed."""
     keys = [(key, len(key).to_bytes(4, "big") + key) for key in data]
     read = yield from calls.before(contexts(calls, keys, limits))
     replaces, unread = read or (dict.fromkeys(range(len(keys)), flag(api.PUT_ITEM_OVERWRITE, True)), {})
     wanted = [(key, b"".join((text(api.PUT_ITEM_KEY, key), text(api.PUT_ITEM_VALUE, data[key]), replaces[place], life, b"\0")))
               for place, (key, _) in enumerate(keys) if place in replaces]
     _, unwritten = yield from parts(calls, MULTI_PUT if read else MULTI_PUT._replace(kind=OVERWRITE), wanted, calls.limits(timeout, consistency))
-    if unread or unwritten:
-        raise summary({**{keys[place][0]: why for place, why in unread.items()},
-                       **{wanted[place][0]: why for place, why in unwritten.items()}}, len(keys))
+    return {**{keys[place][0]: why for place, why in unread.items()}, **{wanted[place][0]: why for place, why in unwritten.items()}}
 
 
 def remove_many(calls: Calls[V], keys: Iterable[Key], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[int]:

@@ -8,7 +8,7 @@ from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, Sequen
 
 from . import _api as api
 from ._codec import Fields, flag, i64, text
-from ._entry import NOT_YET, VALUE, WRITTEN, Entry, Ttl, seconds_of, ttl_seconds
+from ._entry import NOT_YET, VALUE, Entry, Ttl, seconds_of, ttl_seconds
 from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
 from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, both_ways, key_bytes, level, merged, nothing, step, varint
@@ -82,8 +82,7 @@ class Calls(Generic[V]):
             return merged
         if not self.merge and not latest:
             raise SiblingsError(entry)
-        # The same one wherever it is read, also if two have the same time.
-        one: V = self.load(max(found, key=lambda version: (version.get(WRITTEN, 0), version[VALUE]))[VALUE])
+        one: V = self.load(entry._latest()[VALUE])
         return one
 
     def read(self, key: bytes, limits: Limits, after: bytes = b"", kind: int = READ) -> Steps[Entry[V]]:
@@ -149,12 +148,15 @@ class Calls(Generic[V]):
         return entry
 
     def touch(self, key: bytes, seconds: int, limits: Limits) -> Steps[Entry[V]]:
-        """An older node leaves the end as it is. Then the value is stored again, but only if it is unchanged: else a remove would be undone."""
+        """A cluster with a node of release 0.6 ignores touches, so there the value is written again if it is unchanged. A touch that a newer
+        cluster has missed is never turned into a write, because that write would survive a concurrent remove."""
         for _ in range(TOUCHES):
             wanted = time.time() + seconds - min(seconds / 10, 1)  # clocks differ a little
             entry = yield from self.read(key, limits, i64(api.GET_REQUEST_TOUCH_S, seconds))
             end = entry._end()
             if not end or end / 1e6 >= wanted:
+                break
+            if not self.core.may_ignore_touches():
                 break
             try:
                 if (yield from self.replace_if_unchanged(entry, entry._data(), math.ceil(SPARE * seconds), limits)):
@@ -198,6 +200,14 @@ class Calls(Generic[V]):
         data, limits = self.dump(value), self.limits(timeout, consistency)
         life = b"" if ttl is None else i64(PUT.ttl, ttl_seconds(ttl))
         raw = key_bytes(key)
+        try:
+            yield from self.put_once(raw, data, life, limits)
+        except Rejected as why:
+            if not is_crowded(why):
+                raise
+            yield from self.put_once(raw, data, life, limits)
+
+    def put_once(self, raw: bytes, data: bytes, life: bytes, limits: Limits) -> Steps[None]:
         entry = yield from self.to_replace(raw, limits)
         kind, replaces = (OVERWRITE, flag(api.PUT_REQUEST_OVERWRITE, True)) if entry is None else (WRITE, text(PUT.context, entry._context))
         before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, data), replaces, life))
@@ -246,7 +256,7 @@ class Calls(Generic[V]):
                 yield from self.write(entry, self.dump(value), ttl, limits)
                 return entry
             except Rejected as why:
-                if why.code != CONFLICT or not self.serial:
+                if not (why.code == CONFLICT and self.serial or is_crowded(why) and not entry.exists):
                     raise
             wait, pause, tries = random.uniform(0, pause), min(2 * pause, PAUSE_MAX), tries + 1
             if self.core.clock() + wait + TIME_MIN > limits.end:
@@ -342,6 +352,11 @@ class Calls(Generic[V]):
             fields = fields.get("maps", {}).get(name, {})
         field = fields.get(kind + "s", {}).get(path[-1], nothing(kind))
         return self.load(key_bytes(field)) if kind == "register" and field is not None else field
+
+
+def is_crowded(why: AshlarError) -> bool:
+    """Whether a write that had read nothing was refused because others have since filled the key with siblings. Another read resolves that."""
+    return isinstance(why, Rejected) and why.code == INVALID_REQUEST and " siblings" in str(why)
 
 
 def reading(limits: Limits) -> Limits:

@@ -93,9 +93,15 @@ class Entry(Generic[V]):
         end = self._end()
         return EPOCH + timedelta(microseconds=end) if end else None
 
+    def _latest(self) -> Dict[int, Any]:
+        """The version that was written last. Every client picks the same one, even if two have the same timestamp."""
+        return max(self._versions, key=lambda version: (version.get(WRITTEN, 0), version[VALUE]))
+
     def _end(self) -> Optional[int]:
-        """Microseconds since 1970; 0: never; None: as the table says. A settled value lives as long as the longest of its siblings."""
-        ends: List[Any] = [one.get(EXPIRES, 0) for one in self._versions]
+        """Microseconds since 1970; 0: never; None: as the table says. A merged value lives as long as the longest of its siblings, but with
+        merge="latest" the value that wins keeps its own expiry."""
+        counted = [self._latest()] if len(self._versions) > 1 and self._calls.merge == "latest" else self._versions
+        ends: List[Any] = [one.get(EXPIRES, 0) for one in counted]
         last: Optional[int] = None if not ends or None in ends else 0 if 0 in ends else max(ends)
         return last
 

@@ -5,10 +5,11 @@ The value names the holder. So after a write whose outcome is unknown, a read te
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import random
 import threading
-from typing import Any, Awaitable, Callable, Generator, Optional
+from typing import Any, Awaitable, Callable, Coroutine, Generator, Optional, Set
 
 from ._around import Run, RunTask
 from ._calls import Calls, whole_seconds
@@ -19,6 +20,7 @@ from ._values import Key, key_bytes
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
 PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds, at most, between the first and the last looks at a lock that somebody holds
+BACKGROUND: Set["asyncio.Task[None]"] = set()  # an event loop keeps only weak references to its tasks
 RELEASES = 3  # tries while renewals that were under way arrive
 
 
@@ -32,6 +34,7 @@ class Lease:
         self.context, self.token, self.released = b"", 0, False
         self.until = 0.0  # counted from before the write was sent, so never later than at the nodes
         self.why = ""  # the last renewal failed
+        self.unknown: Optional[OutcomeUnknown] = None  # the last attempt to take the lock that may have been applied
 
     @property
     def held(self) -> bool:
@@ -75,6 +78,8 @@ class Lease:
                         failure = Unavailable(f"the answer took longer than the ttl of {self.ttl} s")
             except (Unavailable, OutcomeUnknown) as why:
                 failure = why
+                if isinstance(why, OutcomeUnknown):
+                    self.unknown = why
             left = end - self.clock()
             if left <= 0 and failure:
                 raise Unavailable(f"the lock was not taken within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries)
@@ -82,6 +87,17 @@ class Lease:
                 raise KeyTaken(f"somebody else holds the lock, after {seconds:g} s of waiting: try later, or with a longer wait", CONFLICT)
             yield min(random.uniform(0, pause), left)
             pause, looks = min(2 * pause, PAUSE_MAX), True
+
+    def left_behind(self, failure: BaseException) -> Optional[OutcomeUnknown]:
+        """The write that may still hold the lock after lock() has failed or was cancelled."""
+        return failure.__cause__ if isinstance(failure.__cause__, OutcomeUnknown) else self.unknown
+
+    def abandon(self) -> Steps[None]:
+        """Frees a lock that was taken for a caller who has given up."""
+        limits = self.limits()
+        entry = yield from self.calls.read(self.key, limits)
+        if self.is_mine(entry):
+            yield from self.calls.remove_read(entry, limits)
 
     def due(self) -> float:
         """Seconds until the next renewal: after a third of the ttl, or soon if one has failed."""
@@ -132,6 +148,20 @@ class Lock:
         self.token, self.lost = lease.token, threading.Event()
         threading.Thread(target=self._keep, name="ashlar-lock", daemon=True).start()
 
+    @staticmethod
+    def take(lease: Lease, wait: Optional[Ttl], run: Run) -> Lock:
+        def clean_up(unknown: OutcomeUnknown) -> None:
+            with contextlib.suppress(AshlarError):  # Otherwise the lock ends with its TTL.
+                if unknown.settle():
+                    run(lease.abandon())
+        try:
+            run(lease.lock(wait))
+        except BaseException as why:
+            if unknown := lease.left_behind(why):
+                threading.Thread(target=clean_up, args=(unknown,), name="ashlar-lock", daemon=True).start()
+            raise
+        return Lock(lease, run)
+
     @property
     def held(self) -> bool:
         """False from the moment in which somebody else could have it."""
@@ -165,6 +195,14 @@ class Lock:
                 raise
 
 
+def in_background(work: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
+    task = asyncio.ensure_future(work)
+    BACKGROUND.add(task)
+    task.add_done_callback(BACKGROUND.discard)
+    task.add_done_callback(lambda done: done.cancelled() or done.exception())  # Nobody may be left to hear of a failure.
+    return task
+
+
 class TaskLock:
     """As ashlar.Lock, for asyncio: a task renews it, and `lost` is an asyncio.Event."""
 
@@ -172,6 +210,19 @@ class TaskLock:
         self._lease, self._run, self._over = lease, run, asyncio.Event()
         self.token, self.lost = lease.token, asyncio.Event()
         self._keeper = asyncio.ensure_future(self._keep())
+
+    @staticmethod
+    async def take(lease: Lease, wait: Optional[Ttl], run: RunTask) -> TaskLock:
+        async def clean_up(unknown: OutcomeUnknown) -> None:
+            if await unknown.settle():
+                await run(lease.abandon())
+        try:
+            await run(lease.lock(wait))
+        except (asyncio.CancelledError, AshlarError) as why:
+            if unknown := lease.left_behind(why):
+                in_background(clean_up(unknown))
+            raise
+        return TaskLock(lease, run)
 
     @property
     def held(self) -> bool:
@@ -190,9 +241,12 @@ class TaskLock:
                 self.lost.set()
 
     async def release(self) -> None:
-        """Raises LockLost if it was not held all the time."""
+        """Raises LockLost if it was not held all the time. The release goes on if the calling task is cancelled."""
         self._over.set()
         self._keeper.cancel()
+        await asyncio.shield(in_background(self._release()))
+
+    async def _release(self) -> None:
         try:
             await self._run(self._lease.release())
         except LockLost:

@@ -28,6 +28,7 @@ REPEATS = 1000.0      # that a store may have under way or behind it without a s
 LATER_MIN, LATER_MAX = 1.0, 60.0  # seconds until a ring that is not whole is asked for again
 TOO_LATE = "its time was over before it could be sent"
 TAIL = 0.1            # seconds that an answer may take to travel, beyond what the node was told
+TOUCH_SINCE = 7       # the first API version with touches
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
@@ -138,6 +139,8 @@ class Core(Nodes):
         self.serial: Set[str] = set()  # tables, as their gets and the ring tell
         self.run: Callable[[Steps[Any]], Any]  # as the program makes its calls
         self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
+        self.without_touch: Set[str] = set()  # nodes whose last hello had an API version before TOUCH_SINCE
+        self.hooks_quiet_until: Dict[str, float] = {}
         self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
 
     def after_fork(self) -> None:
@@ -163,9 +166,14 @@ class Core(Nodes):
         assert good is not None
         if not good.get(api.HELLO_RESPONSE_EPOCH):
             raise Lost("the node is in no ring yet", False)
+        (self.without_touch.add if good.get(api.HELLO_RESPONSE_API_VERSION, 0) < TOUCH_SINCE else self.without_touch.discard)(node)
         self.batch_max = good.get(api.HELLO_RESPONSE_BATCH_MAX) or self.batch_max
         self.frame_max = good.get(api.HELLO_RESPONSE_FRAME_BYTES_MAX) or self.frame_max
         self.first = self.first or good.get(api.HELLO_RESPONSE_NODE, b"")
+
+    def may_ignore_touches(self) -> bool:
+        """Whether a member is too old for touches. No node of the cluster applies them then."""
+        return not self.without_touch.isdisjoint(self.ring.nodes or self.ring.seeds)
 
     # Calls.
 
@@ -226,8 +234,11 @@ class Core(Nodes):
                     if request.kind and landed:
                         request.landed = request.landed or node
             if self.on_call:
-                self.on_call(Event(request.name.decode(), request.table, node, len(tries) + 1, self.clock() - request.began, code,
-                                   request.sent, request.received))
+                try:
+                    self.on_call(Event(request.name.decode(), request.table, node, len(tries) + 1, self.clock() - request.began, code,
+                                       request.sent, request.received))
+                except Exception:
+                    self.hook_failed("on_call")
             if good is not None:
                 if self.resting or self.silent:
                     self.answered(node)
@@ -296,8 +307,18 @@ class Core(Nodes):
         return Unavailable(why, code, tries)
 
     def traced(self) -> bytes:
-        parent = self.trace() if self.trace else None
-        return codec.text(api.REQUEST_OPTIONS_TRACEPARENT, parent.encode()) if parent else b""
+        try:
+            parent = self.trace() if self.trace else None
+            return codec.text(api.REQUEST_OPTIONS_TRACEPARENT, parent.encode()) if parent else b""
+        except Exception:
+            self.hook_failed("trace")
+            return b""
+
+    def hook_failed(self, hook: str) -> None:
+        """Logs the current exception, at most once a minute for each hook. It must not fail a call whose write may have been applied."""
+        if self.clock() >= self.hooks_quiet_until.get(hook, 0.0):
+            self.hooks_quiet_until[hook] = self.clock() + 60
+            log.exception("the %s hook raised an exception, and the call went on without it", hook)
 
     # The ring.
 

@@ -120,7 +120,7 @@ class Table(Generic[V]):
     """All calls. Each takes `timeout` (seconds for the whole call, repeats included) and `consistency`."""
 
     def __init__(self, streams: Streams, calls: "Calls[V]", around: Optional[Around] = None) -> None:
-        self._run, self._calls = within_task(streams.run, around, calls.table), calls
+        self._run, self._calls = within_task(streams.run, calls.core, around, calls.table), calls
 
     async def get(self, key: Key, *, touch: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
         """The entry, also where nothing is: then `entry.exists` is false and `entry.value` None.
@@ -154,11 +154,7 @@ class Table(Generic[V]):
     def lock(self, key: Key, ttl: Ttl, *, wait: Optional[Ttl] = None, timeout: Seconds = None) -> Locking:
         """In a serial table: `async with table.lock("invoice-7", ttl=30) as lock:`. It is renewed until it is released, and free `ttl` seconds
         after its holder has died. KeyTaken if somebody else still holds it after `wait` seconds, by default twice the ttl."""
-        async def take() -> Lock:
-            lease = Lease(self._calls, key, ttl, timeout)
-            await self._run(lease.lock(wait))
-            return Lock(lease, self._run)
-        return Locking(take)
+        return Locking(lambda: Lock.take(Lease(self._calls, key, ttl, timeout), wait, self._run))
 
     async def remove(self, what: Union[Key, Entry[V]], *, timeout: Seconds = None, consistency: Level = None) -> bool:
         """Of a key removes what is there now, of an entry exactly what was read. Says whether something was there."""
@@ -263,6 +259,8 @@ class Store:
         "serial" for one winner. `group_by`: "/" lets what stands before it place a key.
 
         `admin`: the nodes' ports for operators ("n1:7312,n2:7312"). Else ASHLAR_ADMIN, else port 7312 of the nodes."""
+        if not await self._streams.run(_admin.may_create(self._core, name, resolver, ttl, timeout)):
+            return False
         work = asyncio.get_running_loop().run_in_executor
         return await work(None, _admin.create_table, self._streams, name, resolver, replicas, ttl, admin, timeout, group_by)
 

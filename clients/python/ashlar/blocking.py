@@ -119,7 +119,7 @@ class Table(Generic[V]):
     """All calls. Each takes `timeout` (seconds for the whole call, repeats included) and `consistency`."""
 
     def __init__(self, pool: Pool, calls: "Calls[V]", around: Optional[Around] = None) -> None:
-        self._run, self._calls = within(pool.run, around, calls.table), calls
+        self._run, self._calls = within(pool.run, calls.core, around, calls.table), calls
 
     def get(self, key: Key, *, touch: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
         """The entry, also where nothing is: then `entry.exists` is false and `entry.value` None.
@@ -154,8 +154,7 @@ class Table(Generic[V]):
         """In a serial table: `with table.lock("invoice-7", ttl=30) as lock:`. It is renewed until it is released, and free `ttl` seconds
         after its holder has died. KeyTaken if somebody else still holds it after `wait` seconds, by default twice the ttl."""
         lease = Lease(self._calls, key, ttl, timeout)
-        self._run(lease.lock(wait))
-        return Lock(lease, self._run)
+        return Lock.take(lease, wait, self._run)
 
     def remove(self, what: Union[Key, Entry[V]], *, timeout: Seconds = None, consistency: Level = None) -> bool:
         """Of a key removes what is there now, of an entry exactly what was read. Says whether something was there."""
@@ -275,6 +274,8 @@ class Store:
         "serial" for one winner. `group_by`: "/" lets what stands before it place a key.
 
         `admin`: the nodes' ports for operators ("n1:7312,n2:7312"). Else ASHLAR_ADMIN, else port 7312 of the nodes."""
+        if not self._pool.run(_admin.may_create(self._core, name, resolver, ttl, timeout)):
+            return False
         return _admin.create_table(self._pool, name, resolver, replicas, ttl, admin, timeout, group_by)
 
     def close(self) -> None:

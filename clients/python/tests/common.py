@@ -33,9 +33,23 @@ def around(call):
     whole_calls[-1][2] = False
 
 
-def options(c):
+def fail(*_):
+    raise Own("this hook fails")
+
+
+@contextlib.contextmanager
+def failing_around(call):
+    if call.name == "release":
+        fail()
+    try:
+        yield
+    finally:
+        fail()
+
+
+def options(c, on_call):
     out = {name: c[name] for name in ("consistency", "datacentre", "connections", "addresses", "tls") if name in c}
-    out["around"] = around
+    out.update({"around": failing_around, "on_call": fail, "trace": fail} if c.get("hooks") == "fail" else {"around": around, "on_call": on_call})
     return {"timeout": c["timeout_ms"] / 1000, "trace": lambda: c.get("trace"), **out}
 
 

@@ -28,7 +28,7 @@ def do(c):
     global store
     what = c["do"]
     if what == "connect":
-        store = ashlar.connect(c["nodes"], on_call=events.append, **options(c))
+        store = ashlar.connect(c["nodes"], **options(c, events.append))
         store.made = {name: c.get(name) for name in ("values", "merge")}
         return None
     table = store.table(c.get("table", "t"), **arguments(store.made))
@@ -141,6 +141,8 @@ def answer(c):
     cancelled = "cancel_ms" in c and threading.current_thread() is threading.main_thread()
     if "cancel_ms" in c and not cancelled:
         return {"skipped": "only the main thread of a Python program can be interrupted"}
+    if "given_up" in c:
+        return {"skipped": "a call that blocks cannot be cancelled before it starts"}
     if "busy_ms" in c:
         return {"skipped": "a call that blocks has its thread for itself"}
     try:

@@ -23,7 +23,7 @@ async def do(c):
     if what == "connect":
         if "connections" in c:
             return {"skipped": "many calls share a connection"}
-        store = ashlar.aio.connect(c["nodes"], on_call=events.append, **options(c))
+        store = ashlar.aio.connect(c["nodes"], **options(c, events.append))
         store.made = {name: c.get(name) for name in ("values", "merge")}
         return None
     table = store.table(c.get("table", "t"), **arguments(store.made))
@@ -129,6 +129,10 @@ async def do(c):
 async def answer(c):
     await asyncio.sleep(c.get("after_ms", 0) / 1000)
     call = asyncio.ensure_future(do(c))
+    if "given_up" in c:
+        if c["do"] == "release":
+            await asyncio.sleep(0)
+        call.cancel()
     if "busy_ms" in c:
         await asyncio.sleep(0)
         time.sleep(c["busy_ms"] / 1000)
@@ -149,4 +153,7 @@ async def main():
         print(json.dumps(await answer(json.loads(line))), flush=True)
 
 
+if sys.argv[1:] == ["uvloop"]:
+    import uvloop
+    asyncio.set_event_loop_policy(uvloop.EventLoopPolicy())
 asyncio.run(main())

@@ -21,6 +21,8 @@ import (
 type command struct {
 	Do, Key, Type, Merge, Values, Datacentre, Add, Prefix, Trace string
 	Then, TLS, Name, Resolver, Admin                             string
+	Hooks                                                        string
+	GivenUp                                                      bool `json:"given_up"`
 	After                                                        string
 	FromKey                                                      string `json:"from_key"`
 	ToKey                                                        string `json:"to_key"`
@@ -101,6 +103,16 @@ func connect(c command) error {
 			}
 			events = append(events, answer{"call": e.Call, "table": e.Table, "node": e.Node, "try": e.Try, "error": failure})
 		}}
+	if c.Hooks == "fail" {
+		chosen.OnCall = func(ashlar.Event) { panic(errOwn) }
+		chosen.Trace = func(context.Context) string { panic(errOwn) }
+		chosen.Around = func(ctx context.Context, call ashlar.Call) (context.Context, func(error)) {
+			if call.Name == "Release" {
+				panic(errOwn)
+			}
+			return ctx, func(error) { panic(errOwn) }
+		}
+	}
 	if c.TLS != "" {
 		keys, err := ashlar.Keys(c.TLS)
 		if err != nil {
@@ -188,7 +200,9 @@ func work(ctx context.Context, c command) (any, error) {
 		}
 		e, err := get(ctx, key)
 		mutex.Lock()
-		entries[c.Key] = e
+		if e != nil {
+			entries[c.Key] = e
+		}
 		mutex.Unlock()
 		if errors.Is(err, ashlar.ErrSiblings) {
 			return e.Siblings, err
@@ -313,6 +327,11 @@ func run(c command) answer {
 	if c.CancelMs > 0 {
 		inner, stop := context.WithCancel(ctx)
 		defer time.AfterFunc(time.Duration(c.CancelMs)*time.Millisecond, stop).Stop()
+		ctx = inner
+	}
+	if c.GivenUp {
+		inner, stop := context.WithCancel(ctx)
+		stop()
 		ctx = inner
 	}
 	out, err := work(ctx, c)

@@ -1,0 +1,53 @@
+package ashlar
+
+import "context"
+
+// The application's hooks observe calls. A panic in one is logged and does not change the result of a call: the write may have been
+// applied by then. Only a panic at the start of Around reaches the caller, because nothing has been sent yet.
+
+// survive must be deferred.
+func (c *caller) survive(hook string) {
+	if why := recover(); why != nil && c.isLogDue("hook "+hook) {
+		c.print("the %s hook panicked, and the call went on without it: %v", hook, why)
+	}
+}
+
+func (c *caller) onCall(event Event) {
+	defer c.survive("OnCall")
+	c.options.OnCall(event)
+}
+
+func (c *caller) traceparent(ctx context.Context) string {
+	defer c.survive("Trace")
+	return c.options.Trace(ctx)
+}
+
+// begin calls the Around hook. The caller must end the result with the error of the call.
+func (c *caller) begin(ctx *context.Context, name, table string) begun {
+	if c.options.Around == nil {
+		return begun{}
+	}
+	inner, done := c.options.Around(*ctx, Call{Name: name, Table: table})
+	*ctx = inner
+	return begun{c, done}
+}
+
+// beginUnstoppable is begin for the renewal and the release of a lock, which must run whatever the hook does.
+func (c *caller) beginUnstoppable(ctx *context.Context, name, table string) begun {
+	defer c.survive("Around")
+	return c.begin(ctx, name, table)
+}
+
+// begun holds the function that Around returned for the end of a call, if there is one.
+type begun struct {
+	caller *caller
+	done   func(error)
+}
+
+// end is a method, since an error whose address a closure gets would be allocated for each call.
+func (b begun) end(err *error) {
+	if b.done != nil {
+		defer b.caller.survive("Around")
+		b.done(*err)
+	}
+}

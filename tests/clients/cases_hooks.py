@@ -1,0 +1,50 @@
+"""Hooks that fail, and calls that the application gives up."""
+from __future__ import annotations
+
+from cases_locks import until
+from scripted_node import Arrival, error, hang
+from scripted_serial import Serial
+from trial import Trial, case, expect
+
+
+@case(hooks="fail", values="text")
+def failing_hooks_change_no_result(t: Trial) -> None:
+    """on_call and trace always raise. around raises at the end of every call, and at the start of a release."""
+    table = Serial(t.nodes)
+    t.ask("put", key="a", value="tea")
+    expect(t.ask("get", key="a")["value"] == "tea", "the value is not there")
+    t.ask("create", key="a", value="milk", fails="key_taken")
+    t.ask("lock", key="b", ttl_s=3600)
+    t.ask("release")
+    expect(list(table.values) == [b"a"], f"the table holds {table.values}")
+    expect(len([line for line in t.ask("log") if "went on without it" in line]) == 3, f"not one line for each hook: {t.ask('log')}")
+
+
+@case(may_skip=True, values="text")
+def call_given_up_before_it_starts(t: Trial) -> None:
+    """A write is not sent, but a lock is still released."""
+    table = Serial(t.nodes)
+    t.ask("lock", key="a", ttl_s=3600)
+    for name in ("put", "create"):
+        t.ask(name, key="b", value="tea", given_up=True, fails="cancelled")
+    table.fates(remove=[error("UNAVAILABLE"), table.serves])
+    t.told({"do": "release", "given_up": True})
+    until("the lock is not released", lambda: b"a" not in table.values, t.options["timeout_ms"] / 1000)
+    expect(not table.values and not t.calls("put") and len(t.calls("put_if")) == 1, "a write was sent")
+
+
+@case()
+def lock_given_up_while_it_is_taken(t: Trial) -> None:
+    """Nobody would ever release it."""
+    table = Serial(t.nodes)
+
+    def applied_and_silent(arrival: Arrival) -> bool:
+        table.apply(arrival)
+        return hang(arrival)
+    t.ask("get", key="a")
+    table.fates(put_if=[applied_and_silent])
+    cancel_ms = 100
+    while not t.calls("put_if"):  # A busy machine may cancel it before it is sent.
+        t.ask("lock", key="a", ttl_s=3600, cancel_ms=cancel_ms, fails="cancelled")
+        cancel_ms *= 2
+    until("the lock is left behind", lambda: t.calls("remove") and not table.values, t.options["timeout_ms"] / 1000)
