@@ -1,53 +1,53 @@
-// Sessions of express-session in a table. It takes what that exports, so nobody else needs the package.
+// Sessions of express-session in a table. The store takes that package's exports as an argument, so nobody else needs to install it.
 //
-// A session is stored with the time of each of its keys, so that requests at the same time lose no change of each other. One that has
-// ended leaves a mark, which counts more than whatever a request writes that has begun before it: it never comes back.
+// A session that has ended leaves a marker that wins over anything a request still in progress writes, so it never comes back.
 
-const { AshlarError } = require('./lib/errors.js')
+const { AshlarError, CODES, Rejected } = require('./lib/errors.js')
 const { SPARE } = require('./lib/expiry.js')
+const { changed, codec, compressed, joined, valuesOf } = require('./lib/session-records.js')
 const { connect } = require('./lib/store.js')
 
-/** @typedef {[number, any] | [number]} Told when the key was written, in microseconds, and its value; none: it was removed */
-/** @typedef {{ life: number, ended?: true, keys?: { [name: string]: Told } }} Kept its time to live in milliseconds, and the session */
-/** @typedef {{ parts: Map<string, string>, until: number, life: number }} Loaded what a request has seen, as JSON, when that ends, and the life it was given */
+/** @typedef {import('./lib/session-records.js').SessionRecord} SessionRecord */
+/**
+ * @typedef {object} Loaded what a request has seen of its session
+ * @property {Map<string, string>} parts its keys as JSON, without the cookie
+ * @property {any} cookie
+ * @property {number} until when it expires
+ * @property {number} life the lifetime that it was written with
+ */
 
 const DAY_MS = 86_400_000
-/** For a write that is under way while the session ends. */
+/** How long an end marker outlives the session, for a write that is in progress. */
 const MARGIN_MS = 120_000
-/** A call ends long before: nobody writes then what he read before a key was removed. */
-const REMOVED_FOR_US = 3_600_000_000
+/** A TTL in whole seconds is too coarse for a shorter lifetime, so such a record holds its exact expiry and each request rewrites it. */
+const EXACT_BELOW_MS = 4000
+/** express-session recomputes originalMaxAge from the clock at each request, so the number drifts. */
+const DRIFT_MS = 50
 
-/** @param {Told} a @param {Told} b */
-const later = (a, b) => a[0] > b[0] || (a[0] === b[0] && JSON.stringify(a) > JSON.stringify(b))
-
-/**
- * One of those that were written at the same time: of each key the latest.
- * @param {Kept[]} all
- * @returns {Kept}
- */
-function joined(all) {
-  const life = Math.max(...all.map(one => one?.life ?? 0))
-  if (all.some(one => one?.ended)) return { life, ended: true }
-  /** @type {Map<string, Told>} */
-  const keys = new Map()
-  for (const [name, told] of all.flatMap(one => Object.entries(one?.keys ?? {}))) {
-    const other = keys.get(name)
-    if (!other || later(told, other)) keys.set(name, told)
-  }
-  return { life, keys: Object.fromEntries(keys) }
+/** @param {any} data */
+function snapshot(data) {
+  const { cookie, ...rest } = JSON.parse(JSON.stringify(data))
+  return { cookie, parts: new Map(Object.entries(rest).map(([name, value]) => [name, JSON.stringify(value)])) }
 }
 
-/** @param {any} session @returns {Map<string, string>} as JSON has them, without the cookie, which differs at each request */
-const partsOf = session => new Map(Object.entries(JSON.parse(JSON.stringify(session))).filter(([name]) => name !== 'cookie')
-  .map(([name, value]) => [name, JSON.stringify(value)]))
+/**
+ * Whether two cookies have the same settings. The expiry that follows from a maxAge differs at each request.
+ * @param {any} a
+ * @param {any} b
+ */
+function sameSettings(a = {}, b = {}) {
+  const slides = typeof a.originalMaxAge === 'number' && typeof b.originalMaxAge === 'number'
+  if (slides && Math.abs(a.originalMaxAge - b.originalMaxAge) > Math.min(DRIFT_MS, b.originalMaxAge / 10)) return false
+  return Object.keys({ ...a, ...b }).every(name => (slides && (name === 'originalMaxAge' || name === 'expires')) || a[name] === b[name])
+}
 
 /** @param {any} why */
 function unlessOurs(why) {
   if (!(why instanceof AshlarError)) throw why
 }
 
-/** @param {Map<string, string>} a @param {Map<string, string>} b */
-const same = (a, b) => a.size === b.size && [...a].every(([name, value]) => b.get(name) === value)
+/** @param {any} entry @returns {boolean} */
+const isLive = entry => Boolean(entry.value?.keys) && (entry.value.until ?? Infinity) > Date.now()
 
 /**
  * @param {any} session what express-session exports
@@ -55,87 +55,140 @@ const same = (a, b) => a.size === b.size && [...a].every(([name, value]) => b.ge
  */
 function sessionStore(session, options = {}) {
   const { store = connect(), table: name = 'sessions', ttlMs = DAY_MS } = options
-  const table = store.table(name, { values: 'json', merge: joined })
+  if (!(ttlMs > 0 && ttlMs < Infinity)) throw new Rejected(`ttlMs is a number of milliseconds, more than 0, not ${ttlMs}`)
+  const table = store.table(name, { values: codec, merge: joined })
   /** @type {WeakMap<object, Loaded>} */
   const loaded = new WeakMap()
 
-  /** @param {any} data */
-  const lifeOf = data => Math.max(data?.cookie?.originalMaxAge ?? ttlMs, 1000)
+  /**
+   * In milliseconds. A cookie that lasts until the browser closes has null or false for both of its times.
+   * @param {any} cookie as JSON has it
+   */
+  function lifeOf(cookie) {
+    if (typeof cookie?.originalMaxAge === 'number') return cookie.originalMaxAge
+    const left = Date.parse(cookie?.expires) - Date.now()
+    return Number.isNaN(left) ? ttlMs : left
+  }
 
   /** @param {string} id @param {number} [touchMs] */
   async function read(id, touchMs) {
     const entry = await table.get(id, { touchMs })
-    if (entry.siblings.length > 1 && entry.value.ended) {
-      // The mark lives as long as what was written beside it. If this fails, the next one who reads it does it.
-      await table.save(entry).catch(unlessOurs)
-    }
+    /** @type {SessionRecord[]} */
+    const siblings = entry.siblings
+    // Siblings that expire at different times are merged at once, or the last one would stand alone. If that fails, the next reader does it.
+    if (siblings.length > 1 && entry.value.ended) await table.save(entry).catch(unlessOurs)
+    else if (siblings.some(one => one.life !== siblings[0].life) && isLive(entry)) await write(entry, new Map(), []).catch(unlessOurs)
     return entry
   }
 
   /**
-   * After a write: what came between may need it. The write itself stands.
-   * @param {string} id
+   * Stores the changes in the first form that the nodes accept: with or without tombstones, and plain or compressed. The lifetime follows
+   * the cookie that is stored, which another request may have changed.
+   * @param {any} entry
+   * @param {Map<string, any>} written
+   * @param {string[]} removed
    */
-  const look = id => read(id).catch(unlessOurs)
+  async function write(entry, written, removed) {
+    const there = entry.value
+    const [whole, lean] = [changed(there, written, removed), changed(there, written, removed, 0)]
+    const life = lifeOf(whole.keys.cookie?.[1])
+    if (life <= 0) return markEnded(entry)
+    const records = (Object.keys(whole.keys).length > Object.keys(lean.keys).length ? [whole, lean] : [whole])
+      .map(one => ({ life, ...one, ...life < EXACT_BELOW_MS && { until: Date.now() + life } }))
+    const forms = [...records, ...records.map(compressed)]
+    for (const form of forms) {
+      entry.value = form
+      try {
+        return await table.save(entry, { ttlMs: life * SPARE })
+      } catch (why) {
+        entry.value = there
+        if (!(why instanceof Rejected && why.code === CODES.INVALID_REQUEST) || form === forms.at(-1)) throw why
+      }
+    }
+  }
 
-  /** @param {string} id */
-  async function get(id) {
-    const { value, expires } = await read(id)
-    if (!value?.keys) return null
-    const data = Object.fromEntries(Object.entries(value.keys).filter(([, told]) => told.length > 1).map(([key, told]) => [key, told[1]]))
-    if (data.cookie?.originalMaxAge) data.cookie.expires = expires?.toISOString() // requests since then have moved it
-    loaded.set(data, { parts: partsOf(data), until: expires?.getTime() ?? Infinity, life: value.life })
+  /** @param {any} entry */
+  async function markEnded(entry) {
+    if (!entry.exists || entry.value.ended) return
+    const life = (entry.value.life ?? 0) * SPARE + MARGIN_MS
+    entry.value = { life, ended: true }
+    await table.save(entry, { ttlMs: life })
+    await read(entry.key).catch(unlessOurs)
+  }
+
+  /** @param {any} entry of a live session @returns {number} */
+  const untilOf = entry => entry.value.until ?? entry.expires?.getTime() ?? Infinity
+
+  /** @param {any} entry of a live session */
+  function dataOf(entry) {
+    const data = valuesOf(entry.value)
+    const age = data.cookie?.originalMaxAge
+    // Requests have moved the expiry since the cookie was stored.
+    if (typeof age === 'number') data.cookie.expires = new Date(Math.min(untilOf(entry), Date.now() + age)).toISOString()
     return data
   }
 
-  /** @param {string} id @param {any} data */
-  async function set(id, data) {
-    const was = loaded.get(data)
-    const now = partsOf(data)
-    const life = lifeOf(data)
-    if (was && same(now, was.parts) && (was.until - Date.now() >= life || was.life === life)) return touch(id, data)
-    const entry = await read(id)
-    const there = entry.value
-    if (was ? !there?.keys : there?.ended) return // somebody has logged out meanwhile
-    const before = new Map(Object.entries(/** @type {{ [name: string]: Told }} */ (there?.keys ?? {})))
-    // Later than all that was read, whatever the clocks of other machines say.
-    const stamp = Math.max(Date.now() * 1000, ...[...before.values()].map(told => told[0] + 1))
-    const keys = new Map([...before].filter(([, told]) => told.length > 1 || stamp - told[0] < REMOVED_FOR_US))
-    for (const key of (was?.parts ?? before).keys()) {
-      if (!now.has(key) && (keys.get(key)?.length ?? 0) > 1) keys.set(key, [stamp])
-    }
-    for (const [key, value] of now) if (was?.parts.get(key) !== value) keys.set(key, [stamp, JSON.parse(value)])
-    if (data.cookie) keys.set('cookie', [stamp, data.cookie])
-    await write(id, entry, { life, keys: Object.fromEntries(keys) })
-    loaded.set(data, { parts: now, until: Date.now() + life * SPARE, life })
-  }
-
-  /** @param {string} id @param {any} entry @param {Kept} value */
-  async function write(id, entry, value) {
-    const longer = entry.exists && value.life > entry.value.life
-    entry.value = value
-    await table.save(entry, { ttlMs: value.life * SPARE })
-    if (longer) await look(id) // a mark that was made meanwhile would not live as long
-  }
-
-  /** @param {string} id @param {any} data */
-  async function touch(id, data) {
-    const life = lifeOf(data)
-    const was = loaded.get(data)
-    if ((was?.until ?? 0) - Date.now() >= life) return
-    if (was && was.life >= life) return void await read(id, life) // a longer one must stand in the record: a mark goes by that
-    const entry = await read(id)
-    if (entry.value?.keys && (entry.expires?.getTime() ?? Infinity) - Date.now() < life) await write(id, entry, { ...entry.value, life })
-  }
-
   /** @param {string} id */
-  async function destroy(id) {
-    const entry = await table.get(id)
-    if (!entry.exists || entry.value?.ended) return
-    const life = (entry.value?.life ?? 0) * SPARE + MARGIN_MS
-    entry.value = { life, ended: true }
-    await table.save(entry, { ttlMs: life })
-    await look(id)
+  async function get(id) {
+    const entry = await read(id)
+    if (!isLive(entry)) return null
+    const data = dataOf(entry)
+    loaded.set(data, { ...snapshot(data), until: untilOf(entry), life: entry.value.life })
+    return data
+  }
+
+  /**
+   * Both set() and touch(): express-session calls the second if only the cookie has changed.
+   * @param {string} id
+   * @param {any} data
+   * @param {boolean} withKeys
+   */
+  async function save(id, data, withKeys) {
+    const was = loaded.get(data)
+    const now = snapshot(data)
+    const differs = withKeys ? [...now.parts].filter(([key, value]) => was?.parts.get(key) !== value) : []
+    const missing = (/** @type {Iterable<string>} */ keys) => withKeys ? [...keys].filter(key => key !== 'cookie' && !now.parts.has(key)) : []
+    const newCookie = !was || !sameSettings(now.cookie, was.cookie)
+    let entry
+    if (was && !newCookie && !differs.length && !missing(was.parts.keys()).length && was.life >= EXACT_BELOW_MS && was.life === lifeOf(was.cookie)) {
+      if (was.until - Date.now() >= was.life) return
+      entry = await read(id, was.life)
+      if (!(entry.value?.life < was.life)) return // Otherwise the touch has extended a session that was just shortened.
+    }
+    entry ??= await read(id)
+    if (was || !withKeys ? !isLive(entry) : entry.value?.ended) return // The user has logged out meanwhile.
+    if (newCookie && Date.parse(now.cookie?.expires) <= Date.now()) return markEnded(entry)
+    const current = valuesOf(entry.value)
+    // A key that another request has removed stays removed: that may have been a logout.
+    const written = new Map(differs.filter(([key]) => !was?.parts.has(key) || Object.hasOwn(current, key)).map(([key, value]) => [key, JSON.parse(value)]))
+    if (newCookie && now.cookie) written.set('cookie', now.cookie)
+    const lifeBefore = entry.value?.life
+    await write(entry, written, missing(was?.parts.keys() ?? Object.keys(current)))
+    if (!isLive(entry)) return
+    if (withKeys || was) loaded.set(data, { ...now, ...was && !withKeys && { parts: was.parts }, until: untilOf(entry), life: entry.value.life })
+    // The write stands. A marker or a sibling beside it has another TTL.
+    if (lifeBefore !== undefined && lifeBefore !== entry.value.life) await read(id).catch(unlessOurs)
+  }
+
+  /** The table may also hold sessions of other frameworks, which store no cookie. */
+  async function * sessions() {
+    for await (const entry of table.scan()) if (isLive(entry) && entry.value.keys.cookie) yield entry
+  }
+
+  async function all() {
+    const found = Object.create(null)
+    for await (const entry of sessions()) found[entry.key] = dataOf(entry)
+    return found
+  }
+
+  async function length() {
+    let count = 0
+    for (const found = sessions(); !(await found.next()).done;) ++count
+    return count
+  }
+
+  async function clear() {
+    for await (const entry of sessions()) await markEnded(entry)
   }
 
   /**
@@ -150,11 +203,17 @@ function sessionStore(session, options = {}) {
     /** @param {string} id @param {Done} done */
     get(id, done) { tell(get(id), done) }
     /** @param {string} id @param {any} data @param {Done} [done] */
-    set(id, data, done) { tell(set(id, data), done) }
+    set(id, data, done) { tell(save(id, data, true), done) }
     /** @param {string} id @param {any} data @param {Done} [done] */
-    touch(id, data, done) { tell(touch(id, data), done) }
+    touch(id, data, done) { tell(save(id, data, false), done) }
     /** @param {string} id @param {Done} [done] */
-    destroy(id, done) { tell(destroy(id), done) }
+    destroy(id, done) { tell(table.get(id).then(markEnded), done) }
+    /** @param {Done} done gets an object with the sessions by their IDs */
+    all(done) { tell(all(), done) }
+    /** @param {Done} done */
+    length(done) { tell(length(), done) }
+    /** @param {Done} [done] */
+    clear(done) { tell(clear(), done) }
 
     /**
      * Express makes of what get() gave the session that it hands to set().

@@ -7,6 +7,7 @@ import * as net from 'node:net'
 import * as path from 'node:path'
 import * as tls from 'node:tls'
 import * as util from 'node:util'
+import * as zlib from 'node:zlib'
 import system from './system.js'
 
-Object.assign(system.given, { crypto, dns, events, fs, net, path, tls, util })
+Object.assign(system.given, { crypto, dns, events, fs, net, path, tls, util, zlib })

@@ -20,5 +20,7 @@ module.exports = {
   /** @returns {typeof import('node:tls')} */
   get tls() { return given.tls ?? require('node:tls') },
   /** @returns {typeof import('node:util')} */
-  get util() { return given.util ?? require('node:util') }
+  get util() { return given.util ?? require('node:util') },
+  /** @returns {typeof import('node:zlib')} */
+  get zlib() { return given.zlib ?? require('node:zlib') }
 }

@@ -1,132 +1,150 @@
-"""Sessions of web frameworks in a table: what `ashlar.django` and `ashlar.flask` have in common.
+"""Sessions of web frameworks in a table: what `ashlar.django`, `ashlar.flask` and `ashlar.starlette` have in common.
 
-A session is stored with the time of each of its keys, so that requests at the same time lose no change of each other. One that has
-ended leaves a mark, which counts more than whatever a request writes that has begun before: it never comes back.
+The operations are steps, so that blocking and asyncio adapters share them. A session that has ended leaves a marker that wins over anything
+a request still in progress writes, so it never comes back.
 """
 from __future__ import annotations
 
 import contextlib
 import time
-from typing import Any, Callable, Dict, List, NamedTuple, Optional, Tuple
+from typing import Any, Callable, Collection, Dict, Mapping, NamedTuple, Optional
 
-from ._calls import SPARE
+from ._calls import SPARE, Calls
 from ._entry import Entry
-from .blocking import Store, Table
-from .errors import AshlarError
+from ._rules import Steps
+from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
+from .errors import INVALID_REQUEST, AshlarError, Rejected
 
-Record = Dict[str, Any]  # {"life": seconds, "keys": {name: [microseconds, value] or, once removed, [microseconds]}} or {..., "ended": True}
-Dump = Callable[[Any], Any]
-REMOVED_FOR = 3600 * 10**6  # a call ends long before: nobody writes then what he read before a key was removed
-MARGIN = 120  # seconds, for a write that is under way while the session ends
-
-
-def is_session(record: Optional[Record]) -> bool:
-    return bool(record) and isinstance(record, dict) and "keys" in record
+Values = Dict[str, Any]
+MARGIN = 120    # seconds that an end marker outlives the session, for a write that is in progress
+NAME_MAX = 250  # characters; a longer cookie is not looked up
 
 
-def joined(records: List[Record]) -> Record:
-    """One record of those that were written at the same time: of each key the latest."""
-    life = max(one.get("life", 0) for one in records)
-    if any(one.get("ended") for one in records):
-        return {"life": life, "ended": True}
-    keys: Dict[str, List[Any]] = {}
-    for one in filter(is_session, records):
-        for name, told in one["keys"].items():
-            if name not in keys or (told[0], repr(told[1:])) > (keys[name][0], repr(keys[name][1:])):
-                keys[name] = told
-    return {"life": life, "keys": keys}
+class Life(NamedTuple):
+    """How long a session lasts. A sliding one is stored with a quarter more, so that most requests need not extend it."""
+
+    seconds: float
+    slides: bool
+
+    @property
+    def ttl(self) -> int:
+        return max(int(self.seconds * (SPARE if self.slides else 1)), 1)
 
 
-def readable(load: Callable[[bytes], Record]) -> Callable[[bytes], Record]:
-    """What nobody can read is no session, and no error at each request either."""
-    def read(data: bytes) -> Record:
-        try:
-            return load(data)
-        except ValueError:
-            return {}
-    return read
+# It gets the values that will be stored, which include what other requests have changed in the meantime.
+Lifetime = Callable[[Values], Life]
 
 
 class Found(NamedTuple):
-    values: Dict[str, Any]
-    left: float  # seconds that it lives
-    life: float  # those that it was given
+    values: Values
+    parts: Values  # a snapshot of the values, to detect changes
+    until: float   # when it expires, as time.time()
+    given: float   # the TTL that it was written with
+
+    @property
+    def left(self) -> float:
+        return self.until - time.time()
 
 
 class Sessions:
-    """`dump` makes something that can be compared of a value, which the program may change afterwards."""
+    """`snapshot` turns a value into something that can be compared after the application has changed the value."""
 
-    def __init__(self, store: Store, table: str, values: Tuple[Callable[[Record], bytes], Callable[[bytes], Record]], dump: Dump) -> None:
-        self.table: Table[Record] = store.table(table, (values[0], readable(values[1])), joined)
-        self.dump = dump
+    def __init__(self, calls: Calls[Record], snapshot: Callable[[Any], Any]) -> None:
+        self.calls, self.snapshot = calls, snapshot
 
-    def parts(self, values: Dict[str, Any]) -> Dict[str, Any]:
-        return {name: self.dump(value) for name, value in values.items()}
+    def parts(self, values: Mapping[str, Any]) -> Values:
+        return {name: self.snapshot(value) for name, value in values.items()}
 
-    def _read(self, name: str, touch: Optional[float] = None) -> Entry[Record]:
-        entry = self.table.get(name, touch=touch)
-        if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
-            with contextlib.suppress(AshlarError):  # the next one who reads it does it then
-                self.table.save(entry)  # the mark lives as long as what was written beside it
-        return entry
-
-    def _look(self, name: str) -> None:
-        """After a write: what came between may need it. The write itself stands."""
-        with contextlib.suppress(AshlarError):
-            self._read(name)
-
-    def exists(self, name: str) -> bool:
-        return is_session(self._read(name).value)
-
-    def load(self, name: str) -> Optional[Found]:
-        entry = self._read(name)
+    def found(self, entry: Entry[Record]) -> Optional[Found]:
         record = entry.value
         if not record or not is_session(record):
             return None
-        left = entry.expires.timestamp() - time.time() if entry.expires else float("inf")
-        return Found({name: told[1] for name, told in record["keys"].items() if len(told) > 1}, left, record.get("life", 0))
+        values = values_of(record)
+        return Found(values, self.parts(values), entry.expires.timestamp() if entry.expires else float("inf"), record.get("life", 0))
 
-    def lengthen(self, name: str, given: float, now: Dict[str, Any], life: float) -> bool:
-        """For a request that has changed nothing in a session that was `given` so many seconds. False: it has ended meanwhile."""
-        if life <= 0 or int(life * SPARE) > given:  # the record must say it: a mark goes by that
-            return self.save(name, self.parts(now), now, life, SPARE)
-        return is_session(self._read(name, touch=life).value)
+    def read(self, name: str, touch: Optional[float] = None) -> Steps[Entry[Record]]:
+        entry = yield from self.calls.get(name, touch, None, None)
+        if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
+            with contextlib.suppress(AshlarError):  # The next reader tries again.
+                yield from self.calls.save(entry, None, None, None)  # The marker must live as long as its siblings.
+        return entry
 
-    def save(self, name: str, was: Optional[Dict[str, Any]], now: Dict[str, Any], life: float, spare: float = 1.0, new: bool = False) -> bool:
-        """Writes what differs from `was`, the `parts` that the request has loaded; None: it replaces all. It lives `life` seconds, times
-        `spare`. False: the session has ended meanwhile, or is not `new`."""
-        entry = self._read(name)
-        there = entry.value
-        if entry.exists if new else not is_session(there):
-            return False
-        if life <= 0:  # it ends at once
-            self.end(name)
-            return True
-        there = there or {"life": 0, "keys": {}}
-        before: Dict[str, List[Any]] = there["keys"]
-        # Later than all that was read, whatever the clocks of other machines say.
-        stamp = max([int(time.time() * 1e6), *(told[0] + 1 for told in before.values())])
-        keys = {key: told for key, told in before.items() if len(told) > 1 or stamp - told[0] < REMOVED_FOR}
-        for key in before if was is None else was:
-            if key not in now and len(keys.get(key, ())) > 1:
-                keys[key] = [stamp]
-        for key, value in now.items():
-            if was is None or key not in was or was[key] != self.dump(value):
-                keys[key] = [stamp, value]
-        seconds = max(int(life * spare), 1)
-        longer = not new and seconds > there["life"]
-        entry.value = {"life": seconds, "keys": keys}
-        self.table.save(entry, ttl=seconds)
-        if longer:
-            self._look(name)  # a mark that was made meanwhile would not live as long
-        return True
+    def exists(self, name: str) -> Steps[bool]:
+        return len(name) <= NAME_MAX and is_session((yield from self.read(name)).value)
 
-    def end(self, name: str) -> None:
-        entry = self.table.get(name)
+    def load(self, name: str, lifetime: Lifetime) -> Steps[Optional[Found]]:
+        if not 0 < len(name) <= NAME_MAX:
+            return None
+        entry = yield from self.read(name)
+        if len(entry._versions) > 1 and is_session(entry.value) and len({one.get("life") for one in entry.siblings}) > 1:
+            with contextlib.suppress(AshlarError):  # Otherwise the sibling with the longer TTL would outlast the other's changes.
+                yield from self.write(entry, {}, (), lifetime)
+        found = self.found(entry)
+        return found if found and lifetime(found.values).seconds > 0 else None
+
+    def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime) -> Steps[None]:
+        """Stores the changes in the first form that the nodes accept: with or without tombstones, and plain or compressed."""
+        there = entry.value or {"life": 0, "keys": {}}
+        records = [changed(there, written, removed, room) for room in (TOMBSTONE_BYTES, 0)]
+        life = lifetime(values_of(records[0]))
+        if life.seconds <= 0:
+            yield from self.mark_ended(entry)
+            return
+        if len(records[0]["keys"]) == len(records[1]["keys"]):
+            del records[1]
+        forms = [form({**record, "life": life.ttl}) for form in (dict, Compressed) for record in records]
+        for form in forms:
+            entry.value = form
+            try:
+                return (yield from self.calls.save(entry, life.ttl, None, None))
+            except Rejected as why:
+                if why.code != INVALID_REQUEST or form is forms[-1]:
+                    entry.value = there
+                    raise
+
+    def save(self, name: str, was: Optional[Values], now: Mapping[str, Any], lifetime: Lifetime, new: bool = False,
+             entry: Optional[Entry[Record]] = None) -> Steps[Optional[Found]]:
+        """Writes what differs from `was`, the parts that the request has loaded; None replaces all keys. `entry` may be a read that was
+        just made. Returns None if the session has ended in the meantime, or if a `new` one exists already."""
+        if entry is None:
+            entry = yield from self.read(name)
+        there = entry.value or {"life": 0, "keys": {}}
+        if entry.exists if new else not is_session(entry.value):
+            return None
+        current = values_of(there)
+        # A key that another request has removed stays removed: that may have been a logout.
+        written = {key: value for key, value in now.items() if was is None or key not in was or key in current and was[key] != self.snapshot(value)}
+        yield from self.write(entry, written, [key for key in (current if was is None else was) if key not in now], lifetime)
+        stored = self.found(entry) or Found({}, {}, 0, 0)
+        if not new and stored.given != there.get("life"):
+            with contextlib.suppress(AshlarError):  # The write stands. A marker or a sibling beside it has another TTL.
+                yield from self.load(name, lifetime)
+        return stored
+
+    def lengthen(self, name: str, found: Found, lifetime: Lifetime) -> Steps[Optional[Found]]:
+        """Restarts the lifetime of a sliding session that the request has not changed. Returns `found` itself if nothing had to be done."""
+        life = lifetime(found.values)
+        entry = None
+        if life.ttl == found.given:  # Otherwise the record must be written, because the TTL of an end marker is taken from it.
+            if found.left >= life.seconds:
+                return found
+            entry = yield from self.read(name, touch=life.seconds)
+            touched = self.found(entry)
+            if not touched or touched.given >= found.given:  # Otherwise the touch has extended a session that was just shortened.
+                return touched
+        return (yield from self.save(name, {}, {}, lifetime, entry=entry))
+
+    def mark_ended(self, entry: Entry[Record]) -> Steps[bool]:
         record = entry.value or {}
         if not entry.exists or record.get("ended"):
-            return
+            return False
         life = record.get("life", 0) + MARGIN
         entry.value = {"life": life, "ended": True}
-        self.table.save(entry, ttl=life)
-        self._look(name)
+        yield from self.calls.save(entry, life, None, None)
+        with contextlib.suppress(AshlarError):
+            yield from self.read(entry.key)
+        return True
+
+    def end(self, name: str) -> Steps[bool]:
+        """Returns False if it had ended already."""
+        return len(name) <= NAME_MAX and (yield from self.mark_ended((yield from self.calls.get(name, None, None, None))))

@@ -6,49 +6,81 @@ ASHLAR_SESSIONS in the settings may name the table ("sessions" by default), the 
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
-import functools
-from typing import Any, Dict, Optional
+import time
+from datetime import datetime
+from typing import Any, Dict, Optional, Tuple
 
 from django.conf import settings  # type: ignore
 from django.contrib.sessions.backends.base import CreateError, SessionBase, UpdateError  # type: ignore
 
-from ._calls import SPARE
-from ._sessions import Sessions
+from ._around import Run
+from ._entry import Entry
+from ._session_records import Record, is_session, joined, values_of, with_compression
+from ._sessions import Found, Life, Sessions, Values
+from ._shared import Shared
 from .blocking import connect
 
+EXPIRY = "_session_expiry"
+SLOW = 0.25   # seconds after which a request that has changed nothing checks whether another one has changed the expiry
+FRESH = 0.05  # seconds for which a save reuses the read of that check
+OPENED: Shared[Tuple[Run, Sessions]] = Shared()
 
-@functools.lru_cache(None)
-def opened(kind: Any) -> Sessions:
-    """One store for the whole program."""
-    options = dict(getattr(settings, "ASHLAR_SESSIONS", {}))
-    table = options.pop("table", "sessions")
-    # Signed, as Django does it in a database.
-    return Sessions(connect(options.pop("nodes", None), **options), table,
-                    (lambda record: bytes(kind().encode(record), "ascii"), lambda data: dict(kind().decode(data.decode()))),
-                    lambda value: kind().serializer().dumps({"": value}))
+
+def opened(kind: Any, options: Dict[str, Any]) -> Tuple[Run, Sessions]:
+    # The records are signed, as Django signs them in a database.
+    codec = with_compression((lambda record: bytes(kind().encode(record), "ascii"), lambda data: dict(kind().decode(data.decode()))))
+    store = connect(options.get("nodes"), **{name: value for name, value in options.items() if name not in ("nodes", "table")})
+    table = store.table(options.get("table", "sessions"), codec, joined)
+    return table._run, Sessions(table._calls, lambda value: kind().serializer().dumps({"": value}))
 
 
 class SessionStore(SessionBase):  # type: ignore
+    """The async methods are those of SessionBase, which run these in a thread."""
+
     def __init__(self, session_key: Optional[str] = None) -> None:
         super().__init__(session_key)
-        self._was: Optional[Dict[str, Any]] = None  # what was loaded; None: nothing, so a save replaces all
-        self._left = self._given = 0.0
+        self._found: Optional[Found] = None  # None if nothing was loaded; a save then replaces all keys
+        self._loaded_at = time.monotonic()
+        self._recent: Optional[Tuple[float, Entry[Record]]] = None
 
-    @property
-    def _sessions(self) -> Sessions:
-        kind: Any = type(self)
-        return opened(kind)
+    def _opened(self) -> Tuple[Run, Sessions]:
+        kind, options = type(self), dict(getattr(settings, "ASHLAR_SESSIONS", {}))
+        return OPENED.get((kind, options), lambda: opened(kind, options))
+
+    def _lifetime(self, values: Values) -> Life:
+        expiry = values.get(EXPIRY)
+        if isinstance(expiry, str):
+            expiry = datetime.fromisoformat(expiry)
+        return Life(self.get_expiry_age(expiry=expiry), settings.SESSION_SAVE_EVERY_REQUEST and not isinstance(expiry, datetime))
 
     def load(self) -> Dict[str, Any]:
-        found = self._sessions.load(self.session_key)
-        if not found:
+        run, sessions = self._opened()
+        self._found = run(sessions.load(self.session_key, self._lifetime)) if self.session_key else None
+        self._loaded_at = time.monotonic()
+        if not self._found:
             self._session_key = None
             return {}
-        self._was, self._left, self._given = self._sessions.parts(found.values), found.left, found.life
-        return found.values
+        return self._found.values
+
+    def get_expire_at_browser_close(self) -> bool:
+        """The middleware calls this first when it computes the cookie's expiry, before it saves. So this is the moment to adopt an expiry
+        that another request has set, such as "remember me", which the cookie of this response would otherwise undo."""
+        values = self._get_session()
+        found, (run, sessions) = self._found, self._opened()
+        if (found and self.session_key and (self.modified or time.monotonic() - self._loaded_at > SLOW)
+                and found.parts.get(EXPIRY) == (sessions.snapshot(values[EXPIRY]) if EXPIRY in values else None)):
+            entry = run(sessions.read(self.session_key))
+            self._recent = time.monotonic(), entry
+            if entry.value and is_session(entry.value):
+                expiry = {key: value for key, value in values_of(entry.value).items() if key == EXPIRY}
+                for target, update in ((values, expiry), (found.parts, sessions.parts(expiry))):
+                    target.pop(EXPIRY, None)
+                    target.update(update)
+        return bool(super().get_expire_at_browser_close())
 
     def exists(self, session_key: Optional[str]) -> bool:
-        return bool(session_key) and self._sessions.exists(str(session_key))
+        run, sessions = self._opened()
+        return bool(session_key) and run(sessions.exists(str(session_key)))
 
     def create(self) -> None:
         while True:
@@ -66,25 +98,25 @@ class SessionStore(SessionBase):  # type: ignore
         if self.session_key is None:  # also if there was nothing to load
             self.create()
             return
-        parts, life = self._sessions.parts(now), self.get_expiry_age()
-        # With SESSION_SAVE_EVERY_REQUEST it gets a quarter more, so that not each request has to write. A date of expiry stays.
-        slides = settings.SESSION_SAVE_EVERY_REQUEST and isinstance(now.get("_session_expiry", 0), int)
-        unchanged = not must_create and parts == self._was
-        if unchanged and self._left >= life - 1:
+        run, sessions = self._opened()
+        found, parts, life = None if must_create else self._found, sessions.parts(now), self._lifetime(now)
+        recent, self._recent = self._recent, None
+        if found and parts == found.parts and life.slides:
+            stored = run(sessions.lengthen(self.session_key, found._replace(values=now), self._lifetime))
+        elif found and parts == found.parts and found.left >= life.seconds - 1:
             return
-        if unchanged and slides:
-            stored = self._sessions.lengthen(self.session_key, self._given, now, life)
         else:
-            stored = self._sessions.save(self.session_key, None if must_create else self._was, now, life, SPARE if slides else 1.0, new=must_create)
-            self._given = 0.0  # the next load tells
+            entry = recent[1] if recent and time.monotonic() - recent[0] < FRESH and recent[1].key == self.session_key else None
+            stored = run(sessions.save(self.session_key, found.parts if found else None, now, self._lifetime, must_create, entry))
         if not stored:
             raise CreateError if must_create else UpdateError
-        self._was, self._left = parts, life
+        self._found = stored._replace(parts=parts)
 
     def delete(self, session_key: Optional[str] = None) -> None:
-        name = session_key or self.session_key
+        name, self._recent = session_key or self.session_key, None
         if name:
-            self._sessions.end(name)
+            run, sessions = self._opened()
+            run(sessions.end(name))
 
     @classmethod
     def clear_expired(cls) -> None:

@@ -1,4 +1,4 @@
-"""Sessions of Flask in an Ashlar table: the browser has only their names.
+"""Sessions of Flask in an Ashlar table. The browser holds only the session ID.
 
     app.session_interface = ashlar.flask.Sessions()
 """
@@ -6,70 +6,64 @@
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
-import secrets
 from typing import Any, Dict, Optional
 
 from flask.sessions import SecureCookieSession, SessionInterface, session_json_serializer as serializer  # type: ignore
 
-from . import _sessions
-from ._calls import SPARE
+from . import _cookie_sessions, _sessions
+from ._session_records import joined, with_compression
 from .blocking import Store, connect
 
 
-class Session(SecureCookieSession):  # type: ignore
-    """What a request has as `flask.session`. It is saved if it has changed, also deep inside."""
+class Session(SecureCookieSession, _cookie_sessions.Tracked):  # type: ignore
+    """What a request sees as `flask.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, name: str = "", values: Optional[Dict[str, Any]] = None, was: Optional[Dict[str, Any]] = None, left: float = 0,
-                 given: float = 0) -> None:
-        super().__init__(values)
-        self.name, self.was, self.left, self.given = name, was, left, given
-        self.before = name  # that of the browser
-        self.new = not name
+    def __init__(self, name: str = "", found: Optional[_sessions.Found] = None) -> None:
+        super().__init__(found.values if found else None)
+        self.track(name, found)
+        self.new = not found
 
-    def renew(self) -> None:
-        """Gives the session another name, and ends the one before. To be called when somebody logs in: whoever knew the name from before
-        is not logged in, too."""
-        self.name, self.accessed = "", True
+    def clear(self) -> None:
+        """Ends the session. What the request stores afterwards, such as a flashed message, gets a new ID."""
+        super().clear()
+        self.restart()
 
 
 class Sessions(SessionInterface):  # type: ignore
-    """`store`: else that of `ashlar.connect()`."""
+    """`store` defaults to that of `ashlar.connect()`."""
 
     def __init__(self, store: Optional[Store] = None, table: str = "sessions") -> None:
-        values = (lambda record: serializer.dumps(record).encode(), lambda data: dict(serializer.loads(data.decode())))
-        self._sessions = _sessions.Sessions(store or connect(), table, values, serializer.dumps)
+        codec = with_compression((lambda record: serializer.dumps(record).encode(), lambda data: dict(serializer.loads(data.decode()))))
+        opened = (store or connect()).table(table, codec, joined)
+        self._run, self._sessions = opened._run, _sessions.Sessions(opened._calls, serializer.dumps)
+
+    @staticmethod
+    def _life(app: Any) -> _sessions.Life:
+        return _sessions.Life(app.permanent_session_lifetime.total_seconds(), bool(app.config["SESSION_REFRESH_EACH_REQUEST"]))
+
+    def _cookie(self, app: Any) -> Dict[str, Any]:
+        cookie = {"domain": self.get_cookie_domain(app), "path": self.get_cookie_path(app), "secure": self.get_cookie_secure(app),
+                  "samesite": self.get_cookie_samesite(app), "httponly": self.get_cookie_httponly(app)}
+        partitioned = getattr(self, "get_cookie_partitioned", None)  # since Flask 3.1
+        return {**cookie, "partitioned": partitioned(app)} if partitioned else cookie
 
     def open_session(self, app: Any, request: Any) -> Session:
         name = request.cookies.get(self.get_cookie_name(app), "")
-        found = self._sessions.load(name) if 0 < len(name) < 100 else None
-        if not found:
-            return Session()  # never by a name that the browser has chosen
-        return Session(name, found.values, self._sessions.parts(found.values), found.left, found.life)
+        return Session(name, self._run(self._sessions.load(name, lambda _: self._life(app))) if name else None)
 
     def save_session(self, app: Any, session: Any, response: Any) -> None:
-        cookie = {"domain": self.get_cookie_domain(app), "path": self.get_cookie_path(app), "secure": self.get_cookie_secure(app),
-                  "samesite": self.get_cookie_samesite(app), "httponly": self.get_cookie_httponly(app)}
         if session.accessed:
             response.vary.add("Cookie")
-        if session.before and (not session or not session.name):
-            self._sessions.end(session.before)
-        if not session:
-            if session.before:
-                response.delete_cookie(self.get_cookie_name(app), **cookie)
+        if not session.before and not session:
             return
-        parts, life = self._sessions.parts(session), app.permanent_session_lifetime.total_seconds()
-        if not session.name:
-            session.name = secrets.token_urlsafe(32)
-            self._sessions.save(session.name, None, dict(session), life, SPARE, new=True)
+        life = self._life(app)
+        outcome = self._run(_cookie_sessions.save(self._sessions, session, dict(session), life, session.modified))
+        stored = SecureCookieSession(outcome.values)  # Another request may have made it permanent.
+        stored.modified = session.modified or outcome.name != session.before or outcome.written and not life.slides
+        if outcome.ended:
+            response.delete_cookie(self.get_cookie_name(app), **self._cookie(app))
+        elif outcome.name and self.should_set_cookie(app, stored):
+            response.set_cookie(self.get_cookie_name(app), outcome.name, expires=self.get_expiration_time(app, stored), **self._cookie(app))
         else:
-            # A quarter more than asked for, so that not each request has to write.
-            if parts != session.was:
-                there = self._sessions.save(session.name, session.was, dict(session), life, SPARE)
-            else:
-                there = session.left >= life or self._sessions.lengthen(session.name, session.given, dict(session), life)
-            if not there:
-                return  # somebody has logged out meanwhile, and perhaps in again: the cookie is not ours
-            if not self.should_set_cookie(app, session):
-                return
+            return
         response.vary.add("Cookie")
-        response.set_cookie(self.get_cookie_name(app), session.name, expires=self.get_expiration_time(app, session), **cookie)

@@ -1,0 +1,87 @@
+"""The stored form of a session, which `session-records.js` of the Node.js library shares.
+
+    {"life": seconds, "keys": {name: [microseconds, value]}}    a session; a removed key leaves the tombstone [microseconds]
+    {"life": seconds, "ended": true}                            the marker of a session that has ended
+
+Each key has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones are limited in size. When some must be
+dropped early, "floor" records the newest timestamp among them, and a missing key then counts as removed at that time.
+"""
+from __future__ import annotations
+
+import time
+import zlib
+from typing import Any, Callable, Dict, Iterable, List, Tuple
+
+Record = Dict[str, Any]
+Keys = Dict[str, List[Any]]
+Codec = Tuple[Callable[[Record], bytes], Callable[[bytes], Record]]
+TOMBSTONE_AGE = 3600 * 10**6  # microseconds; every write that read the key before its removal has ended by then
+TOMBSTONE_BYTES = 1024        # for all tombstones of a session
+TOMBSTONE_OVERHEAD = 24       # bytes of one in addition to its name
+COMPRESSED = b"\0z"           # no serializer's output starts with this
+EXPANDED_MAX = 16 << 20
+
+
+class Compressed(Dict[str, Any]):
+    """A record to be stored compressed. Libraries before 0.8 cannot read that form, so it is used only for what does not fit otherwise."""
+
+
+def with_compression(codec: Codec) -> Codec:
+    def dump(record: Record) -> bytes:
+        data = codec[0](dict(record))
+        return COMPRESSED + zlib.compress(data, 9) if isinstance(record, Compressed) else data
+
+    def load(data: bytes) -> Record:
+        """An unreadable value counts as no session, so that it does not fail every request."""
+        try:
+            if data.startswith(COMPRESSED):
+                data = zlib.decompressobj().decompress(data[len(COMPRESSED):], EXPANDED_MAX)
+            return codec[1](data)
+        except (ValueError, TypeError, zlib.error):
+            return {}
+    return dump, load
+
+
+def is_session(record: Any) -> bool:
+    return isinstance(record, dict) and "keys" in record
+
+
+def values_of(record: Record) -> Dict[str, Any]:
+    return {name: item[1] for name, item in record["keys"].items() if len(item) > 1}
+
+
+def record_of(life: float, keys: Keys, floor: int) -> Record:
+    return {"life": life, "keys": keys, **({"floor": floor} if floor else {})}
+
+
+def joined(records: List[Record]) -> Record:
+    """Merges siblings. An end marker wins over everything; otherwise the latest change of each key does."""
+    life = max(one.get("life", 0) for one in records)
+    if any(one.get("ended") for one in records):
+        return {"life": life, "ended": True}
+    sessions = list(filter(is_session, records))
+    keys: Keys = {}
+    for one in sessions:
+        for name, item in one["keys"].items():
+            if any(name not in other["keys"] and item[0] <= other.get("floor", 0) for other in sessions):
+                continue
+            if name not in keys or (item[0], repr(item[1:])) > (keys[name][0], repr(keys[name][1:])):
+                keys[name] = item
+    return record_of(life, keys, max((one.get("floor", 0) for one in sessions), default=0))
+
+
+def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], room: int = TOMBSTONE_BYTES) -> Record:
+    """Applies the changes of one request, and keeps the newest tombstones that fit into `room` bytes."""
+    before: Keys = record["keys"]
+    floor = record.get("floor", 0)
+    # Later than everything that was read, whatever the clocks of other machines say.
+    stamp = max([int(time.time() * 1e6), floor + 1, *(item[0] + 1 for item in before.values())])
+    keys = {name: item for name, item in before.items() if len(item) > 1 or stamp - item[0] < TOMBSTONE_AGE}
+    keys.update({name: [stamp] for name in removed if len(before.get(name, ())) > 1})
+    keys.update({name: [stamp, value] for name, value in written.items()})
+    for name in sorted((name for name, item in keys.items() if len(item) == 1), key=lambda name: -int(keys[name][0])):
+        room -= len(str(name)) + TOMBSTONE_OVERHEAD
+        if room < 0:
+            floor = max(floor, before[name][0])
+            del keys[name]
+    return record_of(record["life"], keys, floor)

@@ -1,0 +1,234 @@
+"""What the session stores of several frameworks must all do. cases_sessions.py combines these tests with the applications of session_apps.py."""
+
+import functools
+import os
+import re
+import secrets
+import subprocess
+import sys
+import threading
+import time
+
+from harness import PATIENCE_S, ROOT, Workspace, clean_environment
+from session_apps import MODULES, PYTHON
+
+RELEASE = "bcba4cb4"  # the last one whose sessions have no compressed form and no limit on tombstones
+
+
+class Framework:
+    """What holds for each. `request` gives what the program answers: its session as a dict, after it has set the key `add`."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.start(cls.cluster.daemons[0].endpoint)
+
+    def visitor(self, **first):
+        out = self.client()
+        self.request(out, **first)
+        return out
+
+    def test_requests_at_once_lose_no_change(self):
+        ann = self.visitor(add="name")
+        for round_ in range(10):
+            together = threading.Barrier(3)
+            threads = [threading.Thread(target=self.request, args=(self.client(ann),), kwargs={"add": "%d-%d" % (round_, at), "wait": together.wait})
+                       for at in range(3)]
+            for one in threads:
+                one.start()
+            for one in threads:
+                one.join()
+        self.assertEqual(len(self.request(ann)), 31)
+
+    def test_a_request_that_began_before_a_logout_does_not_undo_it(self):
+        ann, others = self.visitor(add="name"), []
+        other, third = self.client(ann), self.client(ann)
+
+        def log_out():
+            others.append(self.request(ann, end=True))
+        self.request(other, add="cart", wait=log_out)
+        self.assertEqual(others, [{}])
+        self.assertEqual(self.request(other), {})
+        self.assertEqual(self.request(third), {})
+
+    def test_a_login_ends_the_name_from_before(self):
+        ann = self.visitor(add="name")
+        other = self.client(ann)
+        self.request(ann, login=True, add="user")
+        self.assertNotEqual(self.name_of(ann), self.name_of(other))
+        self.assertIn("user", self.request(ann))
+        self.assertEqual(self.request(other), {})
+
+    def test_what_is_removed_stays_removed(self):
+        ann = self.visitor(add="name")
+        self.request(ann, add="street")
+        self.request(self.client(ann), add="cart", wait=lambda: self.request(ann, remove="street"))
+        self.assertEqual(sorted(self.request(ann)), ["cart", "name"])
+
+    def test_a_slow_request_does_not_bring_back_a_key_that_was_removed(self):
+        """Many applications log out by removing one key."""
+        ann = self.visitor(add="name")
+        self.request(ann, add="user")
+        self.request(self.client(ann), add="user", value="refreshed", wait=lambda: self.request(ann, remove="user"))
+        self.assertEqual(self.request(ann), {"name": "x"})
+
+    def test_removed_keys_take_little_room_and_stay_removed(self):
+        ann = self.visitor(add="name")
+        self.request(ann, add="user")
+        before, last = self.stored(ann), "user"
+        for _ in range(20):
+            key = secrets.token_hex(400)
+            self.assertEqual(sorted(self.request(ann, add=key, remove=last)), sorted([key, "name"]))
+            last = key
+        self.assertLess(len(self.stored(ann).value), 2500)
+        self.table.save(before)  # A write that was delayed all this time still has the key "user".
+        self.assertEqual(sorted(self.request(ann)), sorted([last, "name"]))
+
+    def test_a_large_session_is_compressed(self):
+        tokens = secrets.token_urlsafe(9000)
+        ann = self.visitor(add="tokens", value=tokens)
+        self.assertEqual(self.request(ann, add="cart"), {"tokens": tokens, "cart": "x"})
+        self.assertEqual(self.request(ann), {"tokens": tokens, "cart": "x"})
+
+    def test_an_unreadable_value_is_no_session(self):
+        ann = self.visitor(add="name")
+        for data in (b"tea", b"\0z\xff", b"7"):
+            self.table.put(self.name_of(ann), data)
+            self.assertEqual(self.request(self.client(ann)), {})
+
+    def test_the_released_library_shares_the_table(self):
+        """Its program prints the keys of the session, and then replaces "cart" with "old"."""
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/python", "clients/node"], capture_output=True, check=False)
+        if archive.returncode:
+            self.skipTest("this clone has no commit %s: git fetch --unshallow brings it" % RELEASE)
+        subprocess.run(["tar", "-x", "-C", workspace.path], input=archive.stdout, check=True)
+        ann, long = self.visitor(add="name"), "k" * 2000
+        self.request(ann, add=long)
+        self.request(ann, add="cart", remove=long)
+        done = subprocess.run([*self.released, self.name_of(ann)], capture_output=True, text=True, timeout=PATIENCE_S, check=False, cwd=workspace.path,
+                              env=clean_environment(PYTHONPATH=workspace.file("clients/python"), NODE_PATH=MODULES, ASHLAR_ENDPOINTS=self.cluster.daemons[0].endpoint))
+        self.assertEqual((done.returncode, done.stdout), (0, "cart name\n"), done.stderr)
+        self.assertEqual(self.request(ann), {"name": "x", "old": "x"})
+
+    def test_written_at_the_same_moment(self):
+        """As after two reads: what is saved of the first one stands beside what came between."""
+        ann = self.visitor(add="name")
+        before = self.stored(ann)
+        self.request(ann, add="cart")
+        self.table.save(before)
+        self.assertEqual(len(self.request(ann)), 2)
+        before, other = self.stored(ann), self.client(ann)
+        self.request(ann, end=True)
+        self.table.save(before)
+        self.assertEqual(self.request(self.client(other)), {})
+        self.assertEqual(len(self.table.get(self.name_of(other)).siblings), 1, "the mark is settled, and lives as long as what stood beside it")
+
+    def test_only_a_change_or_a_quarter_of_its_life_is_written(self):
+        ann = self.visitor(add="name")
+        written = self.stored(ann)
+        self.assertAlmostEqual((written.expires - written.written).total_seconds(), 1.25 * 3600, delta=5)
+        self.request(ann)
+        self.assertEqual(self.stored(ann).written, written.written)
+        self.request(ann, add="cart")
+        self.assertGreater(self.stored(ann).written, written.written)
+
+    def near_its_end(self):
+        ann = self.visitor(add="name")
+        self.table.save(self.stored(ann), ttl=600)
+        return ann
+
+    def test_a_request_lengthens_its_life_without_another_version(self):
+        ann = self.near_its_end()
+        before = self.stored(ann)
+        self.assertEqual(self.request(ann), {"name": "x"})
+        after = self.stored(ann)
+        self.assertEqual(after.written, before.written)
+        self.assertGreater((after.expires - before.written).total_seconds(), 1.25 * 3600 - 1)
+
+    def test_a_slow_request_that_lengthens_its_life_does_not_undo_a_logout(self):
+        ann = self.near_its_end()
+        other, third = self.client(ann), self.client(ann)
+        self.request(other, wait=lambda: self.request(ann, end=True))
+        self.assertEqual(self.request(third), {})
+
+    def test_a_node_is_killed(self):
+        visitors = [self.visitor(add="name") for _ in range(20)]
+        self.cluster.kill(1)
+        try:
+            for one in visitors:
+                self.assertEqual(self.request(one, add="cart"), {"name": "x", "cart": "x"})
+            self.assertEqual([len(self.request(one)) for one in visitors], [2] * 20)
+        finally:
+            self.cluster.restart(1)
+            self.cluster.wait_settled()
+
+    @functools.cached_property
+    def table(self):
+        sys.path.append(PYTHON)
+        import ashlar
+        return ashlar.connect(self.cluster.daemons[0].endpoint, timeout=30).table("sessions", merge=max)
+
+    def stored(self, client):
+        return self.table.get(self.name_of(client))
+
+    def life_of(self, client):
+        """The seconds that the longest-lived sibling has left, rounded to a minute."""
+        entry = self.stored(client)
+        return 60 * round((entry.expires.timestamp() - time.time()) / 60)
+
+    def test_the_example_of_the_readme(self):
+        with open(os.path.join(PYTHON, "README.md"), encoding="utf-8") as text:
+            example, = re.findall(r"```py\n((?:(?!```).)*%s\b.*?)```" % self.word, text.read(), re.DOTALL)
+        patient = example.replace("connect()", "connect(timeout=30)").replace('{"table"', '{"timeout": 30, "table"')
+        done = subprocess.run([sys.executable, "-c", patient], capture_output=True, text=True, timeout=PATIENCE_S, check=False,
+                              env=clean_environment(PYTHONPATH=PYTHON, ASHLAR_ENDPOINTS=self.cluster.daemons[0].endpoint))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.stdout.splitlines(), re.findall(r"print\(.*\)  # (.*)$", example, re.MULTILINE))
+
+
+class OwnLifetime:
+    """For frameworks in which a request can change the lifetime of its session, which is an hour by default."""
+
+    def test_a_slow_request_keeps_the_lifetime_that_another_has_set(self):
+        for life in (48_000, 480):
+            for slow in ({"add": "cart"}, {}):
+                ann = self.near_its_end()
+                self.request(self.client(ann), **slow, wait=lambda: self.request(ann, life=life))
+                self.assertEqual(self.life_of(ann), 1.25 * life, slow)
+
+    def test_of_lifetimes_written_at_the_same_moment_the_later_change_counts(self):
+        ann = self.visitor(add="name")
+        before = self.stored(ann)
+        self.request(ann, life=480)
+        self.table.save(before)
+        self.assertEqual(self.request(ann)["name"], "x")
+        self.assertEqual(self.life_of(ann), 600)
+
+    def test_a_lifetime_in_the_past_ends_it(self):
+        ann = self.visitor(add="name")
+        other = self.client(ann)
+        self.request(ann, life=-60)
+        self.assertEqual(self.request(other), {})
+
+
+class OwnCookie:
+    """For the adapters that choose the session ID themselves."""
+
+    def test_what_is_stored_after_a_logout_gets_a_new_id(self):
+        ann = self.visitor(add="user")
+        copy = self.client(ann)
+        self.request(self.client(ann), add="cart", wait=lambda: self.request(ann, end=True, then="message"))
+        self.assertEqual((self.request(ann), self.request(copy)), ({"message": "x"}, {}))
+
+    def test_a_slow_request_does_not_carry_an_ended_session_to_a_new_id(self):
+        ann = self.visitor(add="user")
+        slow = self.client(ann)
+        self.request(slow, login=True, add="cart", wait=lambda: self.request(ann, end=True))
+        self.assertEqual(self.request(slow), {"cart": "x"})
+
+    def test_an_id_from_the_browser_is_not_adopted(self):
+        for name in ("chosen", "k" * 20_000):
+            ann = {"cookie": "session=" + name}
+            self.request(ann, add="name")
+            self.assertNotEqual(self.name_of(ann), name)
