@@ -1,7 +1,9 @@
 """Caches of Django and Flask in a table: what their calls promise, values that are too large, and a node that is killed."""
 
+import asyncio
 import concurrent.futures
 import importlib.util
+import json
 import os
 import re
 import subprocess
@@ -11,7 +13,7 @@ import unittest
 
 from client import admin
 from cluster import QUICK, Cluster
-from harness import PATIENCE_S, ROOT, Workspace, clean_environment, wait_until
+from harness import PATIENCE_S, ROOT, Workspace, clean_environment, closed_port, wait_until
 
 PYTHON = os.path.join(ROOT, "clients", "python")
 
@@ -87,6 +89,32 @@ class Framework:
         table.save(before)
         self.assertEqual(self.cache.get("cup"), "tea")
 
+    def test_an_older_value_does_not_outlive_the_one_that_beat_it(self):
+        self.cache.set("cup", "tea")
+        tea = table.get(self.prefix + "cup")
+        self.cache.set("cup", "milk", 3600)
+        table.save(tea, ttl=600)
+        self.assertEqual(self.cache.get("cup"), "tea")
+        self.assertFalse(table.get(self.prefix + "cup").exists)
+
+    def test_clear_costs_one_request_for_each_key(self):
+        calls = []
+        cache = self.opened(on_call=lambda event: event.attempt == 1 and calls.append(event.call))
+        cache.set_many({str(at): at for at in range(20)})
+        calls.clear()
+        cache.clear()
+        self.assertEqual([call for call in calls if call != "scan"], ["remove"] * 20)
+
+    def test_it_can_carry_on_while_the_nodes_are_down(self):
+        import ashlar
+        down = {"nodes": "127.0.0.1:%d" % closed_port(), "timeout": 0.1}
+        self.assertRaises(ashlar.Unavailable, self.opened(**down).get, "cup")
+        cache = self.opened(**down, ignore_unavailable=True)
+        with self.assertLogs("ashlar", "WARNING") as told:
+            said = [cache.set("cup", "tea") or False, cache.get("cup"), cache.add("cup", "tea"), cache.delete("cup"), cache.set_many({"other": 1})]
+        self.assertEqual(said, [False, None, False, False, self.of_failed_set_many])
+        self.assertEqual(len([line for line in told.output if "carries on" in line]), 1, told.output)
+
     def test_in_a_serial_table_one_adds_and_every_increment_counts(self):
         self.cache = self.opened(table="exact")
         self.addCleanup(self.cache.clear)
@@ -139,10 +167,11 @@ class Framework:
 @unittest.skipIf(importlib.util.find_spec("django") is None, "there is no Django here: apt install python3-django")
 class DjangoCache(Framework, unittest.TestCase):
     word, prefix, never, of_set_many = "ashlar.django_cache", "django::1:", None, ["other"]
+    of_failed_set_many = ["other"]
 
-    def opened(self, **options):
+    def opened(self, nodes=None, settings=None, **options):
         from ashlar.django_cache import Cache
-        return Cache(cluster.daemons[0].endpoint, {"OPTIONS": {"timeout": 30, "MAX_ENTRIES": 10, **options}})
+        return Cache(nodes or cluster.daemons[0].endpoint, {"OPTIONS": {"timeout": 30, "MAX_ENTRIES": 10, **options}, **(settings or {})})
 
     def increase(self, key, amount):
         return self.cache.incr(key, amount)
@@ -157,6 +186,34 @@ class DjangoCache(Framework, unittest.TestCase):
         self.cache.delete_many(["pot", "cup"])
         self.assertNotIn("pot", self.cache)
 
+    def test_clear_leaves_the_caches_with_another_key_prefix(self):
+        caches = [self.cache, *(self.opened(settings={"KEY_PREFIX": prefix}) for prefix in ("shop", "shops"))]
+        for cleared in caches:
+            for cache in caches:
+                cache.set("cup", "tea", version=7)
+            cleared.clear()
+            self.assertEqual([cache.get("cup", version=7) for cache in caches], [None if cache is cleared else "tea" for cache in caches])
+        hashed = self.opened(settings={"KEY_PREFIX": "shop", "KEY_FUNCTION": lambda key, prefix, version: "%s-%s" % (key, prefix)})
+        hashed.set("cup", "tea")
+        hashed.clear()
+        self.assertIsNone(hashed.get("cup"))
+
+    def test_its_async_methods(self):
+        cache = self.opened(table="exact")
+        self.addCleanup(cache.clear)
+
+        async def use():
+            with self.assertLogs("ashlar", "WARNING"):
+                self.assertEqual(await cache.aset_many({"hits": 0, "large": os.urandom(20_000)}, 3600), ["large"])
+            self.assertEqual(sorted(await asyncio.gather(*(cache.aincr("hits") for _ in range(20)))), list(range(1, 21)))
+            self.assertEqual(await cache.aget_many(["hits", "large"]), {"hits": 20})
+            entry = cache._cache.table.get(self.prefix + "hits")
+            self.assertGreater((entry.expires - entry.written).total_seconds(), 3000)
+            await cache.adelete_many(["hits"])
+            self.assertFalse(await cache.ahas_key("hits"))
+        cache._cache.quiet_until.clear()
+        asyncio.run(use())
+
     def test_the_backends_of_all_threads_share_their_connections(self):
         self.assertIs(self.opened()._cache, self.cache._cache)
 
@@ -164,6 +221,7 @@ class DjangoCache(Framework, unittest.TestCase):
 @unittest.skipIf(importlib.util.find_spec("flask_caching") is None, "there is no Flask-Caching here: apt install python3-flask-caching")
 class FlaskCache(Framework, unittest.TestCase):
     word, prefix, never, of_set_many = "ashlar.flask_cache", "flask_cache_", 0, ["small"]
+    of_failed_set_many = []
 
     def opened(self, **options):
         import flask
@@ -186,6 +244,17 @@ class FlaskCache(Framework, unittest.TestCase):
         cache = self.opened(table="exact")
         with concurrent.futures.ThreadPoolExecutor(8) as threads:
             self.assertEqual(sorted(threads.map(cache.inc, ["new"] * 8)), list(range(1, 9)))
+
+    def test_the_settings_of_flask_caching_2_5(self):
+        """It passes ignore_delete_many_errors to every backend, and assigns CACHE_SERIALIZER."""
+        import ashlar
+        self.assertEqual(self.opened(ignore_delete_many_errors=True).delete_many("cup", "k" * 20_000), ["cup"])
+        cache = self.opened(ignore_delete_many_errors=False)
+        self.assertRaises(ashlar.Rejected, cache.delete_many, "cup", "k" * 20_000)
+        cache.set("pickled", "tea")
+        cache.serializer = json
+        cache.set_many({"cups": (1, 2), "page": "tea " * 10_000})
+        self.assertEqual(cache.get_many("cups", "page", "pickled"), [[1, 2], "tea " * 10_000, None])
 
     def test_results_of_functions(self):
         asked = []

@@ -5,34 +5,29 @@ A life is in seconds: None for ever, and with 0 or less a value is gone at once.
 from __future__ import annotations
 
 import contextlib
-import itertools
+import functools
 import pickle
 import time
 import zlib
-from typing import Any, Dict, Iterable, List, Mapping, Optional
+from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, TypeVar, cast
 
+from ._entry import EXPIRES, Entry
 from ._nodes import log
-from .blocking import Store
-from .errors import INVALID_REQUEST, AshlarError, OutcomeUnknown, Rejected
+from .blocking import Store, Table
+from .errors import INVALID_REQUEST, AshlarError, OutcomeUnknown, Rejected, Unavailable
 
 Life = Optional[float]
 PROTOCOL = 5            # of pickle, not the highest: programs with a newer Python share the table with older ones
 COMPRESSED_FROM = 1024  # bytes. An entry has 10 KiB by default, which few pages fit into as they are
+CUSTOM = b"\0"          # precedes the output of a serializer other than pickle
 TOUCHES = 5             # tries while others write the key
-CLEARED_AT_ONCE = 1000  # keys
+HURRIED_TIMEOUT = 0.1   # seconds for each call of a cache that carries on during an outage
+HURRIED_FOR = 10.0      # seconds until a call gets the full timeout again
+Method = TypeVar("Method", bound=Callable[..., Any])
 
 
 class NoNumber(Exception):
     """Ends an update of a key that has no value."""
-
-
-def packed(value: Any) -> bytes:
-    data = pickle.dumps(value, PROTOCOL)
-    return data if len(data) < COMPRESSED_FROM else min(data, zlib.compress(data), key=len)
-
-
-def unpacked(data: bytes) -> Any:
-    return pickle.loads(data if data.startswith(pickle.PROTO) else zlib.decompress(data))
 
 
 def is_over(life: Life) -> bool:
@@ -43,31 +38,86 @@ def is_too_large(why: AshlarError) -> bool:
     return isinstance(why, Rejected) and why.code == INVALID_REQUEST
 
 
+def in_outage(result: Callable[..., Any]) -> Callable[[Method], Method]:
+    """With `ignore_unavailable`, a method that cannot reach the nodes returns what `result` computes from its arguments."""
+    def decorate(method: Method) -> Method:
+        @functools.wraps(method)
+        def guarded(cache: Cache, *arguments: Any) -> Any:
+            try:
+                out = method(cache, *arguments)
+            except (Unavailable, OutcomeUnknown) as why:
+                if not cache.ignore_unavailable:
+                    raise
+                cache.carry_on(why)
+                return result(*arguments)
+            cache.hurried_until = 0.0
+            return out
+        return cast(Method, guarded)
+    return decorate
+
+
 class Cache:
     """All its keys begin with `prefix`: `clear` leaves the others of the table alone."""
 
-    def __init__(self, store: Store, table: str, prefix: str) -> None:
-        self.table, self.name, self.prefix = store.table(table, merge="latest"), table, prefix
-        self.quiet_until = 0.0
+    def __init__(self, store: Store, table: str, prefix: str, ignore_unavailable: bool = False) -> None:
+        self.name, self.prefix, self.ignore_unavailable = table, prefix, ignore_unavailable
+        self.patient, self.hurried = store.table(table, merge="latest"), store.table(table, merge="latest", timeout=HURRIED_TIMEOUT)
+        self.serializer: Any = None  # an object with dumps() and loads() that replaces pickle
+        self.hurried_until = 0.0
+        self.quiet_until: Dict[str, float] = {}
 
-    def get(self, key: str, default: Any = None) -> Any:
-        data = self.table.get(self.prefix + key).value
-        return default if data is None else unpacked(data)
+    @property
+    def table(self) -> Table[bytes]:
+        """During an outage, a page with many cache calls must not wait out the full timeout for each."""
+        return self.hurried if self.hurried_until and time.monotonic() < self.hurried_until else self.patient
 
+    def packed(self, value: Any) -> bytes:
+        if self.serializer:
+            dumped = self.serializer.dumps(value)
+            data = CUSTOM + (dumped.encode() if isinstance(dumped, str) else bytes(dumped))
+        else:
+            data = pickle.dumps(value, PROTOCOL)
+        return data if len(data) < COMPRESSED_FROM else min(data, zlib.compress(data), key=len)
+
+    def unpacked(self, data: bytes) -> Any:
+        """A value from another serializer reads as None. In particular, a cache that is configured to avoid pickle never unpickles."""
+        if not data.startswith((pickle.PROTO, CUSTOM)):
+            data = zlib.decompress(data)
+        if data.startswith(CUSTOM) != bool(self.serializer):
+            return None
+        return self.serializer.loads(data[len(CUSTOM):]) if self.serializer else pickle.loads(data)
+
+    def value_of(self, entry: Entry[bytes]) -> Any:
+        """Evicts a key whose latest value expires before an older sibling, because the older value would then be served again."""
+        if len(entry._versions) > 1 and entry._end() and any(not 0 < one.get(EXPIRES, 0) <= (entry._end() or 0) for one in entry._versions):
+            data = entry.value_or(b"")
+            with contextlib.suppress(AshlarError):
+                self.table.remove(entry)
+            return self.unpacked(data)
+        return self.unpacked(entry.value_or(b""))
+
+    @in_outage(lambda key, default: default)
+    def get(self, key: str, default: Any) -> Any:
+        entry = self.table.get(self.prefix + key)
+        return self.value_of(entry) if entry.exists else default
+
+    @in_outage(lambda keys: {})
     def get_many(self, keys: Iterable[str]) -> Dict[str, Any]:
         """Those that are there."""
         wanted = list(keys)
         entries = self.table.get_many(self.prefix + key for key in wanted)
-        return {key: unpacked(entry.value) for key, entry in zip(wanted, entries) if entry.value is not None}
+        return {key: self.value_of(entry) for key, entry in zip(wanted, entries) if entry.exists}
 
+    @in_outage(lambda key: False)
     def has(self, key: str) -> bool:
         return self.prefix + key in self.table
 
+    @in_outage(lambda *_: False)
     def set(self, key: str, value: Any, life: Life) -> bool:
         """False: the nodes do not take it. The value before it is removed then, since it is out of date."""
-        data = packed(value)
+        data = self.packed(value)
         if is_over(life):
-            self.delete(key)
+            self.table.remove(self.prefix + key)
             return True
         try:
             self.table.put(self.prefix + key, data, ttl=life or 0)
@@ -77,22 +127,24 @@ class Cache:
             self.delete(key)
             return False
 
+    @in_outage(lambda values, life: list(values))
     def set_many(self, values: Mapping[str, Any], life: Life) -> List[str]:
         """Gives the keys whose values the nodes do not take."""
         if is_over(life):
-            self.delete_many(values)
+            self.table.remove_many(self.prefix + key for key in values)
             return []
         try:
-            self.table.put_many({self.prefix + key: packed(value) for key, value in values.items()}, ttl=life or 0)
+            self.table.put_many({self.prefix + key: self.packed(value) for key, value in values.items()}, ttl=life or 0)
             return []
         except Rejected as why:
             if not is_too_large(why):
                 raise
             return [key for key, value in values.items() if (not why.failed or self.prefix + key in why.failed) and not self.set(key, value, life)]
 
+    @in_outage(lambda *_: False)
     def add(self, key: str, value: Any, life: Life) -> bool:
         """Stores it where nothing is. Of two at the same moment both may hear True, except in a serial table."""
-        data, entry = packed(value), self.table.get(self.prefix + key)
+        data, entry = self.packed(value), self.table.get(self.prefix + key)
         if entry.exists or is_over(life):
             return not entry.exists
         entry.value = data
@@ -104,6 +156,7 @@ class Cache:
             self.not_stored(why)
             return False
 
+    @in_outage(lambda *_: False)
     def touch(self, key: str, life: Life) -> bool:
         """Gives the value another life. Only if it is unchanged: else it would come back in the place of a newer one."""
         if is_over(life):
@@ -117,34 +170,48 @@ class Cache:
                     return True
         return False
 
+    @in_outage(lambda *_: None)
     def increase(self, key: str, amount: int) -> Optional[int]:
         """Gives the sum, which lives as long as the number did; None: there is none. Of two at the same moment one may be lost, except in
         a serial table."""
         def change(data: Optional[bytes]) -> bytes:
             if data is None:
                 raise NoNumber
-            return packed(unpacked(data) + amount)
+            return self.packed(self.unpacked(data) + amount)
         try:
-            total: int = unpacked(self.table.update(self.prefix + key, change).value_or(b""))
+            total: int = self.unpacked(self.table.update(self.prefix + key, change).value_or(b""))
         except NoNumber:
             return None
         return total
 
+    @in_outage(lambda key: False)
     def delete(self, key: str) -> bool:
         return self.table.remove(self.prefix + key)
 
-    def delete_many(self, keys: Iterable[str]) -> None:
+    @in_outage(lambda keys: False)
+    def delete_many(self, keys: Iterable[str]) -> bool:
         self.table.remove_many(self.prefix + key for key in keys)
+        return True
 
-    def clear(self) -> None:
-        keys = self.table.keys(self.prefix)
-        while some := list(itertools.islice(keys, CLEARED_AT_ONCE)):
-            self.table.remove_many(some)
+    @in_outage(lambda within: False)
+    def clear(self, within: str) -> bool:
+        """Removes the keys that begin with `within`, with one request for each."""
+        prefix = self.prefix + within
+        self.table.remove_all(prefix, from_key=None if prefix else b"\0")  # remove_all() refuses to run without a prefix or a range.
+        return True
 
     def not_stored(self, why: Rejected) -> None:
         """A page that is too large for the cache is still served. Any other refusal is the program's to hear."""
         if not is_too_large(why):
             raise why
-        if time.monotonic() >= self.quiet_until:
-            self.quiet_until = time.monotonic() + 60
-            log.warning("a value is not cached in table %s: %s", self.name, why)
+        self.warn("a value is not cached in table %s: %s", why)
+
+    def carry_on(self, why: AshlarError) -> None:
+        if time.monotonic() >= self.hurried_until:
+            self.hurried_until = time.monotonic() + HURRIED_FOR
+        self.warn("the cache in table %s is unavailable, and the application carries on without it: %s", why)
+
+    def warn(self, message: str, why: AshlarError) -> None:
+        if time.monotonic() >= self.quiet_until.get(message, 0.0):
+            self.quiet_until[message] = time.monotonic() + 60
+            log.warning(message, self.name, why)

@@ -1,43 +1,38 @@
 """The cache of Django in an Ashlar table: CACHES = {"default": {"BACKEND": "ashlar.django_cache.Cache"}}.
 
-LOCATION may name the nodes, OPTIONS the `table` ("cache" by default) and whatever else `ashlar.connect` takes.
+LOCATION may name the nodes, OPTIONS the `table` ("cache" by default), `ignore_unavailable`, and whatever else `ashlar.connect` takes.
 """
 # Django has no types, and need not be there to check these.
 # mypy: no-warn-unused-ignores
 from __future__ import annotations
 
-import threading
-from typing import Any, Dict, Iterable, List, Mapping, Optional, Tuple
+import os
+from typing import Any, Dict, Iterable, List, Mapping, Optional
 
+from asgiref.sync import sync_to_async  # type: ignore
 from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache  # type: ignore
 
 from . import _cache
 from ._connect import Nodes
+from ._shared import Shared
 from .blocking import connect
 
 Version = Optional[int]
 OF_DJANGO = ("MAX_ENTRIES", "CULL_FREQUENCY")  # options of its own backends: here values leave when they expire
 
-_opened: List[Tuple[Nodes, Dict[str, Any], _cache.Cache]] = []
-_lock = threading.Lock()
+OPENED: Shared[_cache.Cache] = Shared()
 
 
 def opened(nodes: Nodes, options: Dict[str, Any]) -> _cache.Cache:
-    """Django makes a backend for each thread and each task: those with the same settings share a store."""
-    with _lock:
-        for its_nodes, its_options, cache in _opened:
-            if (its_nodes, its_options) == (nodes, options):
-                return cache
-        rest = {name: value for name, value in options.items() if name not in ("table", *OF_DJANGO)}
-        cache = _cache.Cache(connect(nodes, **rest), options.get("table", "cache"), "django:")
-        _opened.append((nodes, dict(options), cache))
-        return cache
+    rest = {name: value for name, value in options.items() if name not in ("table", "ignore_unavailable", *OF_DJANGO)}
+    return _cache.Cache(connect(nodes, **rest), options.get("table", "cache"), "django:", options.get("ignore_unavailable", False))
 
 
 class Cache(BaseCache):  # type: ignore
     def __init__(self, location: Nodes, params: Dict[str, Any]) -> None:
         super().__init__(params)
-        self._cache = opened(location, params.get("OPTIONS", {}))
+        options = dict(params.get("OPTIONS", {}))
+        self._cache = OPENED.get((location, options), lambda: opened(location, options))
 
     def _key(self, key: Any, version: Version) -> str:
         made: str = self.make_key(key, version=version)
@@ -84,4 +79,24 @@ class Cache(BaseCache):  # type: ignore
         self._cache.delete_many([self._key(key, version) for key in keys])
 
     def clear(self) -> None:
-        self._cache.clear()
+        """Removes the keys with this cache's KEY_PREFIX, in every version."""
+        # A KEY_FUNCTION decides where the prefix goes. If its keys do not start with it, they cannot be told from those of other caches.
+        common = os.path.commonprefix([self.make_key(key, version=version) for key, version in (("a", 1), ("b", 2), ("0", 30), ("~", 456))])
+        self._cache.clear(common if self.key_prefix in common and (self.key_prefix or common == ":") else "")
+
+    # BaseCache builds the following from single gets and sets, which would lose increments, TTLs and batching.
+
+    async def aincr(self, key: Any, delta: int = 1, version: Version = None) -> Any:
+        return await sync_to_async(self.incr)(key, delta, version)
+
+    async def ahas_key(self, key: Any, version: Version = None) -> Any:
+        return await sync_to_async(self.has_key)(key, version)
+
+    async def aget_many(self, keys: Iterable[Any], version: Version = None) -> Any:
+        return await sync_to_async(self.get_many)(keys, version)
+
+    async def aset_many(self, data: Mapping[Any, Any], timeout: Any = DEFAULT_TIMEOUT, version: Version = None) -> Any:
+        return await sync_to_async(self.set_many)(data, timeout, version)
+
+    async def adelete_many(self, keys: Iterable[Any], version: Version = None) -> None:
+        await sync_to_async(self.delete_many)(keys, version)

@@ -1,7 +1,7 @@
 """The cache of Flask-Caching in an Ashlar table: CACHE_TYPE = "ashlar.flask_cache.Cache".
 
-CACHE_OPTIONS may name the `table` ("cache" by default), the `nodes`, and whatever else `ashlar.connect` takes. It is a cache of cachelib,
-too, for whatever takes one.
+CACHE_OPTIONS may name the `table` ("cache" by default), the `nodes`, `ignore_unavailable`, and whatever else `ashlar.connect` takes.
+The class also works wherever a cache of cachelib is expected.
 """
 # Flask-Caching need not be there to check these.
 # mypy: no-warn-unused-ignores
@@ -15,19 +15,32 @@ from flask_caching.backends.base import BaseCache  # type: ignore
 from . import _cache
 from ._connect import Nodes
 from .blocking import connect
+from .errors import AshlarError
 
 Timeout = Union[int, timedelta, None]
 PREFIX = "flask_cache_"  # as Flask-Caching has it
 
 
 class Cache(BaseCache):  # type: ignore
-    def __init__(self, nodes: Nodes = None, table: str = "cache", default_timeout: int = 300, key_prefix: str = PREFIX, **options: Any) -> None:
+    def __init__(self, nodes: Nodes = None, table: str = "cache", default_timeout: int = 300, key_prefix: str = PREFIX, *,
+                 ignore_unavailable: bool = False, ignore_delete_many_errors: bool = False, **options: Any) -> None:
         super().__init__(default_timeout=default_timeout)  # type: ignore
-        self._cache = _cache.Cache(connect(nodes, **options), table, key_prefix)
+        self.ignore_delete_many_errors = ignore_delete_many_errors
+        self._cache = _cache.Cache(connect(nodes, **options), table, key_prefix, ignore_unavailable)
+
+    @property
+    def serializer(self) -> Any:
+        """Flask-Caching sets this from CACHE_SERIALIZER."""
+        return self._cache.serializer
+
+    @serializer.setter
+    def serializer(self, serializer: Any) -> None:
+        self._cache.serializer = serializer
 
     @classmethod
     def factory(cls, app: Any, config: Mapping[str, Any], args: List[Any], kwargs: Dict[str, Any]) -> Cache:
         kwargs.setdefault("key_prefix", config.get("CACHE_KEY_PREFIX") or PREFIX)
+        kwargs.setdefault("ignore_delete_many_errors", config.get("CACHE_IGNORE_ERRORS", False))
         return cls(*args, **kwargs)
 
     def _life(self, timeout: Timeout) -> _cache.Life:
@@ -36,7 +49,7 @@ class Cache(BaseCache):  # type: ignore
         return (given.total_seconds() if isinstance(given, timedelta) else given) or None
 
     def get(self, key: str) -> Any:
-        return self._cache.get(key)
+        return self._cache.get(key, None)
 
     def get_many(self, *keys: str) -> List[Any]:
         found = self._cache.get_many(keys)
@@ -72,10 +85,13 @@ class Cache(BaseCache):  # type: ignore
         return self._cache.delete(key)
 
     def delete_many(self, *keys: str) -> List[str]:
-        """All of them are gone afterwards, also behind one that was not there."""
-        self._cache.delete_many(keys)
-        return list(keys)
+        """Returns the keys that are gone, which includes those that were not there."""
+        try:
+            return list(keys) if self._cache.delete_many(keys) else []
+        except AshlarError as why:
+            if not self.ignore_delete_many_errors:
+                raise
+            return [key for key in keys if why.failed and self._cache.prefix + key not in why.failed]
 
     def clear(self) -> bool:
-        self._cache.clear()
-        return True
+        return self._cache.clear("")
