@@ -3,3 +3,4 @@ import './lib/bundled.mjs'
 import ashlar from './index.js'
 
 export const { AshlarError, CODES, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable, connect } = ashlar
+export default ashlar

@@ -20,7 +20,6 @@ Name: {NAME.replace("_", "-")}
 Version: {VERSION}
 Summary: Client of Ashlar, a distributed key-value store
 License: Apache-2.0
-License-File: LICENSE
 Requires-Python: >=3.9
 Description-Content-Type: text/markdown
 

@@ -291,6 +291,16 @@ class Packages(Project):
         for bundle in bundles.values():
             self.assertEqual(self.run_in(folder, "node", bundle).splitlines(), printed(example))
 
+    @needs("esbuild")
+    def test_node_bundles_of_the_session_store_and_the_default_export(self):
+        folder = self.with_library("more-bundles", {
+            "store.js": "import { sessionStore } from 'ashlar/express-session'\n"
+                        "sessionStore({ Store: class {} }, { table: 'playground' }).get('nobody', (why, found) => console.log(why?.name ?? found))",
+            "default.js": "import ashlar from 'ashlar'\nconsole.log(await ashlar.connect().ping({ timeout: 30_000 }))"})
+        for name, expected in (("store", "null\n"), ("default", "true\n")):
+            self.run_in(folder, os.path.join(MODULES, ".bin", "esbuild"), name + ".js", "--bundle", "--platform=node", "--format=esm", "--outfile=%s.mjs" % name)
+            self.assertEqual(self.run_in(folder, "node", name + ".mjs"), expected)
+
     @needs("typescript")
     def test_node_in_a_new_typescript_project(self):
         folder = self.with_library("typescript", {"program.ts": AS_TSC_BEGINS})

@@ -57,7 +57,8 @@ class Keys:
             if made and made[0] == now:
                 return made[1]
             context = ssl.create_default_context(cafile=names[0])
-            context.verify_flags |= PARTIAL_CHAIN
+            # Python 3.13 turns on strict checks, which reject CAs that the nodes and the command accept.
+            context.verify_flags = (context.verify_flags | PARTIAL_CHAIN) & ~ssl.VERIFY_X509_STRICT
             context.load_cert_chain(*names[1:])
         except OSError as why:
             if not made:
