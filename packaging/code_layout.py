@@ -3,15 +3,17 @@
 
     packaging/code_layout.py BUILD [--command ASHLAR]
 
-The last step of `tools/setup release`. LLVM's BOLT (Debian: bolt-16) makes copies that count what they run; playgrounds of these
+The last step of `tools/setup release`. LLVM's BOLT (the package bolt-N) makes copies that count what they run; playgrounds of these
 serve `ashlar bench` on loopback; BOLT then moves what ran often together. The results replace the files in BUILD once they have
 passed a check. Without BOLT, or on another processor than x86-64, it says so and changes nothing. Decision 79 has the reasons.
+It uses the oldest BOLT from 16 on that is installed, or the one in the directory ASHLAR_BOLT.
 """
 import argparse
 import contextlib
 import os
 import pathlib
 import platform
+import re
 import shlex
 import shutil
 import struct
@@ -21,7 +23,7 @@ import tempfile
 import time
 from typing import Iterator, Union
 
-BOLT = pathlib.Path(os.environ.get("ASHLAR_BOLT", "/usr/lib/llvm-16/bin"))
+TESTED_BOLT = 16
 DAEMON = "kernel/main/ashlard"
 HOT = (DAEMON, "plugins/storage_engine_lsm.so", "plugins/conflict_resolver_dotted_version_vector.so")
 MIX = ("--mix", "read=50,update=30,insert=10,modify=10")
@@ -50,6 +52,22 @@ def run(*words: Word, cwd: Union[pathlib.Path, None] = None, given: str = "") ->
     if ran.returncode != 0:
         raise Failed(f"`{shlex.join(map(str, words))[:300]}` ended with {ran.returncode}:\n{(ran.stdout + ran.stderr)[-2000:]}")
     return ran.stdout
+
+
+def find_bolt(libraries: pathlib.Path = pathlib.Path("/usr/lib")) -> Union[pathlib.Path, None]:
+    """Returns the directory with BOLT's programs. Debian and Ubuntu have one for each version of LLVM; other systems have them on the PATH."""
+    if "ASHLAR_BOLT" in os.environ:
+        places = [pathlib.Path(os.environ["ASHLAR_BOLT"])]
+    else:
+        versions = sorted(int(one.name[5:]) for one in libraries.glob("llvm-*") if one.name[5:].isdigit())
+        places = [libraries / f"llvm-{version}/bin" for version in versions if version >= TESTED_BOLT]
+        places += map(pathlib.Path, os.get_exec_path())
+    return next((place for place in places if (place / "llvm-bolt").exists() and (place / "merge-fdata").exists()), None)
+
+
+def is_tested(bolt: pathlib.Path) -> bool:
+    said = subprocess.run([bolt / "llvm-bolt", "--version"], capture_output=True, text=True, check=False).stdout
+    return re.search(rf"LLVM version {TESTED_BOLT}\.", said) is not None
 
 
 def is_laid_out(file: pathlib.Path) -> bool:
@@ -149,12 +167,12 @@ def serve_other_tables(command: pathlib.Path, environment: pathlib.Path) -> None
     serve_load(command, environment, ("-t", "seats", "--conditional"))
 
 
-def lay_out(build: pathlib.Path, command: pathlib.Path, work: pathlib.Path) -> None:
+def lay_out(bolt: pathlib.Path, build: pathlib.Path, command: pathlib.Path, work: pathlib.Path) -> None:
     linked, counting, done = (tree_of(build, work / name) for name in ("linked", "counting", "done"))
     run("as", "-o", work / "note.o", given=SPARE_NOTE)
     for name in HOT:
         link_again(build, name, linked / name, work / "note.o")
-        run(BOLT / "llvm-bolt", linked / name, "-instrument", "-o", counting / name,
+        run(bolt / "llvm-bolt", linked / name, "-instrument", "-o", counting / name,
             f"--instrumentation-file={work / pathlib.Path(name).name}", "--instrumentation-file-append-pid")
         (counting / name).chmod(0o755)  # ashlard loads no plugin that others may write
     for nodes, loads in TRAINING:
@@ -167,8 +185,8 @@ def lay_out(build: pathlib.Path, command: pathlib.Path, work: pathlib.Path) -> N
         counts = sorted(work.glob(f"{pathlib.Path(name).name}.*.fdata"))
         if not counts:
             raise Failed(f"no node has written its counts of {name}")
-        (work / "profile").write_text(run(BOLT / "merge-fdata", *counts))
-        run(BOLT / "llvm-bolt", linked / name, "-o", done / name, f"-data={work / 'profile'}", *LAYOUT)
+        (work / "profile").write_text(run(bolt / "merge-fdata", *counts))
+        run(bolt / "llvm-bolt", linked / name, "-o", done / name, f"-data={work / 'profile'}", *LAYOUT)
         (done / name).chmod(0o755)
         forbid_code_on_stack(done / name)
         check_debug_symbols(linked / name, done / name)
@@ -188,9 +206,9 @@ def main() -> int:
     words.add_argument("--command", type=pathlib.Path, help="the command ashlar that makes the load (default: that of the build)")
     given = words.parse_args()
     build = given.build.resolve()
-    if platform.machine() != "x86_64" or not (BOLT / "llvm-bolt").exists():
-        print(f"The code stays as it was linked, and takes some more processor time: its layout needs x86-64 and {BOLT / 'llvm-bolt'} "
-              "(Debian: bolt-16).")
+    bolt = find_bolt()
+    if platform.machine() != "x86_64" or bolt is None:
+        print(f"The code stays as it was linked, and takes some more CPU time: its layout needs x86-64 and llvm-bolt {TESTED_BOLT} or later.")
         return 0
     for name in [name for name in os.environ if name.startswith("ASHLAR")]:
         del os.environ[name]  # the load must not reach a cluster that they name
@@ -198,11 +216,12 @@ def main() -> int:
         if not all(is_laid_out(build / name) for name in HOT):
             print("laying out the code by a profile (about two minutes)", flush=True)
             with tempfile.TemporaryDirectory(prefix="layout-", dir=build) as work:
-                lay_out(build, (given.command or build / "clients/cli/ashlar").resolve(), pathlib.Path(work))
+                lay_out(bolt, build, (given.command or build / "clients/cli/ashlar").resolve(), pathlib.Path(work))
     except (Failed, OSError) as why:
         print(f"packaging/code_layout.py: {why}\nThe programs are as they were linked, and work. tools/setup release --no-layout does without this step.",
               file=sys.stderr)
-        return 1
+        # The layout is only an optimisation, so a version of BOLT that behaves differently must not fail the build.
+        return 1 if is_tested(bolt) else 0
     return 0
 
 

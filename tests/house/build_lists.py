@@ -25,12 +25,13 @@ def installed_by_setup(root: pathlib.Path) -> set[str]:
 def named_by_control(root: pathlib.Path) -> set[str]:
     listed = re.search(r"^Build-Depends:(.*?)^\S", (root / "packaging/debian/control").read_text(), re.M | re.S)
     assert listed is not None
-    return {entry.split()[0] for entry in listed.group(1).split(",")}
+    return {entry.split()[0] for entry in listed.group(1).split(",")}  # of alternatives, the first
 
 
 def names_in_spec(package: str) -> set[str]:
     """Any of these stands for a library of Debian's: pkgconfig(liblz4), or cppzmq-devel."""
-    files = subprocess.run(["dpkg", "-L", package], capture_output=True, text=True, check=True).stdout.split()
+    # Boost may be installed under a name with its version. It has no pkg-config file.
+    files = subprocess.run(["dpkg", "-L", package], capture_output=True, text=True, check=False).stdout.split()
     modules = {pathlib.Path(file).stem for file in files if file.endswith(".pc")}
     family = re.sub(r"^lib|[-\d.].*$", "", package)
     return {f"pkgconfig({module})" for module in modules} | {f"{name.lower()}-devel" for name in modules | {family}}
@@ -49,4 +50,5 @@ def main() -> int:
     return 1 if bad else 0
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())
