@@ -1,15 +1,13 @@
 """Nodes of released states and of today's in one cluster: rings, orders, contexts, hints, and an upgrade under load.
 
 The released programs are made by tools/released. Most cases run the last release; ASHLAR_RELEASED names a build directory of another,
-such as 0.4.0. `TooOld` runs 0.2.0, which is refused.
+such as 0.4.0. Cases about what 0.6.0 lacks run 0.6.0, and `TooOld` runs 0.2.0, which is refused.
 """
 
 import contextlib
 import json
 import os
-import re
 import shutil
-import subprocess
 import unittest
 
 import seats
@@ -23,7 +21,8 @@ from traffic import ALL, TWO, Traffic, lost, missing, value_of
 
 LATEST = os.path.join(ROOT, "build-released-latest")
 OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", LATEST))
-TOO_OLD = os.path.join(ROOT, "build-released")
+V0_6 = os.path.join(ROOT, "build-released-0.6.0")
+TOO_OLD = os.path.join(ROOT, "build-released-0.2.0")
 NEW = BUILD
 QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
 
@@ -33,25 +32,20 @@ SMALL = {"partitioner__equal_partitions__partitions": "256", **QUICK}
 NOT_UNDERSTOOD = ("refused_malformed", "refused_protocol", "refused_parts", "accord_broken_truths")
 
 
-def why_not():
-    """Why there are no released programs; None if there are."""
-    if all(os.path.exists(program(build)) for build in (OLD, LATEST, TOO_OLD) for program in (command_of, daemon_of)):
-        return None
-    with open(os.path.join(ROOT, "tools", "released"), encoding="utf-8") as script:
-        commit = re.search(r"^build (\w+) ", script.read(), re.M).group(1)
-    history = subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit + "^{tree}"], capture_output=True)
-    return ("there are no programs of the released states: run tools/released" if history.returncode == 0 else
-            "the programs of the released states cannot be built, commit %s is not in this clone: git fetch --unshallow" % commit)
-
-
 def load_tests(_loader, cases, _pattern):
     """None in a run that comes before tools/released has built what they need: meson has a suite for them alone."""
     return unittest.TestSuite() if os.environ.get("ASHLAR_RELEASED") == "later" else cases
 
 
-@unittest.skipIf(why_not(), why_not())
 class Mixed(unittest.TestCase):
     old = OLD  # what OLD stands for in this case
+
+    def setUp(self):
+        self.need(self.old)
+
+    def need(self, build):
+        if not all(os.path.exists(program(build)) for program in (command_of, daemon_of)):
+            self.skipTest("%s has no programs: tools/released builds them, in a clone with the full history" % build)
 
     def build(self, build):
         return self.old if build == OLD else build
@@ -268,8 +262,9 @@ class Moving(Mixed):
 
 class Upgrade(Mixed):
     long = True  # begins before others (run.py)
+    can_go_back = OLD == LATEST  # also after the last node was upgraded
 
-    def test_node_by_node_under_load_and_one_of_them_back(self):
+    def test_node_by_node_under_load_and_back(self):
         cluster = self.cluster(OLD, OLD, OLD)
         with cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"held", value=b"read before", options=ALL))
@@ -291,8 +286,9 @@ class Upgrade(Mixed):
         try:
             turn(0, NEW)
             turn(0, OLD)  # back, while the others are old
-            for number in range(3):
-                turn(number, NEW)
+            for build in (NEW, OLD, NEW) if self.can_go_back else (NEW,):
+                for number in range(3):
+                    turn(number, build)
         finally:
             traffic.join()
         self.assertEqual(traffic.errors[:5], [])
@@ -331,10 +327,24 @@ class Upgrade(Mixed):
         cluster.wait_settled()
 
 
+class ServingBeside06(Serving):
+    old = V0_6
+
+
+class TokensBeside06(Tokens):
+    old = V0_6
+
+
+class UpgradeFrom06(Upgrade):
+    old = V0_6
+    can_go_back = False
+
+
 class TooOld(Mixed):
     old = TOO_OLD
 
     def test_is_refused_with_the_way_out_which_works(self):
+        self.need(V0_6)
         cluster = self.cluster(OLD, OLD, OLD)
         keys = [b"kept-%03d" % number for number in range(100)]
         self.fill(cluster, keys)
@@ -344,7 +354,7 @@ class TooOld(Mixed):
         wait_until("the advice in the status", lambda: advice in " ".join(Cli(cluster.daemons[0])("status").stdout.decode().split()))
         with cluster.store(1) as store:
             wait_until("the others to serve without it", lambda: not missing(store, keys, TWO))
-        for build in LATEST, NEW:
+        for build in V0_6, NEW:
             for number in range(3):
                 self.restart(cluster, number, build)
                 cluster.wait_settled()
@@ -358,6 +368,8 @@ class TooOld(Mixed):
 
 
 class Repeats(Mixed):
+    old = V0_6
+
     def test_records_are_written_once_the_last_node_is_upgraded_and_then_none_goes_back(self):
         cluster = self.cluster(OLD, NEW, NEW)
 
@@ -389,6 +401,8 @@ class Repeats(Mixed):
 
 
 class Serial(Mixed):
+    old = V0_6
+
     def test_such_a_table_is_refused_until_the_last_node_is_upgraded(self):
         cluster = self.cluster(NEW, NEW, OLD)
         for daemon in cluster.daemons:
@@ -428,10 +442,12 @@ class Latest(Mixed):
 
 
 class Keys(UnderLoad, Mixed):
-    def test_are_renewed_and_of_another_authority_beside_a_node_of_the_last_release(self):
+    old = V0_6
+
+    def test_are_renewed_and_of_another_authority_beside_a_node_that_needs_a_reload(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
-        cluster = SecureCluster(workspace, "required", build=LATEST, **SMALL)
+        cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)
         for daemon in cluster.daemons[1:]:
             daemon.run_by(NEW)
         cluster.reloaded = cluster.daemons[:1]
@@ -446,7 +462,7 @@ class Keys(UnderLoad, Mixed):
     def test_rights_wait_for_the_last_node_and_released_clients_go_on_while_the_cluster_closes(self):
         workspace = Workspace()
         self.addCleanup(workspace.close)
-        cluster = SecureCluster(workspace, "required", build=LATEST, **SMALL)
+        cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)
         for daemon in cluster.daemons[:2]:
             daemon.run_by(NEW)
         cluster.start()
@@ -466,11 +482,11 @@ class Keys(UnderLoad, Mixed):
 
         def close():
             for line in "cluster grant admin admin", "table grant default web read,write", "cluster alter --named-only --tables-named-only":
-                for build, user, words in (NEW, "admin", line), (LATEST, "web", "put k v"):
+                for build, user, words in (NEW, "admin", line), (V0_6, "web", "put k v"):
                     code, said = run(build, user, words)
                     self.assertEqual(code, 0, said)
 
         self.under_load(cluster, close)
-        self.assertEqual(run(LATEST, "web", "get k"), (0, "v"))
-        self.assertIn("ashlar cluster grant web admin", run(LATEST, "web", "table create mine")[1])
-        self.assertEqual(run(LATEST, "admin", "table create mine")[0], 0)
+        self.assertEqual(run(V0_6, "web", "get k"), (0, "v"))
+        self.assertIn("ashlar cluster grant web admin", run(V0_6, "web", "table create mine")[1])
+        self.assertEqual(run(V0_6, "admin", "table create mine")[0], 0)

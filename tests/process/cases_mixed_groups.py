@@ -1,21 +1,21 @@
-"""Groups, lists and touches beside a node of the last release (cases_mixed.py)."""
+"""Groups, lists and touches beside a node of 0.6.0, which has none of them (cases_mixed.py)."""
 
 import os
 import unittest
 
 from cases_groups import DAYS, create, fill, left_s, listed
-from cases_mixed import OLD, SMALL, load_tests  # noqa: F401
+from cases_mixed import SMALL, V0_6, load_tests  # noqa: F401
 from cluster import Cluster
 from harness import BUILD, Cli, Workspace, daemon_of, wait_until
 
 
-@unittest.skipUnless(os.path.exists(daemon_of(OLD)), "there are no programs of the released state: run tools/released")
+@unittest.skipUnless(os.path.exists(daemon_of(V0_6)), "there are no programs of 0.6.0: run tools/released")
 class BesideAnOlderNode(unittest.TestCase):
     def cluster(self, **settings):
         """n3 is the older one."""
         workspace = Workspace()
         self.addCleanup(workspace.close)
-        out = Cluster(workspace, 3, build=OLD, **SMALL, **settings)
+        out = Cluster(workspace, 3, build=V0_6, **SMALL, **settings)
         for daemon in out.daemons[:2]:
             daemon.run_by(BUILD)
         return out.start()
@@ -36,7 +36,7 @@ class BesideAnOlderNode(unittest.TestCase):
             wait_until("a touch", lambda: left_s(store, b"session", touch_s=86_400) > 86_400)
             create(cluster, "carts", "--group-by", "/")
             fill(store, "carts", DAYS)
-        self.assertEqual(listed(Cli(cluster.daemons[0], build=OLD), "carts", "--prefix", "ann/"), DAYS, "by the older command")
+        self.assertEqual(listed(Cli(cluster.daemons[0], build=V0_6), "carts", "--prefix", "ann/"), DAYS, "by the older command")
 
     def test_ranges_of_keys_in_order_are_right_at_every_node(self):
         cluster = self.cluster(partitioner__use="ordered")

@@ -79,12 +79,37 @@ class Released(unittest.TestCase):
             changed = [(now[key], entry) for key, entry in then.items() if not holds(now[key], entry)]
             self.assertEqual(changed[:3], [], "%d entries of table %s" % (len(changed), table))
 
+    def restores(self, commit, table_count):
+        """Restores the release's backup into a new node, and returns that node."""
+        shutil.rmtree(self.workspace.file("backup"), ignore_errors=True)
+        unpack("backup", self.workspace, os.path.join(DATA, commit))
+        folder = self.workspace.file("backup")
+        tables = expected_tables(folder + "/expected.*.jsonl")
+        self.assertEqual(len(tables), table_count)
+        for value in tables["carts"][("pair", None)]["siblings"]:
+            del value["dot"]  # each write gets a new one
+        daemon = self.workspace.daemon(commit).start()
+        cli, environment = Cli(daemon), {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
+        for words in (["verify"], ["restore"]):
+            done = cli("backup", *words, "--from", folder, **environment)
+            self.assertEqual(done.returncode, 0, (done.stdout, done.stderr))
+        self.assertIn(b"Every key was read again and has the value of the backup.", done.stdout)
+        self.whole(daemon, tables)
+        return daemon
+
 
 class FirstReleasedData(Released):
     """Of 0.1.0."""
 
     commit = "a5d4dc3"
+    node_tables = 6
     playground_tables = 2
+
+    def check_node(self, daemon, prefix, tables):
+        """Checks what else the release has stored on a single node. Its expected files begin with `prefix`."""
+
+    def check_playground(self, cluster, tables):
+        """Checks what else the release has stored in the playground."""
 
     def unpack(self, name):
         unpack(name, self.workspace, os.path.join(DATA, self.commit))
@@ -93,7 +118,7 @@ class FirstReleasedData(Released):
         self.unpack("one-node")
         folder = self.workspace.file("one-node")
         tables = expected_tables("%s/%s.*.jsonl" % (folder, name))
-        self.assertEqual(len(tables), 6)
+        self.assertEqual(len(tables), self.node_tables)
         daemon = self.workspace.daemon(name, node__name="solo", cluster__name="kept",
                                        node__data_directory=os.path.join(folder, name)).start()
         self.whole(daemon, tables)
@@ -108,6 +133,7 @@ class FirstReleasedData(Released):
                 store.put(PutRequest(table=table, key=b"siblings", value=b"one of three", context=read.context))
                 self.assertEqual([version.value for version in store.get(GetRequest(table=table, key=b"siblings")).values],
                                  [b"one of three"])
+        self.check_node(daemon, os.path.join(folder, name), tables)
 
     def test_of_a_node_that_was_stopped(self):
         self.one_node("clean")
@@ -146,10 +172,12 @@ class FirstReleasedData(Released):
             self.assertEqual(cluster.terminate(number), 0)
         cluster.daemons[2].start()
         wait_until("an answer of node 3 alone", lambda: Cli(cluster.daemons[2])("scan", "-t", "sums", "--level", "one").returncode == 0)
-        self.whole(cluster.daemons[2], tables, "--level", "one")
+        # A serial table needs a majority at every level.
+        self.whole(cluster.daemons[2], {name: entries for name, entries in tables.items() if name != "seats"}, "--level", "one")
         cluster.heal()
         for daemon in cluster.daemons:
             self.whole(daemon, tables)
+        self.check_playground(cluster, tables)
 
 
 class SecondReleasedData(FirstReleasedData):
@@ -194,7 +222,7 @@ class SecondReleasedData(FirstReleasedData):
         self.assertEqual((len(owned), len(ring.claims)), (256, 1024))
 
 
-class LastReleasedData(FirstReleasedData):
+class ThirdReleasedData(FirstReleasedData):
     """Of 0.6.0. It has written no data directory of a node alone here."""
 
     commit = "6073c339"
@@ -238,23 +266,7 @@ class ReleasedBackups(Released):
     def test_of_a_cluster_with_a_node_down_restores_into_another_one(self):
         for commit in ("db5f110", "6073c339"):
             with self.subTest(commit):
-                self.restores(commit)
-
-    def restores(self, commit):
-        shutil.rmtree(self.workspace.file("backup"), ignore_errors=True)
-        unpack("backup", self.workspace, os.path.join(DATA, commit))
-        folder = self.workspace.file("backup")
-        tables = expected_tables(folder + "/expected.*.jsonl")
-        self.assertEqual(len(tables), 4)
-        for value in tables["carts"][("pair", None)]["siblings"]:
-            del value["dot"]  # each write gets a new one
-        daemon = self.workspace.daemon(commit).start()
-        cli, environment = Cli(daemon), {"ASHLAR_PLUGINS_DIRECTORY": plugin_directory()}
-        for words in (["verify"], ["restore"]):
-            done = cli("backup", *words, "--from", folder, **environment)
-            self.assertEqual(done.returncode, 0, (done.stdout, done.stderr))
-        self.assertIn(b"Every key was read again and has the value of the backup.", done.stdout)
-        self.whole(daemon, tables)
+                self.restores(commit, 4)
 
 
 class NewerData(unittest.TestCase):
@@ -368,7 +380,11 @@ class ReleasedWords(unittest.TestCase):
     def test_modules_that_were_built_for_0_6_0_are_loaded(self):
         self.serve_modules_built_for("6073c339", "0_6")
 
+    def test_modules_that_were_built_for_the_last_release_are_loaded(self):
+        self.serve_modules_built_for("bcba4cb4", None)
+
     def serve_modules_built_for(self, commit, release):
+        """`release` names the earlier contract in fingerprint.h; None means that the contract is still today's."""
         history = subprocess.run(["git", "-C", ROOT, "archive", commit, "interfaces"], capture_output=True)
         if history.returncode != 0:
             self.skipTest(f"commit {commit} is not in this clone: git fetch --unshallow")
@@ -382,5 +398,6 @@ class ReleasedWords(unittest.TestCase):
         plugins = self.serve_released_plugins(then, then)
         with open(os.path.join(plugins, "storage_engine_notebook.so"), "rb") as module:
             built = module.read()
-        self.assertIn(words["storage_engine_" + release].encode(), built)
-        self.assertNotIn(words["storage_engine"].encode(), built)
+        if release:
+            self.assertIn(words["storage_engine_" + release].encode(), built)
+        self.assertEqual(words["storage_engine"].encode() in built, release is None)

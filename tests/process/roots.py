@@ -16,8 +16,8 @@ import subprocess
 from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 
 PACKAGES = os.path.join(ROOT, "build-packages")
-RELEASED = os.path.join(PACKAGES, "released-0.6.0")
-UNITS_SINCE_RELEASE = ("ashlar.target", "ashlar-backup.service", "ashlar-backup.timer")
+RELEASED = os.path.join(PACKAGES, "released-bcba4cb4")
+UNITS_SINCE_RELEASE = ("system-ashlard.slice",)
 BASE = os.path.join(PACKAGES, "root")
 LOWEST = "/" if os.environ.get("ASHLAR_PACKAGES") == "short" else BASE
 CLONE_NEWNS = 0x20000
@@ -63,7 +63,8 @@ def make_base(packages):
     with open("/etc/os-release") as facts:
         codename = re.search(r"VERSION_CODENAME=(\w+)", facts.read()).group(1)
     mirror = next(line.split()[1] for line in sources if line.startswith(codename + " "))
-    run("debootstrap", "--variant=minbase", codename, BASE, mirror)
+    components = "main,universe" if "Origin: Ubuntu" in run("apt-get", "indextargets") else "main"
+    run("debootstrap", "--variant=minbase", "--components=" + components, codename, BASE, mirror)
     add(BASE, wanted)
     with open(made, "w") as out:
         out.write(" ".join(wanted))
@@ -102,11 +103,11 @@ def layer(name):
 
 
 def pack_released():
-    """The last release, which tools/released has built from the history, with today's packaging and a version below today's."""
+    """The last release, which tools/released has built from the history, with today's packaging and the version that it reports."""
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")
-    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0~released")
+    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0")
     # The tests of plugins are not built, so there is no ashlar-dev, and nothing takes the headers.
     with open(source + "/debian/control") as control:
         stanzas = control.read().split("\n\n")

@@ -1,0 +1,152 @@
+"""Serial tables, key groups and permissions in clusters of today's nodes and those of the last release (see cases_mixed.py)."""
+
+import json
+
+import seats
+from cases_groups import DAYS, create, fill, left_s, listed
+from cases_mixed import LATEST, NEW, OLD, SMALL, Mixed, load_tests  # noqa: F401
+from cases_tls_nodes import SecureCluster, UnderLoad, keys
+from harness import Cli, Workspace, plugin_directory, wait_until
+from rivals import Rivals
+
+
+class BesideTheLastRelease(Mixed):
+    old = LATEST
+
+    def switch(self, cluster, number, build):
+        self.assertEqual(cluster.terminate(number), 0)
+        cluster.daemons[number].run_by(build)
+        cluster.restart(number)
+        cluster.wait_settled()
+
+    def ok(self, cli, *words, **environment):
+        done = cli(*words, **environment)
+        self.assertEqual(done.returncode, 0, (words, done.stdout, done.stderr))
+        return done.stdout.decode()
+
+
+class SerialTables(BesideTheLastRelease):
+    long = True  # begins before others (run.py)
+
+    def test_stay_linearizable_during_a_rolling_upgrade_and_a_rolling_downgrade(self):
+        cluster = self.cluster(OLD, OLD, OLD)
+        table = seats.create(cluster, "seats")
+        resting = {key: table.put_if(key, key) for key in (b"resting-%d" % number for number in range(12))}
+        rivals = Rivals(self, cluster.daemons, "seats", count=4)
+        rivals.wait_served("at first")
+        for build in NEW, LATEST:
+            for number in range(3):
+                self.switch(cluster, number, build)
+                rivals.wait_served("after n%d was switched to %s" % (number + 1, build))
+                for key, first in resting.items():
+                    self.assertFalse(table.put_if(key, b"taken twice", at=number).stored)
+                    resting[key] = table.put_if(key, key, first.context, at=number)
+                    self.assertTrue(resting[key].stored, "a context of one release holds in the other")
+        rivals.judge()
+
+    def test_an_old_node_and_a_new_one_form_a_majority(self):
+        cluster = self.cluster(OLD, NEW, OLD)
+        table = seats.create(cluster, "seats")
+        names = [b"seat-%d" % number for number in range(12)]
+        cluster.kill(2)
+        for number, key in enumerate(names):
+            self.assertTrue(table.put_if(key, b"ann", at=number % 2).stored)
+        # The node that missed the writes must learn them from the new node alone.
+        cluster.kill(0)
+        cluster.restart(2)
+        for key in names:
+            self.assertFalse(table.put_if(key, b"bob", at=2).stored)
+            self.assertEqual([table.values(key, at) for at in (1, 2)], [[b"ann"]] * 2)
+
+
+class KeyGroups(BesideTheLastRelease):
+    def test_are_listed_touched_and_removed_by_both_commands_at_both_nodes(self):
+        cluster = self.cluster(OLD, NEW, OLD)
+        create(cluster, "carts", "--group-by", "/")
+        for number, build in (0, NEW), (1, LATEST), (1, NEW):
+            with self.subTest(node=number, command=build):
+                cli = Cli(cluster.daemons[number], build=build)
+                with cluster.store(1 - number) as other:
+                    fill(other, "carts", ["anna/1", *DAYS])
+                    self.assertEqual(listed(cli, "carts", "--prefix", "ann/"), DAYS)
+                    self.assertEqual(listed(cli, "carts", "--from", DAYS[1], "--to", DAYS[3], "--reverse"), DAYS[2:0:-1])
+                    self.ok(cli, "put", "-t", "carts", "ann/session", "in", "--ttl", "1h")
+                    self.assertEqual(self.ok(cli, "get", "-t", "carts", "ann/session", "--touch", "1d"), "in")
+                    self.assertGreater(left_s(other, b"ann/session", "carts"), 80_000)
+                self.ok(cli, "remove", "-t", "carts", "--prefix", "ann/", "--yes")
+                self.assertEqual(listed(Cli(cluster.daemons[2]), "carts"), ["anna/1"])
+        self.equal(cluster)
+
+
+class Commands(BesideTheLastRelease):
+    def test_each_release_restores_the_backup_of_the_other(self):
+        cluster = self.cluster(OLD, NEW, OLD)
+        create(cluster, "carts", "--group-by", "/")
+        with cluster.store(0) as store:
+            fill(store, "carts", DAYS)
+        seats.create(cluster, "seats").put(b"12A", b"ann")
+        admin = ",".join(daemon.admin_endpoint for daemon in cluster.daemons)
+        for number, (maker, restorer) in enumerate(((LATEST, NEW), (NEW, LATEST))):
+            place = cluster.workspace.file("backups-%d" % number)
+            self.ok(Cli(cluster.daemons[0], admin=admin, build=maker), "backup", "create", "--to", place)
+            cli = Cli(cluster.daemons[0], admin=admin, build=restorer)
+            for table in "carts", "seats":
+                self.ok(cli, "backup", "restore", "--from", place, "--table", table, "--into", "%s-%d" % (table, number),
+                        ASHLAR_PLUGINS_DIRECTORY=plugin_directory(restorer))
+            self.assertEqual(listed(cli, "carts-%d" % number, "--prefix", "ann/"), DAYS)
+            self.assertEqual(self.ok(cli, "get", "-t", "seats-%d" % number, "12A"), "ann")
+
+    def test_different_reported_versions_are_no_problem(self):
+        """The last release reports 0.6.0, although it can do what 0.8.0 can."""
+        cluster = self.cluster(OLD, NEW, NEW)
+        for build in NEW, LATEST:
+            versions = []
+            for daemon in cluster.daemons[:2]:
+                cli = Cli(daemon, build=build)
+                wait_until("good health", lambda: cli.json("status")[1]["health"] == "good")
+                versions.append(cli.json("status")[1]["version"])
+            self.assertEqual(versions, ["0.6.0", self.ok(Cli(cluster.daemons[1]), "--version").split()[1]])
+
+
+class Permissions(UnderLoad, BesideTheLastRelease):
+    long = True
+
+    def test_hold_at_old_and_new_nodes_whichever_granted_them_and_after_going_back(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = SecureCluster(workspace, "required", build=LATEST, **SMALL)
+        cluster.daemons[1].run_by(NEW)
+        cluster.start()
+        for user in "web", "reader", "stranger", "lost", "stolen":
+            keys(workspace, "client", user)
+
+        def run(number, build, user, line):
+            done = Cli(cluster.daemons[number], build=build)("--keys", workspace.file("keys/client-" + user), *line.split())
+            return done.returncode, (done.stdout + done.stderr).decode()
+
+        def restrict():
+            for number, build, line in ((0, NEW, "cluster grant admin admin"), (1, LATEST, "table grant default web read,write"),
+                                        (0, LATEST, "table grant default reader read"), (1, NEW, "table grant default lost read"),
+                                        (1, NEW, "table grant default stolen read"), (1, NEW, "cluster alter --named-only --tables-named-only"),
+                                        (0, NEW, "keys revoke lost --dir " + workspace.file("keys")),
+                                        (1, LATEST, "keys revoke stolen --dir " + workspace.file("keys"))):
+                code, said = run(number, build, "admin", line)
+                self.assertEqual(code, 0, (line, said))
+
+        def check(number):
+            self.assertEqual(run(number, LATEST, "web", "put k v")[0], 0)
+            self.assertEqual(run(number, NEW, "reader", "get k"), (0, "v"))
+            for user, line, reason in (("reader", "put k w", "grant default reader write"), ("stranger", "get k", "grant default stranger read"),
+                                       ("web", "table create mine", "grant web admin"), ("lost", "get k", "revoked"), ("stolen", "get k", "revoked")):
+                code, said = run(number, NEW, user, line)
+                self.assertNotEqual(code, 0, (number, user, line))
+                self.assertIn(reason, said)
+            shown = json.loads(run(number, LATEST, "admin", "rights --json")[1])
+            self.assertEqual(sorted(shown["tables"]["default"]["readers"]), ["lost", "reader", "stolen", "web"])
+
+        self.under_load(cluster, restrict)
+        check(0)
+        check(1)
+        for number, build in (0, NEW), (1, LATEST):
+            self.switch(cluster, number, build)
+            check(number)

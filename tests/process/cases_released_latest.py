@@ -1,0 +1,90 @@
+"""The data of the last release keeps its serial tables, key groups, table settings and permissions (see cases_released.py)."""
+
+import json
+import time
+
+import cases_released
+from cases_groups import listed
+from client import *  # noqa: F403
+from harness import Cli
+from seats import Seats
+
+
+class LatestReleasedData(cases_released.SecondReleasedData):
+    """Of bcba4cb4."""
+
+    commit = "bcba4cb4"
+    node_tables = 8
+    playground_tables = 6
+
+    def check_node(self, daemon, prefix, tables):
+        cli = Cli(daemon)
+        with open(prefix + ".rights.json", encoding="utf-8") as text:
+            rights = json.load(text)
+        self.assertEqual((rights["cluster"]["status"], rights["tables"]["t_groups"]["writers"]), (["auditor"], ["shop"]))
+        self.same_rights(cli.json("rights")[1], rights)
+
+        described = {table["name"]: table for table in cli.json("table", "list")[1]["tables"]}
+        for setting, usual, wanted in (("group_by", "", {"t_groups": "/"}), ("requests_a_second", 0, {"t_groups": 900_000}),
+                                       ("read_only", False, {"t_ttl": True})):
+            self.assertEqual({name: table[setting] for name, table in described.items() if table[setting] != usual}, wanted)
+        refused = cli("put", "-t", "t_ttl", "long", "changed")
+        self.assertIn(b"read-only", refused.stderr)
+        self.assertEqual(cli("get", "-t", "t_ttl", "long").stdout, b"lived")
+
+        self.check_group(cli, "t_groups", tables, "g0003/", 100)
+        with Store(daemon.client_port) as store:
+            touched, = store.get(GetRequest(table="t_groups", key=b"ann/session")).values
+            self.assertEqual((touched.value, touched.expires_us), (b"in", tables["t_groups"][("ann/session", None)]["expires_us"]))
+            longer_s = touched.expires_us // 10**6 - int(time.time()) + 86_400
+            again, = store.get(GetRequest(table="t_groups", key=b"ann/session", touch_s=longer_s)).values
+            self.assertGreater(again.expires_us, touched.expires_us)
+        self.check_serial(Seats(Alone(daemon), "t_serial"), b"seat")
+
+    def check_playground(self, cluster, tables):
+        for daemon in cluster.daemons:
+            self.check_group(Cli(daemon), "orders", tables, "k0042/", 10)
+        # Node 3 was down during the last writes of the release, and must now form a majority with one other node.
+        self.assertEqual(cluster.terminate(0), 0)
+        self.check_serial(Seats(cluster, "seats"), b"12A", at=2)
+
+    def same_rights(self, now, then):
+        """Members may have been added to the answer, but no list of users may differ."""
+        for name, part in then.items():
+            if isinstance(part, dict):
+                self.same_rights(now[name], part)
+            else:
+                self.assertEqual(now[name], part, name)
+
+    def check_group(self, cli, table, tables, prefix, count):
+        wanted = sorted(key for key, _ in tables[table] if key and key.startswith(prefix))
+        self.assertEqual(len(wanted), count)
+        self.assertEqual(listed(cli, table, "--prefix", prefix), wanted)
+        self.assertEqual(listed(cli, table, "--prefix", prefix, "--reverse"), wanted[::-1])
+
+    def check_serial(self, table, key, at=0):
+        """The seat is still taken, and changes once for the clients that have read it."""
+        self.assertFalse(table.put_if(key, b"bob", at=at).stored)
+        read = table.get(key, at)
+        self.assertEqual([version.value for version in read.values], [b"ann"])
+        self.assertEqual([table.put_if(key, value, read.context, at).stored for value in (b"bob", b"cid")], [True, False])
+        self.assertEqual(table.values(key, at), [b"bob"])
+
+
+class LatestReleasedBackup(cases_released.Released):
+    def test_restores_serial_tables_and_key_groups_as_such(self):
+        daemon = self.restores("bcba4cb4", 6)
+        described = {table["name"]: (table["resolver"], table["group_by"]) for table in Cli(daemon).json("table", "list")[1]["tables"]}
+        self.assertEqual((described["seats"], described["orders"]), (("serial", ""), ("dotted_version_vector", "/")))
+        self.assertEqual(listed(Cli(daemon), "orders", "--prefix", "k0042/"), ["k0042/%d" % number for number in range(10)])
+        self.assertFalse(Seats(Alone(daemon), "seats").put_if(b"12A", b"bob").stored)
+
+
+class Alone:
+    """A single node in the place of a cluster, for Seats."""
+
+    def __init__(self, daemon):
+        self.daemon = daemon
+
+    def store(self, _number):
+        return Store(self.daemon.client_port)
