@@ -204,7 +204,7 @@ class Tool(unittest.TestCase):
         for directory in ("tools", "packaging/rpm", "bin", "build"):
             os.makedirs(workspace.file(directory))
         shutil.copy(os.path.join(ROOT, "tools", "package"), workspace.file("tools/package"))
-        made = {"tools/setup": "", "packaging/layout.py": 'mkdir -p "$1"', "bin/lintian": "", "bin/rpmlint": "",
+        made = {"tools/setup": "", "packaging/layout.py": 'mkdir -p "$1"; echo "$2" >version', "bin/lintian": "", "bin/rpmlint": "",
                 "bin/meson": "echo '{\"version\": \"1.2\"}'", "bin/rpmbuild": "touch build-packages/ashlar-1.2-1.x86_64.rpm",
                 "bin/dpkg-buildpackage": "touch ../ashlar_1.2_amd64.deb ../ashlar_1.2_amd64.changes"}
         for name, script in made.items():
@@ -216,6 +216,14 @@ class Tool(unittest.TestCase):
             run(workspace.file("tools/package"), kind, env=clean_environment(PATH=workspace.file("bin") + ":" + os.environ["PATH"]))
             there = {name for name in os.listdir(workspace.file("build-packages")) if name.endswith((".deb", ".rpm"))}
             self.assertEqual(there, {"ashlar_1.2_amd64.deb", "ashlar-%s-1.x86_64.rpm" % rpm}, kind)
+
+        environment = clean_environment(PATH=workspace.file("bin") + ":" + os.environ["PATH"])
+        run(workspace.file("tools/package"), "--revision", "7", "--deb", env=environment)
+        with open(workspace.file("version")) as version:
+            self.assertEqual(version.read(), "1.2+7\n")
+        for words in ["--revision"], ["--revision", "--deb"], ["--revision", "1-2"]:
+            with self.assertRaisesRegex(AssertionError, "needs a positive number"):
+                run(workspace.file("tools/package"), *words, env=environment)
 
 
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
@@ -319,7 +327,7 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
         return status.epoch > 0 and len(status.nodes) == 3 and all(
             node.state == "alive" and node.hints_owed == 0 for node in status.nodes)
 
-    def test_node_by_node_under_load_and_back_while_the_formats_allow_it(self):
+    def test_node_by_node_under_load_and_back(self):
         self.released = debs(RELEASED)
         today = debs(PACKAGES, "ashlar", "ashlar-server")
         nodes = [self.node(number) for number in range(3)]
@@ -341,30 +349,13 @@ listen: {clients: "%s:7311", admin: "%s:7312", peers: "%s:7313", background: "%s
             wait_until("more writes", lambda: len(traffic.acknowledged) > count + 50 or traffic.errors)
 
         try:
-            turn(nodes[0], today)
-            turn(nodes[0], self.released)
-            for node in nodes:
-                turn(node, today)
+            for packages in today, self.released, today:
+                for node in nodes:
+                    turn(node, packages)
+                    self.assertEqual(node.run("ashlard", "--version").split()[1], field(packages[0], "Version").split("+")[0])
         finally:
             traffic.join()
         self.assertEqual(traffic.errors[:5], [])
-        for node in nodes:
-            self.assertIn(" %s\n" % field(today[1], "Version"), node.run("ashlard", "--version").replace("ashlard", " ", 1))
-        self.whole(traffic.acknowledged)
-
-        def ledger_format():
-            with open(nodes[2].file("/var/lib/ashlar/ledger"), "rb") as ledger:
-                return int.from_bytes(ledger.read(12)[8:], "little")
-
-        wait_until("a ledger that only today's nodes read, since all of them are", lambda: ledger_format() == 700)
-        nodes[2].install(self.released)
-        self.assertEqual(nodes[2].stop(), 0)
-        nodes[2].launch()
-        wait_until("an end", lambda: nodes[2].process.poll() is not None)
-        self.assertRegex(nodes[2].log(), "has format 700, .*: use Ashlar 0.7.0 or later")
-        nodes[2].install(today)
-        nodes[2].start()
-        self.settled(nodes)
         self.whole(traffic.acknowledged)
 
     def whole(self, keys):

@@ -1,6 +1,8 @@
 """The folder that tools/package --repository makes, as the manual puts it on a server and on clients: apt and dnf install from it."""
 
+import glob
 import os
+import pathlib
 import shutil
 import subprocess
 import unittest
@@ -11,8 +13,8 @@ from harness import ROOT, Workspace, clean_environment
 from offer import Offer
 from roots import Root, run
 
-CONTROL = "Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: me <me@example.org>\nDescription: a store\n"
-SPEC = "Name: %s\nVersion: %s\nRelease: 1\nSummary: a store\nLicense: MIT\nBuildArch: noarch\n%%description\na store\n%%files\n"
+CONTROL = "Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: me <me@example.org>\nDescription: %s\n"
+SPEC = "Name: %s\nVersion: %s\nRelease: 1\nSummary: a store\nLicense: MIT\nBuildArch: noarch\n%%description\n%s\n%%files\n"
 
 
 @unittest.skipIf(os.geteuid() != 0, "roots of their own need root")
@@ -48,17 +50,17 @@ class Repository(unittest.TestCase):
     def environment(self):
         return clean_environment(GNUPGHOME=self.keyring)
 
-    def pack(self, version):
+    def pack(self, version, description="a store"):
         """Packages with the names of ours and nothing in them."""
         place = self.workspace.file("build-packages")
         for name in "ashlar", "ashlar-server":
             tree = self.workspace.file("%s-%s" % (name, version))
-            os.makedirs(tree + "/DEBIAN")
+            os.makedirs(tree + "/DEBIAN", exist_ok=True)
             with open(tree + "/DEBIAN/control", "w") as out:
-                out.write(CONTROL % (name, version))
+                out.write(CONTROL % (name, version, description))
             run("dpkg-deb", "--build", tree, "%s/%s_%s_all.deb" % (place, name, version))
             run("rpmbuild", "-bb", "--define", "_rpmdir " + place, "--define", "_topdir " + self.workspace.file("rpm"), "--define",
-                "_build_name_fmt %%{NAME}-%%{VERSION}.rpm", self.workspace.file(name + ".spec", SPEC % (name, version)))
+                "_build_name_fmt %%{NAME}-%%{VERSION}.rpm", self.workspace.file(name + ".spec", SPEC % (name, version, description)))
 
     def publish(self, *words):
         return subprocess.run([self.workspace.file("tools/package"), "--repository", "web/ashlar", *words], cwd=self.workspace.path, text=True,
@@ -82,6 +84,33 @@ class Repository(unittest.TestCase):
         self.root.run("sh", "-ec", "apt-get update; apt-get install --yes ashlar-server; dnf --refresh --assumeyes upgrade")
         self.assertEqual(self.root.run("dpkg-query", "--show", "--showformat", "${Version}", "ashlar-server"), "1.3")
         self.assertIn("ashlar-server-1.3", self.root.run("rpm", "--query", "ashlar-server"))
+        self.root.run("apt-get", "install", "--yes", "--allow-downgrades", "ashlar-server=1.2")
+
+    def test_another_build_needs_a_higher_version_and_then_is_an_upgrade(self):
+        def published():
+            return {path: path.read_bytes() for path in pathlib.Path(self.workspace.file("web")).rglob("*") if path.is_file()}
+
+        def clear(pattern):
+            for path in glob.glob(self.workspace.file("build-packages/" + pattern)):
+                os.remove(path)
+
+        self.pack("1.2")
+        self.assertEqual([self.publish().stderr for _ in range(2)], ["", ""], "the same build may be published again")
+        self.follow("apt install")
+        self.follow("dnf install")
+        before = published()
+        self.pack("1.2", "another build")
+        for kind in "deb", "rpm":
+            refused = self.publish()
+            self.assertEqual(refused.returncode, 1)
+            self.assertRegex(refused.stderr, r"\.%s is a different build with the same version.*--revision" % kind)
+            self.assertEqual(published(), before)
+            clear("*." + kind)
+        self.pack("1.2+2", "another build")
+        self.assertEqual(self.publish().stderr, "")
+        self.root.run("sh", "-ec", "apt-get update; apt-get install --yes ashlar-server; dnf --refresh --assumeyes upgrade")
+        self.assertEqual(self.root.run("dpkg-query", "--show", "--showformat", "${Version}", "ashlar-server"), "1.2+2")
+        self.assertIn("ashlar-server-1.2+2", self.root.run("rpm", "--query", "ashlar-server"))
         self.root.run("apt-get", "install", "--yes", "--allow-downgrades", "ashlar-server=1.2")
 
     def test_what_somebody_else_has_signed_is_refused(self):
