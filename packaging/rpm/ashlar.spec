@@ -151,6 +151,7 @@ fi
 %{_unitdir}/ashlar.target
 %{_unitdir}/ashlard.service
 %{_unitdir}/ashlard@.service
+%{_unitdir}/system-ashlard.slice
 %{_sysusersdir}/ashlar.conf
 %{_mandir}/man8/ashlard.8*
 

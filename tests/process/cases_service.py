@@ -208,13 +208,32 @@ class Service(unittest.TestCase):
                        "authority: /etc/ashlar/ca.crt}\n")
         self.start()
         self.serves()
-        with open(os.path.join(ROOT, "packaging", "container", "healthy"), encoding="ascii") as text:
-            self.machine.write("/root/healthy", text.read())
-        self.assertEqual(self.machine("bash", "/root/healthy").returncode, 0, self.told())
+        for name in "healthy", "reachable":
+            shutil.copy(os.path.join(ROOT, "packaging", "container", name), self.machine.path("/root"))
+        self.assertEqual(self.machine("env", "LOOPBACK_ONLY=yes", "/root/healthy").returncode, 0, self.told())
+        self.assertIn("no client outside this container", self.machine("/root/healthy").stdout)
 
     def test_the_unit_is_valid(self):
         done = self.machine("systemd-analyze", "verify", "--man=no", "/usr/local/lib/systemd/system/ashlard.service")
         self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_all_nodes_of_a_machine_share_one_memory_limit_and_the_commands_of_the_manual(self):
+        self.addCleanup(self.machine, "rm", "-rf", "/etc/ashlar/nodes", "/var/lib/ashlar")
+        self.addCleanup(self.machine, "systemctl", "disable", "--now", "ashlar.target", "ashlard@2")
+        self.machine("rm", "-rf", "/var/lib/ashlar")
+        self.assertEqual(self.machine("ashlar", "machine", "setup", "--nodes", "2").returncode, 0)
+        self.assertEqual(self.machine("systemctl", "start", "ashlard", "ashlard@2").returncode, 0, self.told())
+        groups = self.machine("systemctl", "show", "--value", "--property=ControlGroup", "ashlard", "ashlard@2").stdout.split()
+        self.assertEqual(len(groups), 2)
+        shared, = {os.path.basename(os.path.dirname(group)) for group in groups}
+        limit = int(self.machine("systemctl", "show", "--value", "--property=MemoryMax", shared).stdout)
+        self.assertAlmostEqual(limit / (os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGESIZE")), 0.9, places=2)
+
+        reload = re.search(r"\$ sudo (systemctl reload .*)", manual_section("run", "Change settings"))[1]
+        log = re.search(r"(journalctl -u \S+) -p warning", manual_section("run", "Look after the service"))[1]
+        self.assertEqual(self.machine("sh", "-c", reload).returncode, 0, self.told())
+        for node in "machine", "machine-n2":
+            wait_until("the reload of " + node, lambda: "was reloaded" in self.machine("sh", "-c", "%s ASHLAR_NODE=%s" % (log, node)).stdout)
 
     def test_it_waits_for_the_clock(self):
         self.assertLess({"time-set.target", "time-sync.target"}, set(self.fact("After").split()))
