@@ -1,6 +1,7 @@
 # Ashlar: every setting with its default. Made by `ashlard --print-default-config`; a test compares.
 # Set only what should differ: a short file, or drop-ins in conf.d/*.yaml beside this one.
 # `ashlard --check-config FILE` says what is wrong, with file and line.
+# Addresses and memory sizes are commented out, so that the container image and the memory limit can choose them.
 
 # The cluster this node belongs to.
 cluster:
@@ -48,12 +49,12 @@ node:
 # Addresses the node listens on; loopback by default.
 listen:
   # Address and port for clients. IPv6 in brackets and quotes: '[::1]:7311'. Port 0: any free port. (text)
-  clients: "127.0.0.1:7311"
+  # clients: "127.0.0.1:7311"
   # Address and port for operators. (text)
-  admin: "127.0.0.1:7312"
+  # admin: "127.0.0.1:7312"
   # Address and port for the console and monitoring: /, /metrics, /health and /ready. Empty: none. If another
   # process uses the default port, the node starts without it. (text)
-  http: "127.0.0.1:7315"
+  # http: "127.0.0.1:7315"
   # More names by which browsers may call the console at listen.http, such as that of a proxy: a list. IP
   # addresses, localhost and the names of node and machine are known. (text)
   http_names: ""
@@ -61,16 +62,16 @@ listen:
   # address (0.0.0.0 or [::]), the one that leads to cluster.seeds. (text)
   advertise: ""
   # Address and port for requests from other nodes. Not used by a node that runs alone. (text)
-  peers: "127.0.0.1:7313"
+  # peers: "127.0.0.1:7313"
   # Address and port for gossip, consensus, hints and repair. (text)
-  background: "127.0.0.1:7314"
+  # background: "127.0.0.1:7314"
   # IP address and port that other nodes use to reach listen.peers. Empty: as listen.advertise. (text)
   advertise_peers: ""
   # host:port that other nodes use to reach listen.background. Empty: as listen.advertise. (text)
   advertise_background: ""
   # Must be yes-i-know to listen on any address but loopback unless security.mode is required: traffic is
   # neither encrypted nor authenticated. (text; no, yes-i-know)
-  insecure_without_tls: "no"
+  # insecure_without_tls: "no"
 
 # Encryption, and who gets in. `systemctl reload ashlard` takes changed settings and files.
 security:
@@ -118,7 +119,7 @@ limits:
   page_bytes: 4 MiB
   # Memory for scans of clients, and as much again for scans of other nodes. More scans wait or are refused as
   # overloaded. (bytes; 1 MiB to 64 GiB)
-  scan_bytes: 64 MiB
+  # scan_bytes: 64 MiB
   # Requests that may wait for the disk or other nodes; more are refused as overloaded. (integer; 16 to
   # 1000000)
   requests_in_flight: 10000
@@ -157,7 +158,7 @@ limits:
   pipeline_depth: 128
   # Memory for all connection buffers. Above it the node stops reading, then closes connections. (bytes; 1 MiB
   # to 64 GiB)
-  buffer_bytes: 256 MiB
+  # buffer_bytes: 256 MiB
   # Idle connections are closed after this time. (duration; 100 ms to 1 d)
   idle_timeout: 10 min
   # Time for the first complete request of a connection. At the connection limit, a new connection replaces
@@ -352,7 +353,7 @@ storage_engine:
   # Log-structured merge tree: commit log, memtable, sorted table files, leveled compaction.
   lsm:
     # Size at which a memtable is flushed to the disk. (bytes; 64 KiB to 4 GiB)
-    memtable_bytes: 64MiB
+    # memtable_bytes: 64MiB
     # Memtables that may wait to be flushed; above it writes are refused as overloaded. (integer; 1 to 64)
     frozen_max: 3
     # Size of a commit log file. (bytes; 16 KiB to 1 GiB)
@@ -363,7 +364,7 @@ storage_engine:
     # Target size of a block, the unit of reads, checksums and the cache. (bytes; 256 to 1 MiB)
     block_bytes: 4KiB
     # Memory for cached blocks. 0: no cache. (bytes; 0 to 1024 GiB)
-    block_cache_bytes: 256MiB
+    # block_cache_bytes: 256MiB
     # Bits of bloom filter for each key of a table; 10 let about one look-up in a hundred read a block in
     # vain. 0: no filter. (integer; 0 to 32)
     bloom_bits: 10
@@ -388,6 +389,6 @@ storage_engine:
   # Stores everything in memory and nothing on the disk: for caches and tests.
   memory:
     # Memory for keys and entries. Above it writes are refused with no_space. (bytes; 64 KiB to 1048576 GiB)
-    capacity_bytes: 1GiB
+    # capacity_bytes: 1GiB
     # Interval for removing expired versions and old tombstones. (duration; 1 s to 30 d)
     sweep_interval: 10min

@@ -9,10 +9,11 @@ node:
   datacentre: home
   rack: shelf1
 
-# Clients and operators on this machine only: nothing is encrypted or authenticated without keys (security.mode).
-listen:
-  clients: 127.0.0.1:7311
-  admin: 127.0.0.1:7312
+# By default, clients and operators connect from this machine only; the container image has addresses of its own.
+# Nothing is encrypted or authenticated without certificates (security.mode).
+# listen:
+#   clients: 127.0.0.1:7311
+#   admin: 127.0.0.1:7312
 
 # An acknowledged write is on the disk. `interval` is faster and may lose the last second to a power cut.
 sync:

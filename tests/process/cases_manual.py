@@ -67,7 +67,7 @@ class Configurations(unittest.TestCase):
                 examples += re.findall(r"^ *```yaml\n(.*?)^ *```", text.read(), re.DOTALL | re.MULTILINE)
         self.assertGreaterEqual(len(examples), 3)
         for example in examples:
-            if "apiVersion" in example or "fieldRef" in example:
+            if "apiVersion" in example or "volumeMounts" in example:
                 continue  # for Kubernetes: cases_container runs the first
             with self.subTest(example):
                 text = textwrap.dedent(example).replace("/etc/ashlar/node.pem", self.keys_for(example))

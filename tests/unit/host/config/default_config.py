@@ -8,6 +8,7 @@ usage: default_config.py ASHLARD PLUGIN_DIRECTORY CONFIG_DIRECTORY [--update]
 import difflib
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -15,6 +16,15 @@ import tempfile
 
 ashlard, built, configs = (pathlib.Path(argument) for argument in sys.argv[1:4])
 environment = {name: text for name, text in os.environ.items() if not name.startswith("ASHLAR")}
+
+# A value in the file would replace what the container image or the node's memory limit chooses for these.
+ADAPTED = ("clients", "admin", "http", "peers", "background", "insecure_without_tls",
+           "scan_bytes", "buffer_bytes", "memtable_bytes", "block_cache_bytes", "capacity_bytes")
+NOTE = "# Addresses and memory sizes are commented out, so that the container image and the memory limit can choose them.\n"
+
+
+def as_example(printed):
+    return re.sub(r"^( +)(?=(%s): )" % "|".join(ADAPTED), r"\1# ", printed, flags=re.M).replace("\n\n", "\n" + NOTE + "\n", 1)
 
 
 def run(*arguments, **more):
@@ -28,6 +38,7 @@ with tempfile.TemporaryDirectory(prefix="ashlar-plugins.") as plugins:
         shutil.copyfile(module, os.path.join(plugins, module.name))
         os.chmod(os.path.join(plugins, module.name), 0o755)
     code, printed, problems = run("--plugins", plugins, "--print-default-config")
+    printed = as_example(printed)
     annotated = configs / "ashlar.yaml"
     if "--update" in sys.argv:
         annotated.write_text(printed)

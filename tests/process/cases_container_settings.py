@@ -1,0 +1,143 @@
+"""The container's scripts and the manual's settings for containers, with real nodes but without an image.
+
+The scripts run on a small machine with a network of its own (machine.py), where an address other than loopback stands for a published port.
+"""
+
+import os
+import pathlib
+import re
+import unittest
+
+import yaml
+
+from certificates import Authority, read
+from harness import ROOT, SLOWEST_ANSWER, Cli, Workspace, command_again, manual_section, wait_until
+from machine import Machine, reason_against
+
+OUTSIDE = "10.9.9.9"
+CONFIG = "/etc/ashlar/ashlar.yaml"
+DROP_IN = "/etc/ashlar/conf.d/mine.yaml"
+PORTS = {7311, 7312, 7315}
+
+
+def source(name):
+    return pathlib.Path(ROOT, name).read_text(encoding="utf-8")
+
+
+class Addresses(unittest.TestCase):
+    long = True
+
+    @classmethod
+    def setUpClass(cls):
+        if reason_against():
+            raise unittest.SkipTest(reason_against())
+        cls.machine = Machine()
+        cls.addClassCleanup(cls.machine.close)
+        cls.machine.install()
+        cls.machine("systemd-sysusers")
+        cls.machine("ip", "address", "add", OUTSIDE + "/32", "dev", "lo")
+        for name in re.search(r"^COPY (.*) /usr/local/bin/$", source("packaging/container/Containerfile"), re.M)[1].split():
+            cls.machine.write("/usr/local/bin/" + name, source("packaging/container/" + name))
+            cls.machine("chmod", "755", "/usr/local/bin/" + name)
+
+    def start(self, files, *environment):
+        """Starts a container of the image with these files mounted."""
+        self.stop()
+        self.addCleanup(self.stop)
+        for name, text in {CONFIG: source("packaging/container/ashlar.yaml"), **files}.items():
+            self.machine.write(name, text)
+        self.environment = ["env", "ASHLAR_TIMEOUT=" + SLOWEST_ANSWER, *environment]
+        self.machine("systemd-run", "--unit=container", "--collect", "--property=StandardOutput=truncate:/root/log", *self.environment, "entrypoint")
+        wait_until("the node to serve or end", lambda: "ready: " in self.log() or self.machine("systemctl", "is-active", "container").returncode)
+        self.assertIn("ready: ", self.log())
+
+    def stop(self):
+        self.machine("systemctl", "stop", "container")
+        self.machine("rm", "-rf", "/var/lib/ashlar", "/etc/ashlar", "/root/log")
+
+    def log(self):
+        return self.machine("cat", "/root/log").stdout
+
+    def run_in(self, *command):
+        """As `docker exec` and the health check run: without the variables that the entrypoint has set."""
+        return command_again(lambda: self.machine(*self.environment, *command))
+
+    def open_ports(self):
+        return {port for port in PORTS if self.machine("bash", "-c", ": </dev/tcp/%s/%d" % (OUTSIDE, port)).returncode == 0}
+
+    def wait_healthy(self):
+        wait_until("a healthy container", lambda: self.run_in("healthy").returncode == 0)
+
+    def test_the_shipped_examples_keep_the_addresses_of_the_image(self):
+        for example in sorted(pathlib.Path(ROOT, "configs").glob("*.yaml")):
+            for place in CONFIG, DROP_IN:
+                with self.subTest(example=example.name, place=place):
+                    self.start({place: example.read_text(encoding="utf-8")})
+                    self.assertEqual(self.open_ports(), PORTS)
+                    self.wait_healthy()
+                    self.assertEqual(self.run_in("ashlar", "--endpoints", OUTSIDE + ":7311", "put", "k", "v").returncode, 0)
+                    shown = self.run_in("ashlar", "config", "show", "listen").stdout
+                    for name, value in yaml.safe_load(source("packaging/container/ashlar.yaml"))["listen"].items():
+                        self.assertRegex(shown, r"listen\.%s +%s " % (name, re.escape(value)))
+
+    def test_the_annotated_example_lets_the_caches_follow_the_memory(self):
+        self.start({CONFIG: source("configs/ashlar.yaml")}, "ASHLAR_NODE_MEMORY_BYTES=256MiB")
+        self.assertRegex(self.run_in("ashlar", "config", "show").stdout, r"memtable_bytes +8 ?MiB ")
+        self.assertNotIn("the settings allow", self.log())
+
+    def test_no_port_is_opened_against_the_configuration(self):
+        for listen, ports in (("{admin: '127.0.0.1:7312'}", {7311, 7315}), ("{clients: '0.0.0.0:7311', insecure_without_tls: yes-i-know}", {7311})):
+            with self.subTest(listen):
+                self.start({CONFIG: "listen: %s\n" % listen})
+                self.assertEqual(self.open_ports(), ports)
+                self.wait_healthy()
+
+    def test_a_node_that_only_loopback_reaches_is_unhealthy_and_says_why(self):
+        for files, environment, reason in (({DROP_IN: "listen: {clients: '127.0.0.1:7311'}\n"}, [], "127.0.0.1:7311 (from %s:1)" % DROP_IN),
+                                           ({}, ["ASHLAR_LISTEN_CLIENTS=[::1]:7311"], "[::1]:7311 (from environment ASHLAR_LISTEN_CLIENTS)"),
+                                           ({CONFIG: "listen: {insecure_without_tls: 'no'}\n"}, [], "127.0.0.1:7311 (from default)")):
+            with self.subTest(reason):
+                self.start(files, *environment)
+                self.assertNotIn(7311, self.open_ports())
+                self.assertIn(reason, self.log())
+                checked = self.run_in("healthy")
+                self.assertEqual(checked.returncode, 1)
+                self.assertIn(reason, checked.stdout)
+
+    def test_loopback_may_be_intended(self):
+        self.start({CONFIG: source("configs/ashlar.yaml")}, "LOOPBACK_ONLY=yes")
+        self.assertEqual(self.open_ports(), set())
+        self.wait_healthy()
+        self.assertNotIn("no client outside", self.log())
+
+
+class CertManager(unittest.TestCase):
+    def test_the_manual_admits_only_certificates_of_the_cluster_s_own_ca(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        root = Authority(workspace.file("root"))
+        own, other = Authority(workspace.file("own"), issuer=root), Authority(workspace.file("other"), "payroll", issuer=root)
+
+        def secret(folder, issuer, *subject):
+            """As cert-manager fills it: the certificate with its chain, and the root as ca.crt."""
+            key, certificate = issuer.issue(*subject)
+            os.makedirs(workspace.file(folder))
+            for name, text in ("tls.key", read(key)), ("tls.crt", read(certificate) + read(issuer.certificate)), ("ca.crt", read(root.certificate)):
+                os.chmod(workspace.file(folder + "/" + name, text), 0o600)
+            return workspace.file(folder)
+
+        pod = yaml.safe_load(re.search("```yaml\n(.*?)```", manual_section("install", "Use cert-manager"), re.S)[1])
+        volumes = {volume["name"]: volume for volume in pod["volumes"]}
+        for mount in pod["volumeMounts"]:
+            folder = "pod" + mount["mountPath"]
+            if "secret" in volumes[mount["name"]]:
+                secret(folder, own, "node1", "node", "serverAuth,clientAuth", "IP:127.0.0.1")
+            else:
+                os.makedirs(workspace.file(folder))
+                workspace.file(folder + "/ca.crt", read(own.certificate))
+        daemon = workspace.daemon().start(**{one["name"]: re.sub("^/", workspace.file("pod/"), one["value"]) for one in pod["env"]})
+        cli = Cli(daemon)
+        self.assertEqual(cli("--keys", secret("shop", own, "shop"), "put", "k", "v").stderr, b"")
+        refused = cli("--keys", secret("payroll", other, "payroll"), "get", "k")
+        self.assertEqual((refused.returncode != 0, refused.stdout), (True, b""))
+        self.assertIn(b"certificate", refused.stderr)
