@@ -762,6 +762,22 @@ struct CheckpointRequest {
   3: optional bool remove
   /** with remove: a backup has all of it. The node remembers when, for monitoring */
   4: optional bool complete
+  /** when making one: also count its entries, which goes on in the background after it is ready */
+  5: optional bool count
+}
+struct CheckpointTable {
+  1: i32 id
+  /** keys of this table in the checkpoint, including tombstones */
+  2: i64 entries
+}
+struct CheckpointCount {
+  /** false while the node is still counting */
+  1: bool done
+  /** empty until it is done; tables without entries are left out */
+  2: list<CheckpointTable> tables
+  /** blocks that the node could not read, and the error of the first; their entries are not counted */
+  3: i64 damaged_blocks
+  4: string damage
 }
 struct CheckpointFile {
   1: string name
@@ -778,6 +794,10 @@ struct CheckpointResponse {
   /** by name; none until it is ready */
   5: list<CheckpointFile> files
   6: bool more
+  /** the storage engine of this node; absent before 0.8.0 */
+  7: optional string engine
+  /** present if the checkpoint was made with `count`; absent before 0.8.0 */
+  8: optional CheckpointCount count
 }
 struct ReadCheckpointRequest {
   1: i64 checkpoint

@@ -15,6 +15,9 @@ namespace {
 constexpr std::string_view last_backup_prefix = "last-backup-";
 constexpr std::uint64_t end_bytes = 64 * 1024;
 constexpr std::uint64_t step_bytes = 1024 * 1024;
+constexpr std::uint64_t count_slice_entries = 4096;
+/// After this many read errors in one slice, the engine is assumed not to get past the damage.
+constexpr std::uint64_t count_slice_errors = 100'000;
 
 class Step final : public Work {
 public:
@@ -45,6 +48,35 @@ Result<std::uint64_t> mark_of(const ReadFile& file, bool whole, const std::atomi
         if (auto added = add(at, std::min(step_bytes, file.size() - at)); !added) return added.error();
     }
     return hash.value();
+}
+
+void count_some(Counting& counting) {
+    port::CheckpointCount& count = counting.count;
+    const auto note = [&count](const Error& error) {
+        if (count.damaged_blocks++ == 0) count.damage = error.detail;
+    };
+    count.done = true;
+    auto cursor = counting.snapshot->scan(counting.rest);
+    if (!cursor) return note(cursor.error());
+    for (std::uint64_t entries = 0, bytes = 0, errors = 0; errors < count_slice_errors;) {
+        const auto more = (*cursor)->next();
+        if (!more) {
+            note(more.error());
+            ++errors;
+            continue;
+        }
+        if (!*more) return;
+        const EntryKey key = (*cursor)->key();
+        ++count.entries[key.table];
+        bytes += (*cursor)->entry().size();
+        if (++entries < count_slice_entries && bytes < step_bytes) continue;
+        counting.rest.resume = true;
+        counting.rest.after_token = key.token;
+        counting.rest.after_table = key.table;
+        counting.rest.after_key = key.key;
+        count.done = false;
+        return;
+    }
 }
 
 Result<void> remove_one(Disk& disk, const std::string& directory) {
@@ -79,6 +111,13 @@ std::unique_ptr<Work> list_files(Disk& disk, const std::string& directory, bool 
             }
             return {};
         });
+}
+
+std::unique_ptr<Work> count_slice(std::shared_ptr<Counting> counting) {
+    return std::make_unique<Step>([counting = std::move(counting)]() -> Result<void> {
+        count_some(*counting);
+        return {};
+    });
 }
 
 std::unique_ptr<Work> read_piece(Disk& disk, const std::string& path, std::uint64_t offset, std::size_t bytes,

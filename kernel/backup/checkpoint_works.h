@@ -25,6 +25,15 @@ using FileList = std::vector<port::CheckpointFile>;
 std::unique_ptr<Work> list_files(Disk& disk, const std::string& directory, bool whole, std::shared_ptr<FileList> out,
                                  std::shared_ptr<const std::atomic<bool>> cancelled);
 
+/// A count of the entries in a snapshot, which is made in slices so that reads of clients can run in between.
+struct Counting {
+    std::shared_ptr<const Snapshot> snapshot;
+    ScanRange rest;  ///< what has not been counted yet
+    port::CheckpointCount count;
+};
+/// Counts the next slice, and sets `count.done` after the last one. Unreadable blocks are recorded and skipped.
+std::unique_ptr<Work> count_slice(std::shared_ptr<Counting> counting);
+
 std::unique_ptr<Work> read_piece(Disk& disk, const std::string& path, std::uint64_t offset, std::size_t bytes,
                                  std::shared_ptr<Bytes> out);
 

@@ -28,7 +28,7 @@ Checkpoints::One* Checkpoints::find(const port::Turn& turn, port::Ticket ticket,
 }
 
 void Checkpoints::handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call) {
-    if (call.number == 0) return begin(turn, request.ticket);
+    if (call.number == 0) return begin(turn, request.ticket, call.count);
     if (find(turn, request.ticket, call.number) == nullptr) return;
     tell(turn, request.ticket, call.number, call.files_after);
     if (call.remove) remove(turn, call.number);
@@ -60,7 +60,7 @@ bool Checkpoints::make_room(const port::Turn& turn, Duration& left) {
     return true;
 }
 
-void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket) {
+void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket, bool counts) {
     if (disk_ == nullptr) return port::refuse(turn, ticket, fail(Code::unsupported, "this node keeps no files"));
     if (full_)
         return port::refuse(
@@ -83,6 +83,11 @@ void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket) {
     One& one = all_[number];
     one.directory = kit::text(directory_prefix, number);
     one.until = turn.now.steady + kept_for;
+    if (counts) {
+        one.counting = std::make_shared<Counting>();
+        one.counting->snapshot = engine_.snapshot();
+        one.count.emplace();
+    }
     works_.start(
         turn, port::WorkQueue::maintain, engine_.checkpoint(one.directory),
         [this, number](const port::Turn& later, const Result<void>& outcome) { made(later, number, outcome); });
@@ -94,20 +99,38 @@ void Checkpoints::made(const port::Turn& turn, std::uint64_t number, const Resul
     if (found == all_.end() || *stopping_) return;
     if (outcome) return list(turn, number);
     if (outcome.error().code != Code::unsupported) return end(number, outcome);
-    found->second.entries = true;
-    works_.start(turn, port::WorkQueue::maintain,
-                 write_entries(*disk_, found->second.directory, engine_.snapshot(), stopping_),
-                 [this, number](const port::Turn& later, const Result<void>& written) {
-                     if (written && !*stopping_ && all_.contains(number)) return list(later, number);
-                     end(number, written);
-                 });
+    One& one = found->second;
+    one.entries = true;
+    works_.start(
+        turn, port::WorkQueue::maintain,
+        write_entries(*disk_, one.directory, one.counting ? one.counting->snapshot : engine_.snapshot(), stopping_),
+        [this, number](const port::Turn& later, const Result<void>& written) {
+            if (written && !*stopping_ && all_.contains(number)) return list(later, number);
+            end(number, written);
+        });
 }
 
 void Checkpoints::list(const port::Turn& turn, std::uint64_t number) {
     const One& one = all_.at(number);
     const bool whole = one.entries || !engine_.files_are_immutable();
     works_.start(turn, port::WorkQueue::read, list_files(*disk_, one.directory, whole, one.files, stopping_),
-                 [this, number](const port::Turn&, const Result<void>& listed) { end(number, listed); });
+                 [this, number](const port::Turn& later, const Result<void>& listed) {
+                     end(number, listed);
+                     if (listed) count(later, number);
+                 });
+}
+
+void Checkpoints::count(const port::Turn& turn, std::uint64_t number) {
+    auto found = all_.find(number);
+    if (found == all_.end() || *stopping_ || found->second.counting == nullptr) return;
+    One& one = found->second;
+    if (one.counting->count.done) {
+        one.count = std::move(one.counting->count);
+        one.counting = nullptr;
+        return;
+    }
+    works_.start(turn, port::WorkQueue::read, count_slice(one.counting),
+                 [this, number](const port::Turn& later, const Result<void>&) { count(later, number); });
 }
 
 void Checkpoints::end(std::uint64_t number, const Result<void>& outcome) {
@@ -126,6 +149,8 @@ void Checkpoints::tell(const port::Turn& turn, port::Ticket ticket, std::uint64_
     out.number = number;
     out.ready = one.ready;
     out.form = one.entries ? "entries" : "engine";
+    out.engine = engine_name_;
+    if (one.count) out.count = &*one.count;
     if (one.ready) {
         auto next = std::upper_bound(one.files->begin(), one.files->end(), after,
                                      [](View name, const port::CheckpointFile& file) { return name < file.name; });

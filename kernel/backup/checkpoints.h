@@ -3,14 +3,17 @@
 // A checkpoint is a directory of the engine's disk, mostly hard links. It is removed when the backup says so, when
 // nobody has asked for it for ten minutes, when the disk is nearly full, and at the next start. One that nobody asks
 // for also makes room for another. Names come from the list of its files, never from the request, so nothing else can
-// be read. When the last backup had all of one is kept for monitoring. Loop only.
+// be read. On request, its entries are counted in a snapshot of the same moment, so that a reader of the backup can
+// tell whether it has found them all. When the last backup had all of one is kept for monitoring. Loop only.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "ashlar/disk.h"
 #include "ashlar/host.h"
@@ -32,8 +35,9 @@ public:
     static constexpr std::size_t reads_most = 16;
 
     /// `disk` is the engine's; nullptr: there are no checkpoints.
-    Checkpoints(StorageEngine& engine, Disk* disk, port::Works& works, Log& log, Meter& meter)
+    Checkpoints(StorageEngine& engine, std::string engine_name, Disk* disk, port::Works& works, Log& log, Meter& meter)
         : engine_(engine),
+          engine_name_(std::move(engine_name)),
           disk_(disk),
           works_(works),
           log_(log),
@@ -59,19 +63,23 @@ private:
         Error failure;  ///< if it could not be made
         bool failed = false;
         Instant until;
+        std::shared_ptr<Counting> counting;          ///< while the count is under way; shared with a worker thread
+        std::optional<port::CheckpointCount> count;  ///< as the backup is told
     };
-    void begin(const port::Turn& turn, port::Ticket ticket);
+    void begin(const port::Turn& turn, port::Ticket ticket, bool counts);
     /// False, with how long that may take: all are in use.
     bool make_room(const port::Turn& turn, Duration& left);
     void note_backup(const port::Turn& turn);
     void made(const port::Turn& turn, std::uint64_t number, const Result<void>& outcome);
     void list(const port::Turn& turn, std::uint64_t number);
+    void count(const port::Turn& turn, std::uint64_t number);
     void end(std::uint64_t number, const Result<void>& outcome);
     void remove(const port::Turn& turn, std::uint64_t number);
     void tell(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const;
     One* find(const port::Turn& turn, port::Ticket ticket, std::uint64_t number);
 
     StorageEngine& engine_;
+    std::string engine_name_;
     Disk* disk_;
     port::Works& works_;
     Log& log_;

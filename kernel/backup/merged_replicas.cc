@@ -12,7 +12,7 @@ constexpr int errors_in_a_row_max = 100'000;
 }  // namespace
 
 MergedReplicas::MergedReplicas(std::vector<std::unique_ptr<Cursor>> nodes, const Joiner& joiner)
-    : nodes_(std::move(nodes)), joiner_(joiner), damage_(nodes_.size()) {
+    : nodes_(std::move(nodes)), joiner_(joiner), damage_(nodes_.size()), entries_(nodes_.size()) {
     for (std::size_t node = 0; node < nodes_.size(); ++node) advance(node);
 }
 
@@ -22,6 +22,7 @@ void MergedReplicas::advance(std::size_t node) {
         auto more = nodes_[node]->next();
         if (more) {
             if (!*more) return;
+            ++entries_[node][nodes_[node]->key().table];
             heap_.push_back(node);
             std::push_heap(heap_.begin(), heap_.end(), [this](auto a, auto b) { return behind(a, b); });
             return;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ public:
 
     /// In the order of the nodes.
     const std::vector<Damage>& damage() const { return damage_; }
+    /// How many entries of each table have been read so far, in the order of the nodes.
+    const std::vector<std::map<TableId, std::uint64_t>>& entries() const { return entries_; }
 
 private:
     void advance(std::size_t node);
@@ -39,6 +42,7 @@ private:
     std::vector<std::unique_ptr<Cursor>> nodes_;
     const Joiner& joiner_;
     std::vector<Damage> damage_;
+    std::vector<std::map<TableId, std::uint64_t>> entries_;
     std::vector<std::size_t> heap_;  ///< nodes with an entry, the one with the first key on top
     Token token_ = 0;
     TableId table_;

@@ -80,7 +80,7 @@ Node::Components::Components(Parts given)
           [this](const TokenRange& partition) { return repair::cuts_within(partition, forest); }),
       capacity_watch(changes, members, replicators, *parts.log),
       ring_changes(mover_parts(), ring_mover, load_survey, capacity_watch, guard),
-      checkpoints(engine, parts.engine_disk, works, *parts.log, *parts.meter),
+      checkpoints(engine, parts.engine_name, parts.engine_disk, works, *parts.log, *parts.meter),
       jobs(catalogue, engine, maintenance, anti_entropy, block_repair, missing, changes),
       saved_trees(parts, forest, works, changes),
       scans(parts.meter->metric("ashlar_repair_scans_total", "Buckets of the hash trees that were scanned.")) {

@@ -61,6 +61,7 @@ struct AskCheckpoint {
     std::string files_after{};
     bool remove = false;
     bool complete = false;  ///< with remove: it is in a backup
+    bool count = false;     ///< when making one: also count its entries
     Need need() const;
 };
 struct ReadCheckpoint {

@@ -9,7 +9,7 @@ Result<port::AdminCall> checkpoint_call(const thrift::CheckpointRequest& asked) 
     if (asked.__isset.checkpoint && asked.checkpoint < 1)
         return out_of_range("checkpoint", asked.checkpoint, "leave it out to make one");
     return port::AdminCall(port::AskCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.files_after,
-                                               asked.remove, asked.remove && asked.complete});
+                                               asked.remove, asked.remove && asked.complete, asked.count});
 }
 
 void tell_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointResponse& told) {
@@ -23,6 +23,17 @@ void tell_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointRespo
         file.mark = kit::hex16(from.mark);
     }
     told.more = checkpoint.more;
+    told.__set_engine(std::string(checkpoint.engine));
+    if (checkpoint.count == nullptr) return;
+    told.__isset.count = true;
+    told.count.done = checkpoint.count->done;
+    for (const auto& [id, entries] : checkpoint.count->entries) {
+        thrift::CheckpointTable& table = told.count.tables.emplace_back();
+        table.id = static_cast<std::int32_t>(id.value);
+        table.entries = static_cast<std::int64_t>(entries);
+    }
+    told.count.damaged_blocks = static_cast<std::int64_t>(checkpoint.count->damaged_blocks);
+    told.count.damage = checkpoint.count->damage;
 }
 
 Result<port::AdminCall> piece_call(const thrift::ReadCheckpointRequest& asked) {

@@ -5,6 +5,7 @@
 //   2  damage       blob node, varint blocks, u8 whether the rest of the node was left out, blob detail
 //   3  the end      nothing
 //   4  a failure    blob sentence; nothing follows
+//   5  a count      blob node, varint tables, then for each: varint table, varint entries; only if the plan asks
 #include "host/backup/backup_reader.h"
 
 #include <algorithm>
@@ -40,7 +41,7 @@
 namespace ashlar::host {
 namespace {
 
-enum class Frame : std::uint8_t { key = 1, damage, end, failure };
+enum class Frame : std::uint8_t { key = 1, damage, end, failure, count };
 constexpr std::size_t buffer_bytes = 256 * 1024;
 constexpr std::size_t open_files = 512;
 
@@ -138,17 +139,35 @@ Result<void> BackupReader::load_resolvers() {
     return {};
 }
 
+/// Nodes before 0.8.0 do not report their engine, so a backup may name the one that the cluster began with. If the
+/// named engine ignores the files, the other installed engines are tried.
 Result<void> BackupReader::open(OpenNode& node) {
     if (node.wanted.entries) return {};
-    auto engine = make<StorageEngine>(PluginKind::storage_engine, node.wanted.engine, &node.disk);
-    if (!engine) return engine.error();
-    node.engine.emplace(std::move(*engine));
-    node.snapshot = node.engine->get()->snapshot();
-    return {};
+    std::vector<std::string> names = {node.wanted.engine};
+    for (const std::string& name : setup_.registry.names(PluginKind::storage_engine))
+        if (name != node.wanted.engine) names.push_back(name);
+    Error unread = fail(Code::corrupt, kit::text("neither the storage engine ", node.wanted.engine,
+                                                 " nor any other that is installed here recognizes its files"));
+    for (const std::string& name : names) {
+        auto engine = make<StorageEngine>(PluginKind::storage_engine, name, &node.disk);
+        if (!node.objects.was_read() && !node.wanted.objects.empty()) {
+            if (!engine && name == node.wanted.engine) unread = engine.error();
+            continue;
+        }
+        if (!engine) return engine.error();
+        node.engine.emplace(std::move(*engine));
+        node.snapshot = node.engine->get()->snapshot();
+        return {};
+    }
+    return unread;
 }
 
 Result<std::unique_ptr<Cursor>> BackupReader::scan(OpenNode& node) const {
-    return node.wanted.entries ? backup::read_entry_files(node.disk, "") : node.snapshot->scan(plan_.range);
+    if (node.wanted.entries) return backup::read_entry_files(node.disk, "");
+    ScanRange range = plan_.range;
+    // A count includes the entries that an interrupted restore has already stored.
+    if (plan_.counts) range.resume = false;
+    return node.snapshot->scan(range);
 }
 
 /// The plan does not say how other tables are grouped, so any beginning of the key may have placed it.
@@ -249,7 +268,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
         if (!*more) break;
         auto resolver = plan_.resolvers.find(merged.key().table);
         if (resolver == plan_.resolvers.end() || (plan_.key && merged.key().key != View(*plan_.key))) continue;
-        // Cursors over files of entries begin at the start.
+        // Cursors begin at the start when they count, and over files of entries.
         if (const ScanRange& range = plan_.range;
             range.resume && merged.key() <= EntryKey{range.after_token, range.after_table, range.after_key})
             continue;
@@ -258,8 +277,18 @@ Result<void> BackupReader::run(FrameWriter& out) {
         if (reading.values == 0) continue;
         if (!write_key(merged, reading, out)) return fail(Code::closed, "nobody reads the entries any more");
     }
-    for (std::size_t i = 0; i < names.size(); ++i)
+    for (std::size_t i = 0; i < names.size(); ++i) {
         if (merged.damage()[i].blocks != 0) tell(names[i], merged.damage()[i]);
+        if (!plan_.counts) continue;
+        (void)out.add(Frame::count, [&](kit::Writer& writer) {
+            writer.blob(names[i]);
+            writer.varint(merged.entries()[i].size());
+            for (const auto& [table, entries] : merged.entries()[i]) {
+                writer.varint(table.value);
+                writer.varint(entries);
+            }
+        });
+    }
     (void)out.add(Frame::end, [](kit::Writer&) {});
     return {};
 }

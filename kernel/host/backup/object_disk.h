@@ -21,8 +21,11 @@ public:
     Result<std::unique_ptr<ReadFile>> open(const std::string& path) noexcept override {
         auto found = objects_.find(path);
         if (found == objects_.end()) return fail(Code::not_found, path + " is not in the backup");
+        was_read_ = true;
         return disk_.open(found->second);
     }
+    /// Whether any of the node's files was opened. An engine that opens none of them did not write them.
+    bool was_read() const { return was_read_; }
     Result<std::vector<std::string>> list(const std::string&) noexcept override {
         std::vector<std::string> out;
         for (const auto& [name, object] : objects_) out.push_back(name);
@@ -42,6 +45,7 @@ private:
 
     Disk& disk_;
     std::map<std::string, std::string> objects_;
+    bool was_read_ = false;
 };
 
 }  // namespace ashlar::host

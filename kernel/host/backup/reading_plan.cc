@@ -74,7 +74,10 @@ Result<ReadingPlan> read_plan(std::istream& from) {
                     "standard input does not begin as this version's `ashlar backup` begins it: use ashlar and ashlard "
                     "of one version");
     while (std::getline(from, line)) {
-        if (line == "end") return out;
+        if (line == "end") {
+            out.counts = std::getline(from, line) && line == "count";
+            return out;
+        }
         std::vector<std::string> words;
         std::istringstream split(line);
         for (std::string word; std::getline(split, word, ' ');) words.push_back(word);

@@ -11,6 +11,7 @@
 //   node ID FORM ENGINE             FORM: engine or entries
 //   file NAME OBJECT                of the node before it
 //   end
+//   count                           report the entries of each node; after `end`, where older readers do not look
 #pragma once
 
 #include <istream>
@@ -35,6 +36,7 @@ struct ReadingPlan {
     std::vector<Node> nodes;
     ScanRange range;
     std::optional<Bytes> key;
+    bool counts = false;
 };
 
 Result<ReadingPlan> read_plan(std::istream& from);
