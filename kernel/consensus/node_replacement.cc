@@ -68,8 +68,14 @@ std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& s
     if (after.us == 0)
         return kit::text("cluster.replace_dead_node_after is 0, so it does not replace a dead member; ", takes_in,
                          " beside them. If it was a member, stop it and start it with its old data directory");
+    const auto up = std::ranges::count_if(sightings, [&held](const PeerView& seen) {
+        return seen.state != PeerState::down && held.member(seen.entry->node) != nullptr;
+    });
     const std::string wait =
-        kit::text(" once that node has been down for ", after.us / 1'000'000, " s (cluster.replace_dead_node_after)");
+        kit::text(" once that node has been down for ", after.us / 1'000'000, " s (cluster.replace_dead_node_after)",
+                  2 * up < std::ssize(members)
+                      ? " and a majority of the members is up, which is not so now: see `ashlar status` on a member"
+                      : "");
     if (bearers.empty()) return kit::text("it waits to replace the member called ", self.name, wait);
     if (bearers.size() > 1)
         return kit::text(bearers.size(), " other nodes are called ", self.name,

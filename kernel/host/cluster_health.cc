@@ -68,6 +68,31 @@ struct Causes {
     std::string filling;             ///< who is being sent what it will own, which takes nothing from anybody
 };
 
+/// Replacing a member takes a majority. Without one, nodes that have come back with empty disks would wait forever.
+void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Causes& causes) {
+    std::size_t members = 0, up = 0;
+    std::vector<std::string> emptied;
+    for (const NodeStatus& node : nodes) {
+        if (!node.member) continue;
+        ++members;
+        const auto waits = [&node](const NodeStatus& other) {
+            return !other.member && other.state != PeerState::down && other.entry.name == node.entry.name;
+        };
+        if (node.state != PeerState::down)
+            ++up;
+        else if (std::ranges::any_of(nodes, waits))
+            emptied.push_back(node.entry.name);
+    }
+    if (emptied.empty() || 2 * up > members) return;
+    causes.warnings.push_back(kit::text(
+        first_few(emptied), " came back with an empty data directory and cannot rejoin: that takes a majority of the ",
+        members, " members, and only ", up, up == 1 ? " is" : " are",
+        " up. Start the others with their data. If the data is lost, ",
+        2 * up == members ? "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"
+                          : "run `ashlar backup create --allow-missing` and restore it into a new cluster"));
+    causes.about.push_back(emptied.front());
+}
+
 Causes causes_of(const std::vector<NodeStatus>& nodes) {
     Causes out;
     const auto machines = machines_down(nodes);
@@ -119,6 +144,7 @@ Causes causes_of(const std::vector<NodeStatus>& nodes) {
         out.warnings.push_back(std::move(doubt));
         out.about.push_back(node.entry.name);
     }
+    warn_of_lost_majority(nodes, out);
     return out;
 }
 
