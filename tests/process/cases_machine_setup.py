@@ -4,12 +4,14 @@ import json
 import os
 import pathlib
 import random
+import re
 import socket
 import subprocess
 import unittest
 
 from client import *  # noqa: F403
-from harness import ASHLAR, ASHLARD, BUILD, PATIENCE_S, ROOT, SLOWEST_ANSWER, Cli, Daemon, Workspace, plugin_directory, wait_until
+from cluster import QUICK
+from harness import ASHLAR, ASHLARD, BUILD, PATIENCE_S, ROOT, SLOWEST_ANSWER, Cli, Daemon, Workspace, manual_section, plugin_directory, wait_until
 from machine import Machine, reason_against
 from traffic import ALL, lost, make_sure, value_of
 
@@ -133,6 +135,20 @@ class Setup(unittest.TestCase):
         self.assertEqual([warning for warning in box.ashlar.json("status")[1]["warnings"] if "machine" in warning], [])
         with Store(second.client_port, host=box.host) as store:
             self.assertEqual(lost(store, keys, ALL), [])
+
+    def test_the_manual_replaces_the_first_node_without_touching_the_others(self):
+        box = Box(self.workspace, "box", cluster__replace_dead_node_after="1s", **QUICK)
+        self.assertIn("leave its node-* directories in place", box.machine("setup", "--nodes", "3")[1])
+        first = box.start(1, 2, 3)[0]
+        wait_until("a ring of three", lambda: len(box.members()) == 3)
+        before = box.ashlar.json("status")[1]["node"]
+        self.assertEqual(first.terminate(), 0)
+        for step in re.findall(r"^ +sudo ((?!systemctl).*)$", manual_section("trouble", "Replace a dead node"), re.MULTILINE):
+            subprocess.run(step.replace("/var/lib/ashlar", str(box.folder / "data")), shell=True, check=True)
+        self.assertEqual(sorted(os.listdir(box.folder / "data")), ["node-2", "node-3"])
+        box.start(1)
+        wait_until("the new node in the ring", lambda: len(box.members()) == 3)
+        self.assertNotEqual(box.ashlar.json("status")[1]["node"], before)
 
     def test_machines_of_one_first_ring_count_their_nodes(self):
         boxes = [Box(self.workspace, name, cluster__initial_size=2) for name in ("a", "b")]

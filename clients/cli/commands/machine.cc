@@ -64,6 +64,15 @@ void print_machine(const std::string& name, const boost::json::array& nodes, Out
                   cell("cores"), cell("memory"), cell("data_directory"), cell("state")});
     }
     grid.print(out);
+    const auto directory_of = [](const boost::json::value& node) {
+        return boost::json::value_to<std::string>(node.at("data_directory"));
+    };
+    const std::filesystem::path first = std::filesystem::path(directory_of(nodes.front())) / "";
+    if (std::ranges::any_of(nodes, [&](const boost::json::value& node) {
+            return &node != &nodes.front() && directory_of(node).starts_with(first.string());
+        }))
+        out.line("When you empty " + escape(directory_of(nodes.front())) +
+                 ", leave its node-* directories in place: they hold the data of other nodes.");
 }
 
 std::vector<std::string> steps_after_setup(const machine::MachinePlan& plan, const machine::Installed& installed,
