@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "csv_layout.h"
+#include "field_names.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -20,14 +21,15 @@ std::optional<std::size_t> find_name(const std::vector<std::string>& names, std:
     return static_cast<std::size_t>(at - names.begin());
 }
 
-/// A column that nobody named: KEY and Key are meant, too.
-std::optional<std::size_t> find_usual(const std::vector<std::string>& names, std::string_view name) {
-    auto same = [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a - 'A' + 'a' : a) == b; };
-    auto at = std::find_if(names.begin(), names.end(), [&](const std::string& one) {
-        return std::equal(one.begin(), one.end(), name.begin(), name.end(), same);
-    });
-    if (at == names.end()) return std::nullopt;
-    return static_cast<std::size_t>(at - names.begin());
+/// Fails with a sentence if several columns differ from the name in case alone.
+std::optional<std::string> find_column(const std::vector<std::string>& names, std::string_view name,
+                                       std::optional<std::size_t>& at) {
+    const std::vector<std::size_t> found = fields_named({names.begin(), names.end()}, name);
+    if (found.size() > 1)
+        return "the CSV file has no column " + escape(name) + ", but both " + escape(names[found[0]]) + " and " +
+               escape(names[found[1]]) + ": spell the name exactly with --key-column or --value-column";
+    at = found.empty() ? std::nullopt : std::optional(found.front());
+    return std::nullopt;
 }
 
 std::string trimmed(const std::string& name) {
@@ -110,7 +112,8 @@ std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& n
     }
     std::string known = "; its columns are: ";
     for (const auto& name : names_) known += (&name == names_.data() ? "" : ", ") + escape(name);
-    auto key = columns_.key.empty() ? find_usual(names_, "key") : find_name(names_, columns_.key);
+    std::optional<std::size_t> key;
+    if (auto flaw = find_column(names_, columns_.key.empty() ? "key" : columns_.key, key)) return flaw;
     if (!key && !columns_.key.empty()) return "the CSV file has no column " + escape(columns_.key) + known;
     key_at_ = key.value_or(0);
     key_chosen_ = key.has_value();
@@ -121,10 +124,10 @@ std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& n
                std::to_string(header_line_);
     }
     if (!columns_.value.empty()) {
-        value_at_ = find_name(names_, columns_.value);
+        if (auto flaw = find_column(names_, columns_.value, value_at_)) return flaw;
         if (!value_at_) return "the CSV file has no column " + escape(columns_.value) + known;
-    } else if (find_usual(names_, "key") == key_at_) {
-        value_at_ = find_usual(names_, "value");
+    } else if (!fields_named({names_[key_at_]}, "key").empty()) {
+        return find_column(names_, "value", value_at_);
     }
     return std::nullopt;
 }

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "batch.h"
+#include "field_names.h"
 #include "json_scan.h"
 #include "output/byte_text.h"
 
@@ -35,6 +36,19 @@ std::string names_of(const json::object& object) {
         out += (out.empty() ? "" : ", ") + escape(member.key());
     }
     return out;
+}
+
+/// Replaces `name` by the object's own spelling of it, if it has one. Refuses the object if several members fit.
+std::optional<Found> respell(const json::object& object, std::string& name) {
+    if (name.empty() || object.contains(name)) return std::nullopt;
+    std::vector<std::string_view> names;
+    for (const auto& member : object) names.emplace_back(member.key());
+    const std::vector<std::size_t> found = fields_named(names, name);
+    if (found.size() > 1)
+        return refuse("several members differ from " + name + " only in case: spell the name exactly",
+                      names_of(object));
+    if (!found.empty()) name = names[found.front()];
+    return std::nullopt;
 }
 
 /// The bytes of NAME or NAME_base64. What is no string is its own spelling: 1.50 stays 1.50.
@@ -168,8 +182,13 @@ Found record_of(std::string_view text, const std::string& key_field, const std::
     if (error && !is_utf8(text)) return refuse("not UTF-8: name the file's encoding, such as --encoding windows-1252");
     if (error) return refuse("not valid JSON", error.message());
     if (!value.is_object()) return refuse("not a JSON object");
-    Found out = key_field.empty() ? exported(value.get_object(), text) : whole(value.get_object(), key_field, text);
-    return with_ttl(std::move(out), value.get_object(), ttl_field);
+    const json::object& object = value.get_object();
+    std::string key_name = key_field, ttl_name = ttl_field;
+    for (std::string* name : {&key_name, &ttl_name})
+        if (auto refused = respell(object, *name)) return std::move(*refused);
+    Found out = key_name.empty() ? exported(object, text) : whole(object, key_name, text);
+    out.has_ttl = !ttl_name.empty() && object.contains(ttl_name);
+    return with_ttl(std::move(out), object, ttl_name);
 }
 
 }  // namespace ashlar::cli::import

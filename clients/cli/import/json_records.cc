@@ -58,6 +58,8 @@ void JsonRecords::take_line_end() {
 
 Found JsonRecords::record_in(std::string_view text) {
     Found out = record_of(text, key_field_, ttl_field_);
+    met_record_ = met_record_ || out.kind == Found::Kind::record;
+    met_ttl_ = met_ttl_ || out.has_ttl;
     for (const std::string& name : out.unused)
         if (name == "ttl" ? ttl_field_.empty() : unused_.size() < names_most)
             unused_.insert(name.substr(0, name_bytes_most));
@@ -70,6 +72,8 @@ std::string JsonRecords::remark() const {
         if (name != "ttl") others += (others.empty() ? "" : ", ") + escape(name);
     if (unused_.contains("ttl"))
         out = "the member ttl was not used: --ttl-field ttl takes it for the seconds that a value lives";
+    if (!ttl_field_.empty() && met_record_ && !met_ttl_)
+        out = "no object has the member " + escape(ttl_field_) + ", so --ttl-field had no effect";
     if (!others.empty())
         out += (out.empty() ? "" : "; ") + std::string("what is beside key and value was not stored: ") + others +
                " (--key-field key stores whole objects)";

@@ -35,6 +35,7 @@ private:
     std::set<std::string> unused_;  ///< members, each a part of its name at most
     std::size_t indent_ = 0;        ///< blanks before what begins
     bool begun_ = false, in_array_ = false;
+    bool met_record_ = false, met_ttl_ = false;
 };
 
 }  // namespace ashlar::cli::import

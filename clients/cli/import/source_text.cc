@@ -86,6 +86,11 @@ Result<Done> SourceText::check_encoding() {
 Result<Done> SourceText::open_reader(std::size_t entry_bytes_max) {
     const std::size_t bound =
         wanted_.record_bytes_max > 0 ? wanted_.record_bytes_max : record_bytes_least + bytes_spelled * entry_bytes_max;
+    if (!wanted_.ttl_field.empty() && format_ != "json")
+        return misused("--ttl-field is for JSON, and " + wanted_.file + " is read as " + format_ +
+                       ": give all of its records one TTL with --ttl");
+    if (!wanted_.value_column.empty() && wanted_.value_column != "value" && format_ != "csv")
+        return misused("--value-column is for CSV, and " + wanted_.file + " is read as " + format_);
     lines_ = std::make_unique<Lines>(std::move(text_), bound);
     if (format_ == "json") reader_ = std::make_unique<JsonRecords>(*lines_, wanted_.key_field, wanted_.ttl_field);
     if (format_ == "control") reader_ = std::make_unique<ControlParagraphs>(*lines_);

@@ -43,6 +43,15 @@ TEST(Csv, OnlyAQuoteThatBeginsAFieldOpensOne) {
               (Texts{"1=5\" nail", "2=say \"\"hi\"\"", "3=x"}));
 }
 
+TEST(Csv, AColumnMayDifferInCaseIfNoOtherFits) {
+    EXPECT_EQ(read_csv("Name,ID\nann,7\n", {"id", "NAME"}), (Texts{"7=ann"}));
+    EXPECT_EQ(read_csv("Größe,SCHLÜSSEL\n3,a\n", {"schlüssel", "größe"}), (Texts{"a=3"}));
+    EXPECT_EQ(read_csv("ID,id,v\n1,2,x\n", {"id", "v"}), (Texts{"2=x"}));
+    EXPECT_EQ(read_csv("KEY,key,value\n1,2,x\n"), (Texts{"2=x"}));
+    EXPECT_NE(read_csv("ID,Id,v\n1,2,x\n", {"id", "v"}).front().find("both ID and Id"), std::string::npos);
+    EXPECT_NE(read_csv("key,Value,VALUE\n1,2,x\n").front().find("both Value and VALUE"), std::string::npos);
+}
+
 TEST(Csv, KeyAndValueColumnsAreTakenByName) {
     EXPECT_EQ(read_csv("key,value\r\na,1\r\nb,\"x,y\"\r\n"), (Texts{"a=1", "b=x,y"}));
     EXPECT_EQ(read_csv("value,key\n1,a\n"), (Texts{"a=1"}));

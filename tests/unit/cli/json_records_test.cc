@@ -20,6 +20,18 @@ TEST(JsonRecords, ReadsWhatExportWrites) {
         (Texts{"a=1", std::string("\xff=\0\x01", 4)}));
 }
 
+TEST(JsonRecords, AMemberMayDifferInCaseIfNoOtherFits) {
+    EXPECT_EQ(read_json(R"({"ID":7})", "id"), (Texts{R"(7={"ID":7})"}));
+    EXPECT_EQ(read_json(R"({"ID":7,"id":8})", "id"), (Texts{R"(8={"ID":7,"id":8})"}));
+    EXPECT_NE(read_json(R"({"ID":7,"Id":8})", "id").front().find("only in case"), std::string::npos);
+    for (const std::string option : {"ttl", "lifetime"}) {
+        Lines lines(text_source(R"({"key":"k","value":"v","TTL":60})"), 4096);
+        JsonRecords reader(lines, "", option);
+        EXPECT_EQ(reader.next().record.values.at(0).expires_us.has_value(), option == "ttl");
+        EXPECT_EQ(reader.remark().find("--ttl-field had no effect") == std::string::npos, option == "ttl");
+    }
+}
+
 TEST(JsonRecords, SiblingsExpiryAndKindsComeAlong) {
     Lines lines(text_source(R"({"key":"k","siblings":[{"value":"x","dot":"d","expires":"never"},)"
                             R"({"value":"y","expires_us":5},{"value":"7","kind":"counter"}],"table":{"name":"t"}})"),
