@@ -162,9 +162,11 @@ class Lacking(Shared):
         self.assertEqual(self.listed(left)[lacking[1]]["tables_incomplete"], ["single"])
 
         target = Cli(self.workspace.daemon("target").start())
-        done = self.ok(target, "backup", "restore", "--from", self.place)
-        self.assertRegex(done.stdout.splitlines()[0], rb"backup " + whole.encode())
-        self.assertRegex(done.stderr, rb"backup " + lacking[2].encode() + rb" is newer, and may lack writes to single")
+        asked = self.ok(target, "backup", "restore", "--from", self.place, code=2)
+        self.assertRegex(asked.stderr.decode(), r"(?s)say which backup.*%s .*may lack writes to single.*%s .*with all writes" % (lacking[2], whole))
+        done = self.ok(target, "backup", "restore", "--from", self.place, "-t", "default")
+        self.assertRegex(done.stdout.splitlines()[0], rb"backup " + lacking[2].encode(), "it lacks nothing of this table")
+        self.ok(target, "backup", "restore", whole, "--from", self.place)
         self.assertEqual(len(self.ok(target, "scan", "-t", "single", "--keys-only").stdout.splitlines()), 90)
         # Who asks for one that lacks a node hears so twice, and a script does, too.
         words = ["backup", "restore", lacking[2], "--from", self.place, "-t", "single", "--into"]

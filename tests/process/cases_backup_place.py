@@ -116,7 +116,7 @@ class Proofs(Places):
         self.daemon.start()
         self.cli = Cli(self.daemon)
         for place, more in (({"ASHLAR_BACKUP_DIRECTORY": self.place}, []), (self.commands, ["--work-directory", self.workspace.file("work")])):
-            self.ok("backup", "create", **place)
+            self.assertRegex(self.ok("backup", "create", code=1, **place).stderr, rb"(?s)cannot read 1 of its blocks.*the backup was kept")
             found = self.json("backup", "verify", *more, code=1, **place)
             self.assertEqual((found["bad"], len(found["damaged_blocks"])), ([], 1))
             self.assertIn("default", found["tables_incomplete"])

@@ -172,7 +172,7 @@ class OnOneNode(Restores):
         with open(changes) as lines:
             self.assertEqual(sorted(lines.read().splitlines()), ["kept carts key-1", "removed carts key-2"])
         done = self.restore().stdout.decode()
-        self.assertRegex(done.splitlines()[0], r"backup \d+-\d+ of cluster \S+, 1 node")
+        self.assertRegex(done.splitlines()[0], r"backup \d+-\d+-[0-9a-f]{8} of cluster \S+, 1 node")
         self.assertRegex(done, r"table carts: 2,999 keys stored\n  1 have another value, which stays\n  1 were removed here")
         self.assertRegex(done.splitlines()[-1], r"but for 8 that others have written or removed")
         with Store(self.new.client_port) as store:

@@ -32,6 +32,22 @@ Held held(const import::Record& record, const thrift::MultiGetItem& item) {
     return !merges && std::ranges::includes(there, here) ? Held::beside : Held::other;
 }
 
+Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
+    Seen out;
+    out.held = held(record, item);
+    if (item.values.empty()) return out;
+    std::int64_t newest_us = 0;
+    for (const import::Value& value : record.values) newest_us = std::max(newest_us, value.written_us.value_or(0));
+    for (const thrift::VersionValue& value : item.values) out.written_us = std::max(out.written_us, value.written_us);
+    // A touch extends the TTL of a value without changing the time at which it was written.
+    const bool was_touched = out.held == Held::same && item.values.size() == 1 && record.values.front().kind.empty() &&
+                             item.values.front().__isset.expires_us &&
+                             record.values.front().expires_us > item.values.front().expires_us;
+    out.is_older = out.written_us < newest_us || (out.written_us == newest_us && was_touched);
+    if (out.is_older) out.context = item.context;
+    return out;
+}
+
 /// The causal context in what a client gets (docs/disk.md, Context). Nothing where the latest write wins (forms 2 and
 /// 4): there the times of both writes have decided.
 std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
@@ -57,7 +73,7 @@ bool is_touched(const std::vector<std::string>& own, const std::string& read) {
 
 }  // namespace
 
-Result<std::vector<Held>> Comparison::of(const import::Batch& written, Until until) {
+Result<std::vector<Seen>> Comparison::of(const import::Batch& written, Until until) {
     written_ = written.habits->fills_gaps ? &written : nullptr;
     auto out = of(*written.habits, written.records, until);
     written_ = nullptr;
@@ -65,7 +81,7 @@ Result<std::vector<Held>> Comparison::of(const import::Batch& written, Until unt
 }
 
 Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<import::Record>& records,
-                             std::vector<std::size_t>& open, std::vector<Held>& out) {
+                             std::vector<std::size_t>& open, std::vector<Seen>& out) {
     thrift::MultiGetRequest request;
     request.__set_table(habits.table);
     for (std::size_t index : open) request.keys.push_back(records[index].key);
@@ -83,7 +99,8 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
     for (std::size_t i = 0; i < open.size(); ++i) {
         const thrift::MultiGetItem& item = answer->items[i];
         if (item.status == thrift::g_ashlar_constants.STATUS_OK) {
-            Held& found = out[open[i]] = held(records[open[i]], item);
+            out[open[i]] = seen_of(records[open[i]], item);
+            Held& found = out[open[i]].held;
             if (found == Held::same && written_ != nullptr && is_touched(written_->contexts[open[i]], item.context))
                 found = Held::beside;
             continue;
@@ -97,9 +114,9 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
     return last;
 }
 
-Result<std::vector<Held>> Comparison::of(const import::Habits& habits, const std::vector<import::Record>& records,
+Result<std::vector<Seen>> Comparison::of(const import::Habits& habits, const std::vector<import::Record>& records,
                                          Until until) {
-    std::vector<Held> out(records.size(), Held::nothing);
+    std::vector<Seen> out(records.size());
     std::vector<std::size_t> open(records.size());
     std::iota(open.begin(), open.end(), std::size_t{0});
     import::Patience patience;
@@ -112,7 +129,8 @@ Result<std::vector<Held>> Comparison::of(const import::Habits& habits, const std
             continue;
         }
         for (std::size_t i = 0; i < out.size(); ++i)
-            if ((until == Until::same && out[i] != Held::same) || (until == Until::there && out[i] == Held::nothing))
+            if ((until == Until::same && out[i].held != Held::same) ||
+                (until == Until::there && out[i].held == Held::nothing))
                 open.push_back(i);
         if (!open.empty() && !patience.wait(0)) break;
     }

@@ -16,6 +16,15 @@ enum class Held {
     other,
 };
 
+/// What the cluster has under the key of a record.
+struct Seen {
+    Held held = Held::nothing;
+    /// It has values, all of which were written before the record's. Or it has the same value, which expires earlier.
+    bool is_older = false;
+    std::int64_t written_us = 0;  ///< of its newest value
+    std::string context;          ///< only if it is older
+};
+
 class Comparison {
 public:
     explicit Comparison(Session& session) : session_(session), endpoints_(session) {}
@@ -23,13 +32,13 @@ public:
     /// For some seconds, since a replica may answer that has not heard of a write yet.
     enum class Until { once, there, same };
     /// One for each record.
-    Result<std::vector<Held>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until);
+    Result<std::vector<Seen>> of(const import::Habits& habits, const std::vector<import::Record>& records, Until until);
     /// The same of records that were written where nothing was, with the contexts of those writes.
-    Result<std::vector<Held>> of(const import::Batch& written, Until until);
+    Result<std::vector<Seen>> of(const import::Batch& written, Until until);
 
 private:
     Result<Done> ask(const import::Habits& habits, const std::vector<import::Record>& records,
-                     std::vector<std::size_t>& open, std::vector<Held>& out);
+                     std::vector<std::size_t>& open, std::vector<Seen>& out);
 
     Session& session_;
     const import::Batch* written_ = nullptr;

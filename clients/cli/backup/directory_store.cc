@@ -67,15 +67,6 @@ Result<std::unique_ptr<StoredFile>> DirectoryStore::write(const std::string& nam
     return std::unique_ptr<StoredFile>(std::make_unique<FileInDirectory>(std::move(*file)));
 }
 
-Result<bool> DirectoryStore::reserve(const std::string& name) {
-    const std::string path = path_ + "/" + name;
-    const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-    if (file < 0 && errno == EEXIST) return false;
-    if (file < 0) return trouble("write", path, errno);
-    ::close(file);
-    return true;
-}
-
 Result<Done> DirectoryStore::read(const std::string& name, const Take& take) {
     const std::string path = path_ + "/" + name;
     const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);

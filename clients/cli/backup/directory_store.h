@@ -11,7 +11,6 @@ public:
 
     Result<std::optional<std::vector<StoredName>>> names() override;
     Result<std::unique_ptr<StoredFile>> write(const std::string& name) override;
-    Result<bool> reserve(const std::string& name) override;
     Result<Done> read(const std::string& name, const Take& take) override;
     Result<Done> remove(const std::string& name) override;
     Result<Done> check_room(std::uint64_t bytes) override;

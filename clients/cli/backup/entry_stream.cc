@@ -1,5 +1,7 @@
 #include "backup/entry_stream.h"
 
+#include <algorithm>
+
 #include "ashlar/version.h"
 #include "kit/bytes.h"
 #include "kit/text.h"
@@ -12,7 +14,7 @@ constexpr std::string_view greeting = "ashlar-entries 2\n";
 constexpr std::size_t stream_piece_bytes = 256 * 1024;
 constexpr std::uint32_t frame_bytes_max = 1024 * 1024 * 1024;
 
-enum class Frame : std::uint8_t { key = 1, damage, end, failure };
+enum class Frame : std::uint8_t { key = 1, damage, end, failure, count };
 
 std::string plan_of(const Manifest& manifest, const EntryStream::Wanted& wanted) {
     std::string out = "ashlar-reading-plan 1\n";
@@ -32,7 +34,10 @@ std::string plan_of(const Manifest& manifest, const EntryStream::Wanted& wanted)
         out += "node " + node.id + " " + node.form + " " + node.engine + "\n";
         for (const BackupFile& file : node.files) out += "file " + file.name + " " + file.object + "\n";
     }
-    return out + "end\n";
+    const bool counts = !wanted.key && std::ranges::any_of(manifest.nodes, [](const BackupNode& node) {
+        return node.entries.has_value();
+    });
+    return out + (counts ? "end\ncount\n" : "end\n");
 }
 
 void take_values(kit::Reader& reader, import::Record& record) {
@@ -53,6 +58,8 @@ void take_values(kit::Reader& reader, import::Record& record) {
 
 Result<std::unique_ptr<EntryStream>> EntryStream::open(const Manifest& manifest, const Wanted& wanted) {
     auto out = std::make_unique<EntryStream>();
+    out->manifest_ = &manifest;
+    out->tables_ = wanted.tables;
     out->program_ = wanted.program;
     auto child = Child::start({wanted.program, "--read-backup", wanted.directory}, {}, Child::Pipes::both);
     if (!child) return child.failure();
@@ -67,6 +74,34 @@ Failure EntryStream::ended_early() {
     child_.finish();
     return failed("the entries of the backup cannot be read: " + program_ + " ended " + child_.how() +
                   ". The backup needs ashlard " ASHLAR_VERSION " on this machine; --ashlard names it");
+}
+
+void EntryStream::compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read) {
+    const auto node = std::ranges::find(manifest_->nodes, node_id, &BackupNode::id);
+    if (node == manifest_->nodes.end() || !node->entries) return;
+    counted_.insert(node_id);
+    if (std::ranges::find(damage_, node_id, &Damage::node) != damage_.end()) return;
+    // Another engine may copy its files a moment after the node has counted, and so include later writes.
+    const bool is_exact = node->form == "entries" || node->engine == "lsm";
+    std::string detail;
+    for (const BackupTable& table : manifest_->tables) {
+        const auto count_in = [&table](const std::map<std::int64_t, std::uint64_t>& counts) {
+            const auto found = counts.find(table.id);
+            return found == counts.end() ? std::int64_t{0} : static_cast<std::int64_t>(found->second);
+        };
+        const std::int64_t had = count_in(*node->entries), has = count_in(read);
+        if (!tables_.contains(static_cast<std::uint32_t>(table.id)) || has == had || (has > had && !is_exact)) continue;
+        detail += (detail.empty() ? "" : "; ") + std::string("the node had ") + grouped(had) + " entries of table " +
+                  table.name + ", but " + grouped(has) + " were read";
+    }
+    if (!detail.empty()) damage_.push_back({node_id, 0, false, std::move(detail), true});
+}
+
+std::vector<std::string> EntryStream::uncounted() const {
+    std::vector<std::string> out;
+    for (const BackupNode& node : manifest_->nodes)
+        if (!counted_.contains(node.id)) out.push_back(node.name);
+    return out;
 }
 
 /// Whether so many bytes are in the buffer behind at_.
@@ -104,6 +139,17 @@ Result<bool> EntryStream::next(Position& at, import::Record& record) {
             damage.blocks = reader.varint();
             damage.ended = reader.u8() != 0;
             damage.detail = reader.blob();
+            continue;
+        }
+        if (kind == Frame::count) {
+            const std::string node(reader.blob());
+            std::map<std::int64_t, std::uint64_t> read;
+            for (std::uint64_t left = reader.count(2); left > 0; --left) {
+                const auto table = static_cast<std::int64_t>(reader.varint());
+                read[table] = reader.varint();
+            }
+            if (!reader.done()) return ended_early();
+            compare_count(node, read);
             continue;
         }
         at.token = reader.u64();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -29,6 +30,7 @@ struct Damage {
     std::uint64_t blocks = 0;
     bool ended = false;  ///< the rest of the node, or all of it, was left out
     std::string detail;
+    bool miscounted = false;  ///< the files can be read, but hold another number of entries than the node had
 };
 
 class EntryStream {
@@ -40,17 +42,24 @@ public:
         std::optional<Position> after;
         std::optional<std::string> key;  ///< only this one
     };
+    /// The manifest must outlive the stream.
     static Result<std::unique_ptr<EntryStream>> open(const Manifest& manifest, const Wanted& wanted);
 
     /// False at the end. The key of the record is in the position, too.
     Result<bool> next(Position& at, import::Record& record);
     /// So far; complete at the end. What concerns a whole node is there after the first next().
     const std::vector<Damage>& damage() const { return damage_; }
+    /// Names of the nodes whose entries could not be compared with a count. Complete at the end.
+    std::vector<std::string> uncounted() const;
 
 private:
     Result<bool> fill(std::size_t bytes);
     Failure ended_early();
+    void compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read);
 
+    const Manifest* manifest_ = nullptr;
+    std::set<std::uint32_t> tables_;
+    std::set<std::string> counted_;  ///< ids of nodes
     Child child_;
     std::string program_;
     std::string buffer_;

@@ -1,38 +1,117 @@
 #include "backup/kept_rights.h"
 
+#include <algorithm>
+#include <map>
+
+#include <openssl/ssl.h>
+
+#include "ashlar_constants.h"
+#include "backup/catalogue.h"
+#include "connection/admin_call.h"
+#include "setting_facts.h"
+
 namespace ashlar::cli::backup {
 
 void keep_rights(const AllRights& rights, Manifest& manifest) {
     AllRights none;
     for (const auto& [name, table] : rights.tables) none.tables[name] = {};
     if (boost::json::object kept = rights_json(rights); kept != rights_json(none)) manifest.rights = std::move(kept);
+    for (BackupTable& table : manifest.tables) table.read_only = rights.tables.at(table.name).read_only;
     if (!rights.cluster.tables_named_only) return;
     for (BackupTable& table : manifest.tables) table.settings["named_only"] = true;
 }
 
-Result<Done> restore_rights(Session& session, const Manifest& manifest, const std::map<std::string, std::string>& names,
-                            bool of_cluster) {
-    namespace json = boost::json;
-    const json::value *cluster = manifest.rights.if_contains("cluster"), *kept = manifest.rights.if_contains("tables");
-    if (cluster == nullptr || kept == nullptr || !kept->is_object()) {
-        session.out.remark("(the backup has no rights: nobody was named when it was made)");
+Result<kit::Names> revocations_for(Store& store, const Manifest& manifest) {
+    auto own = cluster_settings_in(manifest);
+    if (!own) return own.failure();
+    const auto contents = contents_of(store);
+    if (!contents) return contents.failure();
+    Cluster cluster{manifest.cluster, manifest.cluster_id, {}, {}};
+    for (const BackupNode& node : manifest.nodes) cluster.nodes.insert(node.id);
+    const std::string own_name = manifest.id + std::string(complete_end);
+    kit::Names out = std::move(own->revoked);
+    for (auto name = contents->complete.rbegin(); name != contents->complete.rend() && *name > own_name; ++name) {
+        const auto newer = read_manifest(store, *name);
+        if (!newer && newer.failure().exit == Exit::unreachable) return newer.failure();
+        if (!newer || !cluster.has(*newer)) continue;
+        const auto settings = cluster_settings_in(*newer);
+        if (!settings) return settings.failure();
+        out.insert(out.end(), settings->revoked.begin(), settings->revoked.end());
+        break;
+    }
+    std::ranges::sort(out);
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    return out;
+}
+
+Result<Done> look_at_access(Session& session, const Manifest& manifest, Destination& destination) {
+    const auto hello = session.data.ask(Repeat::elsewhere, [](auto& client) {
+        thrift::HelloResponse out;
+        client.hello(out, thrift::HelloRequest());
+        return out;
+    });
+    if (!hello) return hello.failure();
+    destination.is_backed_up_cluster = !hello->cluster_id.empty() && hello->cluster_id == manifest.cluster_id;
+    if (const auto& keys = session.data_route.keys)
+        if (const X509* own = SSL_CTX_get0_certificate(keys->context())) {
+            const host::Certificate certificate = host::read_certificate(*own);
+            destination.user.serial = certificate.serial;
+            destination.user.issuer = certificate.issuer;
+        }
+    destination.user.name = hello->user;
+    const auto cluster = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster,
+                                   thrift::DescribeClusterRequest());
+    if (!cluster) {
+        const Failure& why = cluster.failure();
+        if (why.unknown_call || why.error_code == thrift::g_ashlar_constants.ERROR_NOT_AUTHORIZED) return Done{};
+        return why;
+    }
+    destination.cluster = settings_of(*cluster);
+    // Only a node's certificate is an administrator without being listed as one.
+    destination.user_is_node = !std::ranges::binary_search(destination.cluster->admin, hello->user) &&
+                               std::ranges::any_of(hello->rights, [](const thrift::Grant& grant) {
+                                   return grant.table.empty() && grant.rights.ends_with("admin");
+                               });
+    return Done{};
+}
+
+Result<Done> apply_step(Session& session, const SettingsPlan& plan, SettingChange::Step step) {
+    std::map<std::string, kit::SettingTexts> edits;
+    for (const SettingChange& change : plan.changes)
+        if (change.step == step) edits[change.table][change.setting] = change.edit;
+    if (edits.empty()) return Done{};
+    if (step == SettingChange::Step::alter || step == SettingChange::Step::freeze) {
+        for (const auto& [table, settings] : edits) {
+            const auto set = set_table(session, {table, settings, false, false});
+            if (set) continue;
+            Failure why = set.failure();
+            why.sentence = "cannot restore the settings of table " + table + ": " + why.sentence;
+            return why;
+        }
         return Done{};
     }
-    json::object tables;
-    for (const auto& [was, is] : names) {
-        const json::value* rights = kept->get_object().if_contains(was);
-        if (rights == nullptr || !rights->is_object()) continue;
-        tables[is] = *rights;
-        // It may have been closed by the cluster's switch alone.
-        if (!of_cluster && manifest.table(was)->settings.contains("named_only"))
-            tables[is].get_object()["named_only"] = true;
+    thrift::SetClusterRequest request;
+    // Users whom these permissions refuse were refused where the backup was made, too.
+    request.anyway = step == SettingChange::Step::access;
+    for (const auto& [table, settings] : edits) {
+        if (table.empty()) {
+            request.settings = facts_of(settings);
+            continue;
+        }
+        request.tables.emplace_back().name = table;
+        request.tables.back().settings = facts_of(settings);
     }
-    // Whoever would be refused by them was refused where the backup was made.
-    const auto applied =
-        apply_rights(session, {{"cluster", of_cluster ? *cluster : json::object()}, {"tables", tables}}, true);
-    if (!applied) return applied.failure();
-    session.out.remark("the rights are those of the backup. " + confirmed_text(*applied));
-    return Done{};
+    const auto set = set_cluster(session, request);
+    const std::string what = step == SettingChange::Step::revoke ? "revocations" : "permissions";
+    if (set) {
+        session.out.remark("restored the " + what + " of the backup: " + confirmed_text(set->confirmation));
+        return Done{};
+    }
+    Failure why = set.failure();
+    why.sentence = "cannot restore the " + what + " of the backup" +
+                   (step == SettingChange::Step::revoke ? " (--no-revocations leaves them out): " : ": ") +
+                   why.sentence;
+    return why;
 }
 
 }  // namespace ashlar::cli::backup

@@ -1,6 +1,7 @@
 #include "backup/manifest.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "ashlar/version.h"
 #include "backup/store.h"
@@ -50,8 +51,25 @@ json::object json_node(const BackupNode& node) {
         if (file.read_us > 0) one["read_us"] = file.read_us;
         files.push_back(std::move(one));
     }
-    return {{"node", node.id},   {"name", node.name},     {"datacentre", node.datacentre},
-            {"form", node.form}, {"engine", node.engine}, {"files", std::move(files)}};
+    json::object out = {{"node", node.id},   {"name", node.name},     {"datacentre", node.datacentre},
+                        {"form", node.form}, {"engine", node.engine}, {"files", std::move(files)}};
+    if (!node.entries) return out;
+    json::object& entries = out["entries"].emplace_object();
+    for (const auto& [table, count] : *node.entries) entries[std::to_string(table)] = static_cast<std::int64_t>(count);
+    return out;
+}
+
+bool take_entries(const json::value& from, std::map<std::int64_t, std::uint64_t>& out) {
+    if (!from.is_object()) return false;
+    for (const auto& member : from.get_object()) {
+        const std::string_view name = member.key();
+        std::int64_t table = 0;
+        const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), table);
+        if (error != std::errc{} || end != name.data() + name.size()) return false;
+        if (!member.value().is_int64() || member.value().get_int64() < 0) return false;
+        out[table] = static_cast<std::uint64_t>(member.value().get_int64());
+    }
+    return true;
 }
 
 /// False: a name that could lead elsewhere, or something that is missing.
@@ -74,7 +92,8 @@ bool take_node(const json::object& from, BackupNode& out) {
         if (!checksum || bytes < 0 || !is_plain_name(taken.name) || !is_plain_name(taken.object)) return false;
         out.files.push_back(std::move(taken));
     }
-    return true;
+    const json::value* entries = from.if_contains("entries");
+    return entries == nullptr || take_entries(*entries, out.entries.emplace());
 }
 
 bool take_table(const json::object& from, BackupTable& out) {
@@ -85,6 +104,8 @@ bool take_table(const json::object& from, BackupTable& out) {
     out.settings = settings->get_object();
     if (const std::int64_t bytes = number_of(from, "bytes_once"); bytes >= 0)
         out.bytes_once = static_cast<std::uint64_t>(bytes);
+    if (const json::value* read_only = from.if_contains("read_only"); read_only != nullptr && read_only->is_bool())
+        out.read_only = read_only->get_bool();
     out.name = text_of(out.settings, "name");
     out.resolver = text_of(out.settings, "resolver");
     return out.id > 0 && out.id <= 0xffffffff && out.copies > 0 && is_plain_name(out.resolver) && !out.name.empty();
@@ -109,6 +130,18 @@ std::uint64_t Manifest::bytes() const {
     return out;
 }
 
+std::optional<std::uint64_t> Manifest::entries(const std::vector<std::string>& of_tables) const {
+    std::uint64_t out = 0;
+    for (const BackupTable& one : tables) {
+        if (!of_tables.empty() && std::ranges::find(of_tables, one.name) == of_tables.end()) continue;
+        for (const BackupNode& node : nodes) {
+            if (!node.entries) return std::nullopt;
+            if (const auto found = node.entries->find(one.id); found != node.entries->end()) out += found->second;
+        }
+    }
+    return out;
+}
+
 const BackupTable* Manifest::table(std::string_view name) const {
     for (const BackupTable& one : tables)
         if (one.name == name) return &one;
@@ -128,6 +161,7 @@ std::string manifest_text(const Manifest& manifest) {
     for (const BackupTable& table : manifest.tables) {
         json::object one = {{"id", table.id}, {"copies", table.copies}, {"settings", table.settings}};
         if (table.bytes_once) one["bytes_once"] = static_cast<std::int64_t>(*table.bytes_once);
+        if (table.read_only) one["read_only"] = *table.read_only;
         tables.push_back(std::move(one));
     }
     for (const BackupNode& node : manifest.nodes) nodes.push_back(json_node(node));
@@ -204,6 +238,9 @@ std::string backup_id(std::int64_t began_us) {
 
 bool is_backup_id(std::string_view text) {
     const std::string form = backup_id(0);
+    if (text.size() == form.size() + 9 && text[form.size()] == '-' &&
+        text.find_first_not_of("0123456789abcdef", form.size() + 1) == std::string_view::npos)
+        text = text.substr(0, form.size());
     return std::ranges::equal(text, form,
                               [](char is, char like) { return like == '-' ? is == '-' : is >= '0' && is <= '9'; });
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -42,6 +43,9 @@ struct BackupNode {
     std::string form;  ///< "engine" or "entries"
     std::string engine;
     std::vector<BackupFile> files;
+    /// How many entries, including tombstones, the node had of each table, by table id. Tables without entries are
+    /// left out. Nodes before 0.8.0 do not count.
+    std::optional<std::map<std::int64_t, std::uint64_t>> entries = {};
 };
 
 struct BackupTable {
@@ -51,10 +55,11 @@ struct BackupTable {
     boost::json::object settings;                  ///< json_settings()
     std::int32_t replicas = 1;                     ///< that the ring had nodes for; only while the backup is made
     std::optional<std::uint64_t> bytes_once = {};  ///< of one copy of its data, about; backups of 0.2.0 do not say
+    std::optional<bool> read_only = {};            ///< backups before 0.8.0 do not say
 };
 
 struct Manifest {
-    std::string id;       ///< when it began, UTC: 20260131-235959
+    std::string id;       ///< when it began, UTC, and random digits: 20260131-235959-5f0c3a91
     std::string version;  ///< of the program that wrote it
     std::string cluster;
     std::string cluster_id = {};  ///< StatusResponse.cluster_id; those of 0.6.0 and older have none
@@ -67,6 +72,8 @@ struct Manifest {
     boost::json::object rights = {};   ///< rights_json(); empty where nobody was named and nothing closed
 
     std::uint64_t bytes() const;
+    /// The entries of these tables, or of all, summed over all nodes. Empty if a node did not count.
+    std::optional<std::uint64_t> entries(const std::vector<std::string>& of_tables = {}) const;
     const BackupTable* table(std::string_view name) const;
     /// That it has no table of this name, but which.
     Failure without_table(const std::string& name) const;
@@ -82,6 +89,7 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
 
 /// 20260131-235959, UTC, which sorts as time goes.
 std::string backup_id(std::int64_t began_us);
+/// Such a time, with or without the random digits that follow it since 0.8.0.
 bool is_backup_id(std::string_view text);
 
 /// "cart, users", for a sentence.

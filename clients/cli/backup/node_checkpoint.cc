@@ -22,6 +22,8 @@ NodeCheckpoint::NodeCheckpoint(NodeCheckpoint&& other) noexcept
     : node_(other.node_),
       number_(std::exchange(other.number_, 0)),
       form_(std::move(other.form_)),
+      engine_(std::move(other.engine_)),
+      count_(std::move(other.count_)),
       files_(std::move(other.files_)),
       asked_(other.asked_) {}
 
@@ -51,8 +53,10 @@ Result<thrift::CheckpointResponse> NodeCheckpoint::tell(const thrift::Checkpoint
     });
 }
 
-Result<Done> NodeCheckpoint::begin() {
-    auto answer = tell({});
+Result<Done> NodeCheckpoint::begin(bool count) {
+    thrift::CheckpointRequest request;
+    if (count) request.__set_count(true);
+    auto answer = tell(request);
     if (!answer) return answer.failure();
     number_ = answer->checkpoint;
     return Done{};
@@ -66,6 +70,8 @@ Result<Done> NodeCheckpoint::follow() {
         auto answer = tell(request);
         if (!answer) return answer.failure();
         form_ = answer->form;
+        engine_ = answer->engine;
+        if (answer->__isset.count) count_ = answer->count;
         for (const thrift::CheckpointFile& file : answer->files) files_.push_back(file);
         if (answer->ready && !answer->more) return Done{};
         if (import::interrupted() != 0) return failed("interrupted");
@@ -87,6 +93,18 @@ Result<Done> NodeCheckpoint::keep() {
     auto answer = tell(request);
     if (!answer) return answer.failure();
     return Done{};
+}
+
+Result<bool> NodeCheckpoint::is_counting() {
+    if (!count_ || count_->done) return false;
+    thrift::CheckpointRequest request;
+    request.__set_checkpoint(number_);
+    request.__set_files_after("~");
+    auto answer = tell(request);
+    if (!answer) return answer.failure();
+    if (!answer->__isset.count) return failed("node " + node().name + " no longer reports the count of its entries");
+    count_ = std::move(answer->count);
+    return !count_->done;
 }
 
 Result<Done> NodeCheckpoint::copy(Link& link, const thrift::CheckpointFile& file,

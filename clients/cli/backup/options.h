@@ -19,6 +19,7 @@ struct BackupCreate {
     bool allow_missing = false;                           ///< nodes that acknowledged writes may be only on
     std::uint32_t transfers = 4;                          ///< files at a time
     std::uint64_t reread_bytes = std::uint64_t{1} << 30;  ///< of files in the place, to see that they are whole
+    bool count = true;                                    ///< the nodes count their entries
 };
 struct BackupList {
     BackupPlace place;
@@ -64,7 +65,8 @@ struct BackupRestore {
     std::string into;                 ///< another name for the only table
     bool overwrite = false;           ///< what is there
     bool keep_existing = false;       ///< also into tables that were in use since the backup
-    bool rights = false;              ///< also who may do what
+    bool rights = false;              ///< also permissions, and the settings of existing tables
+    bool revocations = true;
     bool dry_run = false;
     bool allow_missing = false;  ///< what damaged files held, and no other node's
     bool verify = true;          ///< read everything again afterwards

@@ -57,7 +57,7 @@ Result<Done> ReadBack::check(Waiting& one) {
     auto found = comparison_.of(one.batch, fills ? Comparison::Until::there : Comparison::Until::same);
     if (!found) return found.failure();
     for (std::size_t i = 0; i < found->size(); ++i) {
-        const Held held = (*found)[i];
+        const Held held = (*found)[i].held;
         if (held == Held::same) continue;
         others_write_ = true;
         const import::Record& record = one.batch.records[i];

@@ -94,19 +94,50 @@ Result<Done> Restoration::choose_tables() {
     return Done{};
 }
 
-Result<Done> Restoration::prepare() {
+Result<Done> Restoration::prepare(const kit::Names& revoked) {
     if (auto done = choose_tables(); !done) return done;
     for (const auto& table : tables_)
         if (auto done = table->look(); !done) return done;
     if (std::size_t most = tables_.front()->target().batch_max(); most > 0) batch_max_ = std::min(batch_max_, most);
     if (auto done = find_place(); !done) return done;
     if (auto done = judge_entries(); !done) return done;
+    if (auto done = plan(revoked); !done) return done;
     if (!after_ && !wanted_.dry_run)
         if (auto room = check_room(session_, manifest_, tables_); !room) return room;
     if (!wanted_.changes_file.empty()) {
         changes_.open(wanted_.changes_file, std::ios::trunc);
         if (!changes_) return failed("cannot write " + wanted_.changes_file + ": " + std::strerror(errno));
     }
+    return Done{};
+}
+
+Result<Done> Restoration::plan(const kit::Names& revoked) {
+    Destination here;
+    if (auto looked = look_at_access(session_, manifest_, here); !looked) return looked;
+    for (const auto& table : tables_) {
+        here.tables.push_back({&table->from, table->name, {}, !table->has_entries || after_.has_value()});
+        if (table->exists) here.tables.back().settings = settings_of(*table->target().facts().table);
+    }
+    auto planned = plan_settings(manifest_, revoked, wanted_, here, import::now_us() / 1'000'000);
+    if (!planned) return planned.failure();
+    settings_ = std::move(*planned);
+    for (std::size_t i = 0; i < tables_.size(); ++i) tables_[i]->read_only = settings_.stays_read_only(here.tables[i]);
+    return Done{};
+}
+
+Result<Done> Restoration::set_up_tables() {
+    if (auto done = apply_step(session_, settings_, SettingChange::Step::revoke); !done) return done;
+    for (const auto& table : tables_)
+        if (auto done = table->create(); !done) return done;
+    if (auto done = apply_step(session_, settings_, SettingChange::Step::access); !done) return done;
+    return apply_step(session_, settings_, SettingChange::Step::alter);
+}
+
+/// A table stays writable as long as another run has to add keys to it.
+Result<Done> Restoration::finish() {
+    if (wanted_.dry_run || !clean_) return Done{};
+    if (auto done = apply_step(session_, settings_, SettingChange::Step::freeze); !done) return done;
+    notes_.remove();
     return Done{};
 }
 
@@ -192,14 +223,7 @@ Result<Done> Restoration::run(const std::string& directory) {
                       "), and writes to " + name_list(incomplete()) +
                       " may be in no others. Use another backup, or say --allow-missing to restore what is there");
     if (!wanted_.dry_run)
-        for (const auto& table : tables_)
-            if (auto done = table->create(); !done) return done;
-    // Before the data, so that applications may write meanwhile.
-    if (wanted_.rights && !wanted_.dry_run) {
-        std::map<std::string, std::string> names;
-        for (const auto& table : tables_) names[table->from.name] = table->name;
-        if (auto done = restore_rights(session_, manifest_, names, wanted_.tables.empty()); !done) return done;
-    }
+        if (auto done = set_up_tables(); !done) return done;
     begun_ = !wanted_.dry_run;
     state_.identity = identity();
     state_.place = tables_.front()->target().place();
@@ -212,8 +236,7 @@ Result<Done> Restoration::run(const std::string& directory) {
     damage_ = stream_->damage();
     stream_.reset();
     if (done) done = read_back_.read(true);
-    if (done && clean_) notes_.remove();
-    return done;
+    return done ? finish() : done;
 }
 
 Result<Done> Restoration::walk(EntryStream& stream) {
@@ -271,6 +294,9 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
     const bool there = !wanted_.dry_run || table.exists;
     if (there && !batch.records.empty() && (table.habits.fills_gaps || table.has_entries))
         if (auto done = look_at(table, batch.records); !done) return done;
+    if (wanted_.dry_run && table.read_only)
+        for (const import::Record& record : batch.records)
+            table.tally.refuse("the table is read-only", preview(record.key, import::example_bytes));
     if (wanted_.dry_run || batch.records.empty()) return Done{};
     if (!import::Restorer::is_for(batch.records.front())) return pipeline_.send(std::move(batch));
     if (auto done = pipeline_.drain(); !done) return done;
@@ -278,15 +304,27 @@ Result<Done> Restoration::send(RestoredTable& table, std::vector<import::Record>
     return settled(batch);
 }
 
-/// Counts what the table has under these keys. Where gaps are filled, only the gaps are left.
+/// Counts what the table has under these keys. Where gaps are filled, only the records that are to be written are left.
 Result<Done> Restoration::look_at(RestoredTable& table, std::vector<import::Record>& records) {
     auto found = read_back_.comparison().of(table.habits, records, Comparison::Until::once);
     if (!found) return found.failure();
     const bool fills = table.habits.fills_gaps;
     std::vector<import::Record> gaps;
     for (std::size_t i = 0; i < found->size(); ++i) {
-        const Held held = (*found)[i];
+        Seen& seen = (*found)[i];
+        const Held held = seen.held;
         const bool other = held == Held::other || held == Held::beside;
+        // A write after the backup began is later, even if a fast clock gave the backup's value a later time.
+        const bool older = fills && seen.is_older && seen.written_us < manifest_.began_us && !table.is_serial;
+        if (older && !wanted_.keep_existing) {
+            ++table.updated;
+            if (changes_.is_open() && other)
+                changes_ << "replaced " << table.name << " " << session_.shown(records[i].key) << "\n";
+            records[i].replaces = std::move(seen.context);
+            gaps.push_back(std::move(records[i]));
+            continue;
+        }
+        if (older && other) ++table.kept_older;
         if (held == Held::same) ++table.unchanged;
         if (other) ++(fills ? table.kept : table.replaced);
         if (held == Held::removed) ++(fills ? table.removed : table.returned);

@@ -1,7 +1,8 @@
 // Writes the entries of a backup into a cluster, as a client does, and reads them again.
 //
 // So it does not matter how many nodes the cluster has, and each write gets a number of its own there. Unless told to
-// overwrite, it only fills gaps: whatever is there, or was removed there, is later than the backup and stays. One run.
+// overwrite, it fills gaps and replaces values that are older than the backup's. Later writes and removals stay. One
+// run.
 #pragma once
 
 #include <chrono>
@@ -16,6 +17,7 @@
 #include "backup/options.h"
 #include "backup/read_back.h"
 #include "backup/restored_table.h"
+#include "backup/settings_plan.h"
 #include "import/pipeline.h"
 #include "import/state.h"
 
@@ -34,8 +36,11 @@ public:
 
     /// The backup is of another cluster, and was only taken for want of one of this cluster, which has run since then.
     void nobody_named_it(std::int64_t since_us) { ran_since_us_ = since_us; }
-    /// Chooses the tables, looks at the cluster, and fails before anything is changed.
-    Result<Done> prepare();
+    /// Chooses the tables, looks at the cluster, and fails before anything is changed. `revoked`: the revocations to
+    /// restore.
+    Result<Done> prepare(const kit::Names& revoked);
+    /// What run() changes besides keys. Known after prepare().
+    const SettingsPlan& settings() const { return settings_; }
     /// Everything else, with the files of the backup in this directory.
     Result<Done> run(const std::string& directory);
 
@@ -54,6 +59,9 @@ private:
     Result<Done> choose_tables();
     Result<Done> judge_entries();
     Result<Done> find_place();
+    Result<Done> plan(const kit::Names& revoked);
+    Result<Done> set_up_tables();
+    Result<Done> finish();
     std::string note_path() const;
     std::string identity() const;
     Result<std::unique_ptr<EntryStream>> open_stream() const;
@@ -79,6 +87,7 @@ private:
     std::vector<std::unique_ptr<RestoredTable>> tables_;
     std::map<std::uint32_t, RestoredTable*> by_id_;  ///< of the backup
     std::map<const import::Habits*, RestoredTable*> by_habits_;
+    SettingsPlan settings_;
     std::unique_ptr<EntryStream> stream_;
     std::vector<Damage> damage_;
     std::ofstream changes_;

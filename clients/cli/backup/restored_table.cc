@@ -28,6 +28,11 @@ Result<Done> RestoredTable::look() {
     if (auto looked = target_.look(); !looked) return looked;
     habits.entry_bytes_max = target_.entry_bytes_max();
     exists = target_.place().table_id.has_value();
+    if (!target_.facts().told) return failed("cannot look for the table: " + target_.facts().why_not);
+    const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;
+    is_serial = resolver == "serial";
+    // With other resolvers, a value with its old time might lose against the one that it is to overwrite.
+    habits.keeps_times = resolver == "dotted_version_vector" || resolver == "vector_clock";
     if (!exists) return Done{};
     thrift::ScanRequest request;
     request.__set_table(name);
@@ -39,7 +44,8 @@ Result<Done> RestoredTable::look() {
 }
 
 Result<Done> RestoredTable::create() {
-    if (auto prepared = target_.prepare(boost::json::serialize(from.settings)); !prepared) return prepared;
+    if (!exists)
+        if (auto prepared = target_.prepare(boost::json::serialize(from.settings)); !prepared) return prepared;
     restorer.know(target_.merges());
     return Done{};
 }

@@ -34,6 +34,8 @@ public:
     const std::string name;
     bool exists = false;
     bool has_entries = false;
+    bool is_serial = false;
+    bool read_only = false;  ///< while its keys are restored
     Habits habits;
     Restorer restorer;
 
@@ -43,11 +45,13 @@ public:
 
     std::int64_t records = 0;    ///< read from the backup
     std::int64_t unchanged = 0;  ///< had the backup's value already
-    // Where what is there stays.
-    std::int64_t kept = 0;       ///< had another value
-    std::int64_t withdrawn = 0;  ///< got one, or were removed, in the moment they were restored
-    std::int64_t removed = 0;    ///< had been removed
-    std::int64_t rewritten = 0;  ///< were written or removed by others after they had been restored
+    // Without --overwrite.
+    std::int64_t updated = 0;     ///< had an older value, which the backup's replaces
+    std::int64_t kept = 0;        ///< had another value
+    std::int64_t kept_older = 0;  ///< of these: the value is older than the backup's
+    std::int64_t withdrawn = 0;   ///< got one, or were removed, in the moment they were restored
+    std::int64_t removed = 0;     ///< had been removed
+    std::int64_t rewritten = 0;   ///< were written or removed by others after they had been restored
     // With --overwrite.
     std::int64_t replaced = 0, returned = 0;
     std::int64_t differing = 0;  ///< did not have the value when read again

@@ -1,9 +1,12 @@
 #include "backup/store.h"
 
 #include <algorithm>
+#include <mutex>
+#include <random>
 
 #include "backup/command_store.h"
 #include "backup/directory_store.h"
+#include "kit/text.h"
 
 namespace ashlar::cli::backup {
 
@@ -27,10 +30,11 @@ Result<std::string> Store::read_whole(const std::string& name, std::size_t most)
     return out;
 }
 
-Result<bool> Store::reserve(const std::string& name) {
-    auto there = names();
-    if (!there) return there.failure();
-    return !*there || std::ranges::find(**there, name, &StoredName::name) == (*there)->end();
+std::string random_name_part() {
+    static std::mutex mutex;
+    static std::random_device chance;
+    const std::scoped_lock lock(mutex);
+    return kit::hex16(chance()).substr(8);
 }
 
 Result<std::unique_ptr<Store>> open_store(const BackupPlace& place, bool writes) {

@@ -38,8 +38,6 @@ public:
     /// Nothing: there is no command that lists.
     virtual Result<std::optional<std::vector<StoredName>>> names() = 0;
     virtual Result<std::unique_ptr<StoredFile>> write(const std::string& name) = 0;
-    /// Makes an empty file of this name; false: somebody else has it. Commands can only look whether it is there.
-    virtual Result<bool> reserve(const std::string& name);
     /// Gives the file to `take`, piece by piece, until that fails. Fails with not_found (exit code) if it is missing,
     /// and with unreachable if another try may read it.
     virtual Result<Done> read(const std::string& name, const Take& take) = 0;
@@ -61,5 +59,8 @@ Result<std::unique_ptr<Store>> open_store(const BackupPlace& place, bool writes)
 
 /// Letters, digits, '.', '_' and '-', not beginning with '.': leads to no other place, also in a shell.
 bool is_plain_name(std::string_view name);
+
+/// Eight random hex digits. An object store cannot reserve a name, so every new name contains them.
+std::string random_name_part();
 
 }  // namespace ashlar::cli::backup

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <random>
 #include <thread>
 
 #include "backup/file_check.h"
@@ -11,21 +10,12 @@
 #include "import/batch.h"
 #include "import/interrupt.h"
 #include "kit/hash.h"
-#include "kit/text.h"
 
 namespace ashlar::cli::backup {
 namespace {
 
 constexpr int upload_tries = 4;
 constexpr std::chrono::seconds upload_pause{1};
-
-/// 8 hex digits that no earlier run has drawn.
-std::string drawn() {
-    static std::mutex mutex;
-    static std::random_device chance;
-    const std::scoped_lock lock(mutex);
-    return kit::hex16(chance()).substr(8);
-}
 
 /// Calls act(again) until it succeeds or leaves `again` false, which says that another try would not help.
 Result<Done> with_tries(const Store& store, const std::function<Result<Done>(bool& again)>& act) {
@@ -53,7 +43,7 @@ Result<Done> store_text(Store& store, const std::string& name, const std::string
 Result<Done> Transfer::copy_one(Job& job, NodeCheckpoint::Link& link, ByteProgress& progress) {
     const NodeCheckpoint& checkpoint = checkpoints_[job.node];
     return with_tries(store_, [&](bool& again) -> Result<Done> {
-        job.file.object = job.file.identity(checkpoint.node().node) + "-" + drawn() + ".data";
+        job.file.object = job.file.identity(checkpoint.node().node) + "-" + random_name_part() + ".data";
         kit::Hasher hash;
         bool stored = true;
         auto file = store_.write(job.file.object);

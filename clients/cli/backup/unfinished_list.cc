@@ -24,18 +24,18 @@ Result<Done> UnfinishedList::begin() {
 }
 
 Result<Done> UnfinishedList::take_name() {
-    for (std::int64_t later_us = 0;; later_us += 1'000'000) {
-        manifest_.id = backup_id(manifest_.began_us + later_us);
-        auto free = store_.reserve(name());
-        if (!free) return free.failure();
-        if (!*free) continue;
-        // The other one may have been completed a moment ago.
-        auto there = contents_of(store_);
-        if (!there) return there.failure();
-        has_name_ = !there->names.contains(manifest_.id + std::string(complete_end));
-        if (has_name_) return Done{};
-        if (there->names.contains(name()) && store_.can_remove()) static_cast<void>(store_.remove(name()));
-    }
+    const auto there = contents_of(store_);
+    if (!there) return there.failure();
+    // Names sort in the order in which backups were made, also within one second.
+    const auto is_taken = [&there](const std::string& time) {
+        const auto next = there->names.lower_bound(time);
+        return next != there->names.end() && next->first.starts_with(time);
+    };
+    std::int64_t time_us = manifest_.began_us;
+    while (is_taken(backup_id(time_us))) time_us += 1'000'000;
+    manifest_.id = backup_id(time_us) + "-" + random_name_part();
+    has_name_ = true;
+    return Done{};
 }
 
 Result<Done> UnfinishedList::add(std::size_t node, const BackupFile& file) {

@@ -1,7 +1,7 @@
 // backup list and delete.
 #include <algorithm>
 
-#include "backup/catalogue.h"
+#include "backup/choice.h"
 #include "backup/deletion.h"
 #include "backup/place_options.h"
 #include "backup/this_cluster.h"
@@ -53,11 +53,13 @@ Exit run(const BackupList& wanted, Session& session) {
             one["version"] = manifest->version;
             one["began_us"] = manifest->began_us;
             one["bytes"] = manifest->bytes();
+            if (const auto entries = manifest->entries(); entries && complete) one["entries"] = *entries;
             one["nodes"] = manifest->nodes.size();
             one["tables"] = json::value_from(names_of(manifest->tables));
             one["missing"] = json::value_from(manifest->missing);
             one["tables_incomplete"] = json::value_from(open);
-            const std::string without = manifest->missing.empty() ? "" : ", without " + name_list(manifest->missing);
+            std::string without = manifest->missing.empty() ? "" : ", without " + name_list(manifest->missing);
+            if (complete && manifest->entries() == std::uint64_t{0}) without += ", empty";
             grid.add({escape(id), escape(manifest->cluster), escape(manifest->cluster_id),
                       std::to_string(manifest->nodes.size()), name_list(names_of(manifest->tables)),
                       byte_size(static_cast<double>(manifest->bytes())),
@@ -83,23 +85,25 @@ Exit run(const BackupDelete& wanted, Session& session) {
     if (!store) return session.fail(store.failure());
     auto contents = contents_of(**store);
     if (!contents) return session.fail(contents.failure());
-    if (!contents->names.contains(wanted.id + std::string(complete_end)) &&
-        !contents->names.contains(wanted.id + std::string(unfinished_end))) {
+    const auto id = full_backup_id(*contents, wanted.id);
+    if (!id) return session.fail(id.failure());
+    if (!contents->names.contains(*id + std::string(complete_end)) &&
+        !contents->names.contains(*id + std::string(unfinished_end))) {
         Failure missing =
             failed("there is no backup " + wanted.id + " in " + (*store)->text() + ": see ashlar backup list");
         missing.exit = Exit::not_found;
         return session.fail(missing);
     }
-    auto count = delete_backups(**store, *contents, {wanted.id});
+    auto count = delete_backups(**store, *contents, {*id});
     if (!count) return session.fail(count.failure());
     if (session.json) {
         auto document = json_document();
-        document["deleted"] = wanted.id;
+        document["deleted"] = *id;
         document["files"] = *count;
         session.document(document);
     } else {
-        session.out.line("deleted backup " + wanted.id + " and " + grouped(*count) +
-                         (*count == 1 ? " file" : " files") + " that no other backup needs");
+        session.out.line("deleted backup " + *id + " and " + grouped(*count) + (*count == 1 ? " file" : " files") +
+                         " that no other backup needs");
     }
     return Exit::ok;
 }

@@ -8,6 +8,7 @@
 #include "backup/byte_progress.h"
 #include "backup/catalogue.h"
 #include "backup/coverage.h"
+#include "backup/entry_counts.h"
 #include "backup/kept_rights.h"
 #include "backup/node_checkpoint.h"
 #include "backup/place_options.h"
@@ -73,6 +74,7 @@ private:
     std::unique_ptr<ByteProgress> progress_;
     std::uint64_t copied_ = 0;
     std::string summary_;
+    bool found_damage_ = false;             ///< on the disk of a node
     std::unique_ptr<UnfinishedList> list_;  ///< while files are copied
 };
 
@@ -95,7 +97,11 @@ Exit Creation::go() {
     }
     if (!done) return session_.fail(done.failure());
     report();
-    return Exit::ok;
+    if (whole || !found_damage_ || wanted_.allow_missing) return Exit::ok;
+    session_.out.complain("the backup was kept, but may lack writes to " +
+                          name_list(uncovered(manifest_.tables, manifest_.missing.size())) +
+                          ". Repair the damage (ashlar scrub) and back up again, or accept it with --allow-missing");
+    return Exit::failed;
 }
 
 Result<Done> Creation::prepare() {
@@ -189,7 +195,7 @@ Result<Done> Creation::make_checkpoints() {
         session_.out.progress("making a checkpoint on each node");
         for (Asked& node : nodes_.nodes()) {
             checkpoints_.emplace_back(node);
-            if (auto begun = checkpoints_.back().begin(); !begun) return begun;
+            if (auto begun = checkpoints_.back().begin(wanted_.count); !begun) return begun;
         }
         for (NodeCheckpoint& checkpoint : checkpoints_)
             if (auto ready = checkpoint.follow(); !ready) return ready;
@@ -261,7 +267,12 @@ Result<Done> Creation::look_at_nodes() {
             return out;
         });
         if (!tables) return tables.failure();
-        into.engine = tables->tables.empty() ? "lsm" : tables->tables.front().engine;
+        into.engine = checkpoints_[i].engine();
+        // For an older node this is a guess, which the reader of the backup corrects.
+        if (into.engine.empty()) {
+            into.engine = tables->tables.empty() ? "lsm" : tables->tables.front().engine;
+            if (into.engine == "memory" && into.form == "engine") into.engine = "lsm";
+        }
         for (const thrift::TableDescription& table : tables->tables) {
             known = known && table.__isset.bytes_here;
             bytes[table.id] += static_cast<std::uint64_t>(std::max<std::int64_t>(table.bytes_here, 0));
@@ -321,6 +332,9 @@ Result<Done> Creation::copy_all() {
     if (auto done = transfer.copy(open, *progress_, copied, meanwhile); !done) return done;
     copied_ = new_bytes;
     summary_ = progress_->summary();
+    const auto damaged = take_counts(checkpoints_, manifest_, session_.out, meanwhile);
+    if (!damaged) return damaged.failure();
+    found_damage_ = *damaged;
     return prove_new(transfer);
 }
 
@@ -382,7 +396,10 @@ Result<Done> Creation::finish() {
     for (const std::string& old_name : contents_.unfinished) {
         if (!store_->can_remove() || !contents_.names.contains(old_name)) continue;
         auto old = read_manifest(*store_, old_name);
-        if (old && cluster_.has(*old)) static_cast<void>(store_->remove(old_name));
+        // A list that was written after this backup began belongs to one that is still running.
+        const bool is_own = old_name == manifest_.id + std::string(unfinished_end);
+        if (old && cluster_.has(*old) && (is_own || old->ended_us <= manifest_.began_us))
+            static_cast<void>(store_->remove(old_name));
     }
     return Done{};
 }
@@ -396,6 +413,7 @@ void Creation::report() const {
         document["nodes"] = manifest_.nodes.size();
         document["tables"] = manifest_.tables.size();
         document["bytes"] = manifest_.bytes();
+        if (const auto entries = manifest_.entries()) document["entries"] = *entries;
         document["bytes_copied"] = copied_;
         document["missing"] = boost::json::value_from(manifest_.missing);
         return session_.document(document);
@@ -431,6 +449,8 @@ void add_backup_create(Verb& ashlar) {
     backup::read_commands(verb, asked.place);
     backup::delete_command(verb, asked.place);
     verb.option("--allow-missing", &asked.allow_missing, "Also if writes may be only on nodes that are not reached");
+    verb.flag_against("--no-count", asked.count,
+                      "Do not have the nodes count their entries, which reads all of their data");
     verb.number("--transfers", asked.transfers, "Files that are copied at a time", 1, 64);
     const auto reread = [&asked](const std::string& typed) {
         const auto bytes = parse_bytes(typed);

@@ -1,7 +1,7 @@
 // backup get: one key out of a backup, without a cluster to restore into.
 #include <algorithm>
 
-#include "backup/catalogue.h"
+#include "backup/choice.h"
 #include "backup/entry_stream.h"
 #include "backup/local_files.h"
 #include "backup/place_options.h"
@@ -121,6 +121,9 @@ Exit report(const BackupGet& wanted, const Found& found, const Answer& answer, S
     if (settled && !wanted.output_file.empty())
         if (auto written = write_file(wanted.output_file, value.bytes); !written)
             return session.fail(written.failure());
+    if (!answer.damage.empty())
+        session.out.complain("some files of backup " + found.manifest.id +
+                             " are damaged, and may have held a newer value (ashlar backup verify)");
     if (!session.json) {
         session.out.remark("(written " + utc_time(value.written_us.value_or(0)) + ", from backup " + found.manifest.id +
                            " of cluster " + escape(found.manifest.cluster) +
@@ -134,23 +137,37 @@ Exit report(const BackupGet& wanted, const Found& found, const Answer& answer, S
     return unsettled || (values.size() > 1 && wanted.strict) ? Exit::conflict : Exit::ok;
 }
 
+/// After a loss of data, the key may be in a backup that a restore would offer as a candidate.
+void name_other_backups(const BackupGet& wanted, Store& store, const std::optional<ThisCluster>& here,
+                        Session& session) {
+    if (!wanted.id.empty() || session.json) return;
+    const auto found = find_backup(store, {"", wanted.cluster, true, true, {wanted.table}}, here);
+    if (!found && found.failure().exit == Exit::usage) static_cast<void>(session.fail(found.failure()));
+}
+
 Exit run(const BackupGet& wanted, Session& session) {
     import::watch_interrupts();
     auto store = open_store(wanted.place, false);
     if (!store) return session.fail(store.failure());
-    auto found = find_backup(**store, {wanted.id, wanted.cluster, true},
-                             wanted.id.empty() ? this_cluster(session) : std::nullopt);
+    const std::optional<ThisCluster> here = wanted.id.empty() ? this_cluster(session) : std::nullopt;
+    auto found = find_backup(**store, {wanted.id, wanted.cluster, true, false, {wanted.table}}, here);
     if (!found) return session.fail(found.failure());
     for (const std::string& other : found->passed_over) session.out.complain(escape(other));
     const BackupTable* table = found->manifest.table(wanted.table);
-    if (table == nullptr) return session.fail(found->manifest.without_table(wanted.table));
+    if (table == nullptr) {
+        const Exit exit = session.fail(found->manifest.without_table(wanted.table));
+        name_other_backups(wanted, **store, here, session);
+        return exit;
+    }
     auto files = LocalFiles::of(**store, found->manifest, wanted.work_directory, session);
     if (import::interrupted() != 0) return import::interrupted_exit();
     if (!files) return session.fail(files.failure());
     auto answer = look_up(wanted, found->manifest, *table, files->directory());
     files->remove(found->manifest);
     if (!answer) return session.fail(answer.failure());
-    return report(wanted, *found, *answer, session);
+    const Exit exit = report(wanted, *found, *answer, session);
+    if (exit == Exit::not_found) name_other_backups(wanted, **store, here, session);
+    return exit;
 }
 
 }  // namespace

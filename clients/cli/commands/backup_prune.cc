@@ -39,6 +39,7 @@ private:
         std::size_t cluster = 0;
         bool whole = false;
         bool named = true;  ///< false: made by a release that notes no cluster id
+        bool empty = false;
     };
     void look();
     Result<std::optional<std::size_t>> whose() const;
@@ -63,7 +64,8 @@ void Pruning::look() {
         auto manifest = read_manifest(store_, *name);
         if (!manifest) continue;
         const bool whole = lacks(store_, contents_, *manifest).empty();
-        held_.push_back({manifest->id, clusters_.add(*manifest), whole, !manifest->cluster_id.empty()});
+        held_.push_back({manifest->id, clusters_.add(*manifest), whole, !manifest->cluster_id.empty(),
+                         manifest->entries() == std::uint64_t{0}});
     }
 }
 
@@ -79,14 +81,19 @@ Result<std::optional<std::size_t>> Pruning::whose() const {
 }
 
 void Pruning::judge(std::size_t cluster) {
-    std::vector<std::string> all, whole;
+    std::vector<std::string> all, whole, filled, whole_and_filled;
     for (const Held& one : held_) {
         if (one.cluster != cluster) continue;
         all.push_back(one.id);
         if (one.whole) whole.push_back(one.id);
+        if (!one.empty) filled.push_back(one.id);
+        if (!one.empty && one.whole) whole_and_filled.push_back(one.id);
         if (!one.named) ++unnamed_;
     }
     stay_ = kept(all, whole, wanted_);
+    // A cluster that has lost its data makes empty backups. They must not push out the last ones from before.
+    if (!filled.empty()) stay_.insert(filled.front());
+    if (!whole_and_filled.empty()) stay_.insert(whole_and_filled.front());
     if (!whole.empty()) whole_ = whole.front();
     for (const std::string& id : all)
         if (!stay_.contains(id)) go_.insert(id);

@@ -2,7 +2,8 @@
 #include <algorithm>
 
 #include "backup/byte_progress.h"
-#include "backup/catalogue.h"
+#include "backup/choice.h"
+#include "backup/kept_rights.h"
 #include "backup/local_files.h"
 #include "backup/place_options.h"
 #include "backup/restoration.h"
@@ -26,6 +27,7 @@ json::object json_table(const RestoredTable& table) {
                         {"failed", import::json_reasons(table.tally.failed)},
                         {"differing", table.differing}};
     if (table.habits.fills_gaps) {
+        out["updated"] = table.updated;
         out["kept"] = table.kept + table.withdrawn;
         out["removed"] = table.removed;
         out["rewritten"] = table.rewritten;
@@ -50,7 +52,9 @@ void print_table(const RestoredTable& table, bool dry_run, Output& out) {
             if (count > 0) out.line("  " + grouped(count) + words);
         };
         stay(table.unchanged, " had the value of the backup already");
-        stay(table.kept + table.withdrawn, " have another value, which stays");
+        stay(table.updated, dry_run ? " of them would replace an older value" : " of them replaced an older value");
+        stay(table.kept - table.kept_older + table.withdrawn, " have another value, which stays");
+        stay(table.kept_older, " have an older value, which stays because of --keep-existing");
         stay(table.removed, " were removed here, and stay removed");
         stay(table.rewritten, " were written or removed by others after they were restored");
     } else if (table.has_entries) {
@@ -74,6 +78,13 @@ std::string all_found(const Restoration& run, bool whole) {
     const std::string all =
         std::string(whole ? "Every key" : "What the backup has") + " was read again and has the value of the backup";
     if (run.left_alone() == 0) return all + ".";
+    // In a serial table, even a value from an older backup has a new fencing token as its time.
+    if (std::ranges::any_of(run.tables(), [](const auto& table) {
+            return table->kept_older > 0 || (table->is_serial && table->kept > 0);
+        }))
+        return all + ", but for " + grouped(run.left_alone()) +
+               " that have another value or were removed here. They stay as they are, although the backup's value may "
+               "be the newer one (--overwrite replaces them).";
     return all + ", but for " + grouped(run.left_alone()) +
            " that others have written or removed: theirs is later, and stays (--overwrite replaces it).";
 }
@@ -117,6 +128,35 @@ void introduce(const Found& found, const BackupRestore& wanted, Session& session
                              (manifest.missing.empty() ? "" : ": " + missing_text(manifest)));
 }
 
+/// Before anything is changed.
+void print_settings(const SettingsPlan& plan, bool dry_run, Session& session) {
+    const auto say = [&session](const std::string& text) {
+        session.json ? session.out.remark(text) : session.out.line(text);
+    };
+    if (!plan.changes.empty())
+        say(dry_run ? "Access and settings would change as follows:" : "Access and settings change as follows:");
+    for (const SettingChange& change : plan.changes) say("  " + escape(change.text()));
+    session.out.flush();
+    for (const std::string& note : plan.notes) session.out.remark("(" + escape(note) + ")");
+}
+
+json::array json_settings_changes(const SettingsPlan& plan) {
+    json::array out;
+    for (const SettingChange& change : plan.changes) {
+        json::object one;
+        if (!change.table.empty()) one["table"] = change.table;
+        if (change.step == SettingChange::Step::create) {
+            one["created"] = change.to;
+        } else {
+            one["setting"] = change.setting;
+            one["from"] = change.from;
+            one["to"] = change.to;
+        }
+        out.push_back(std::move(one));
+    }
+    return out;
+}
+
 Exit report(const Restoration& run, const Result<Done>& done, const BackupRestore& wanted, const Manifest& manifest,
             Session& session) {
     bool good = static_cast<bool>(done);
@@ -132,6 +172,7 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
         document["dry_run"] = wanted.dry_run;
         document["complete"] = good && open.empty();
         document["tables"] = std::move(tables);
+        document["settings"] = json_settings_changes(run.settings());
         document["damaged_nodes"] = run.damage().size();
         document["tables_incomplete"] = json::value_from(open);
         document["seconds"] = run.seconds();
@@ -194,7 +235,7 @@ Exit run(const BackupRestore& wanted, Session& session) {
     auto store = open_store(wanted.place, false);
     if (!store) return session.fail(store.failure());
     const std::optional<ThisCluster> here = wanted.id.empty() ? this_cluster(session, true) : std::nullopt;
-    auto found = find_backup(**store, {wanted.id, wanted.cluster, true}, here);
+    auto found = find_backup(**store, {wanted.id, wanted.cluster, true, true, wanted.tables}, here);
     if (!found) return session.fail(found.failure());
     const Manifest* manifest = &found->manifest;
     introduce(*found, wanted, session);
@@ -202,7 +243,10 @@ Exit run(const BackupRestore& wanted, Session& session) {
         if (auto known = check_versions(session); !known) return session.fail(known.failure());
     Restoration restoration(session, wanted, *manifest, (*store)->directory());
     if (found->guessed) restoration.nobody_named_it(here->began_us);
-    if (auto ready = restoration.prepare(); !ready) return session.fail(ready.failure());
+    const auto revoked = revocations_for(**store, *manifest);
+    if (!revoked) return session.fail(revoked.failure());
+    if (auto ready = restoration.prepare(*revoked); !ready) return session.fail(ready.failure());
+    print_settings(restoration.settings(), wanted.dry_run, session);
     auto files = LocalFiles::of(**store, *manifest, wanted.work_directory, session);
     if (import::interrupted() != 0) {
         session.out.complain("interrupted: run the same command again, and it goes on with the files that were copied");
@@ -223,12 +267,14 @@ void add_backup_restore(Verb& ashlar) {
     Verb& verb = backup::verb(ashlar, "restore", "Write the tables of a backup into this cluster or another one");
     auto& asked = verb.does<BackupRestore>(run);
     verb.footer =
-        "Creates missing tables, and writes the keys that are missing. What is there, or was removed there, is later "
-        "than the\nbackup and stays, so applications may write meanwhile. With --overwrite the keys of the backup get "
+        "Creates missing tables, writes missing keys, and replaces values that are older than the backup's. Later "
+        "writes "
+        "and\nremovals stay, so applications may write meanwhile. With --overwrite the keys of the backup get "
         "its values.\nA table that was in use since the backup is refused without --keep-existing or --overwrite.\n"
         "Exit 0 when every key was stored and found again, 1 when something was refused, failed or is missing.";
     backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
-    verb.option("backup", &asked.id, "Which one (default: the newest whole one of this cluster)");
+    verb.option("backup", &asked.id,
+                "Which one (default: the newest of this cluster, unless another one may be meant)");
     backup::read_options(verb, asked.place);
     backup::cluster_option(verb, asked.cluster);
     verb.option("-t,--table", &asked.tables, "Only this table (may repeat)").offers(Offers::tables);
@@ -237,7 +283,10 @@ void add_backup_restore(Verb& ashlar) {
     verb.option("--keep-existing", &asked.keep_existing,
                 "Write missing keys also to tables that were in use since the backup")
         .excludes("--overwrite");
-    verb.option("--rights", &asked.rights, "Also who may use these tables; without --table also the cluster");
+    verb.option(
+        "--rights", &asked.rights,
+        "Also restore permissions, and the settings of existing tables; without --table also those of the cluster");
+    verb.flag_against("--no-revocations", asked.revocations, "Do not restore certificate revocations");
     verb.option("--dry-run", &asked.dry_run, "Read everything and say what would change");
     verb.option("--changes", &asked.changes_file,
                 "Write each key to this file that has another value or was removed: whether it stays so or not")

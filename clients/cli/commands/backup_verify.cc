@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "backup/byte_progress.h"
-#include "backup/catalogue.h"
+#include "backup/choice.h"
 #include "backup/entry_stream.h"
 #include "backup/file_check.h"
 #include "backup/local_files.h"
@@ -59,7 +59,9 @@ private:
     std::string directory_;  ///< with the files; empty: blocks cannot be checked
     std::string summary_, unread_;
     std::vector<Damage> damage_;
+    std::vector<std::string> uncounted_;  ///< names of nodes
     std::int64_t keys_ = 0;
+    bool reader_failed_ = false;
 };
 
 Result<Done> Verification::check_files() {
@@ -110,6 +112,7 @@ Result<Done> Verification::check_blocks() {
         if (keys_ % 1000 == 0) session_.out.progress(grouped(keys_) + " keys read");
     }
     session_.out.progress("");
+    uncounted_ = (*stream)->uncounted();
     // Of a node whose files are damaged it is known already.
     for (const Damage& one : (*stream)->damage())
         if (std::ranges::none_of(files_,
@@ -135,6 +138,7 @@ Exit Verification::go() {
         done = check_blocks();
         if (copies) copies->remove(manifest_);
         if (import::interrupted() != 0) return import::interrupted_exit();
+        reader_failed_ = !done;
         if (!done) unread_ = done.failure().sentence;
     }
     return report();
@@ -156,6 +160,10 @@ Exit Verification::report() const {
     else
         report_text(open);
     if (damaged) return Exit::failed;
+    if (reader_failed_) {
+        session_.out.complain("the backup was not verified, because its entries could not be read: " + escape(unread_));
+        return Exit::unreachable;
+    }
     if (unreadable == 0) return Exit::ok;
     session_.out.complain(std::to_string(unreadable) +
                           " files could not be read, so nothing is known of them: try again");
@@ -180,6 +188,7 @@ void Verification::report_json(const std::vector<std::string>& open) const {
     document["unreadable"] = std::move(unreadable);
     document["damaged_blocks"] = std::move(blocks);
     document["blocks_checked"] = unread_.empty();
+    document["counts_checked"] = unread_.empty() && uncounted_.empty();
     document["keys"] = keys_;
     document["tables_incomplete"] = json::value_from(open);
     session_.document(document);
@@ -196,9 +205,9 @@ void Verification::report_text(const std::vector<std::string>& open) const {
     for (const Damage& one : damage_) {
         auto node = std::ranges::find(manifest_.nodes, one.node, &BackupNode::id);
         out.line(out.paint(Colour::red, "damaged") + "  " +
-                 (one.ended ? "files" : grouped(static_cast<std::int64_t>(one.blocks)) + " blocks") + " of node " +
-                 escape(node == manifest_.nodes.end() ? one.node : node->name) +
-                 ", before they were copied: " + escape(one.detail));
+                 (one.blocks == 0 || one.ended ? "files" : grouped(static_cast<std::int64_t>(one.blocks)) + " blocks") +
+                 " of node " + escape(node == manifest_.nodes.end() ? one.node : node->name) +
+                 (one.miscounted ? ": " : ", before they were copied: ") + escape(one.detail));
     }
     const std::size_t unreadable = count(FileState::Found::unreadable);
     out.line("backup " + manifest_.id + " of cluster " + escape(manifest_.cluster) + ": " +
@@ -211,6 +220,12 @@ void Verification::report_text(const std::vector<std::string>& open) const {
     for (const BackupTable& table : manifest_.tables)
         if (std::ranges::find(open, table.name) == open.end()) whole.push_back(table.name);
     const bool damaged = files_.size() > unreadable + count(FileState::Found::whole) || !damage_.empty();
+    if (unread_.empty() && !damaged)
+        out.line(uncounted_.empty()
+                     ? "The files of every node hold as many entries as the node had"
+                     : "The entries of " + name_list(uncounted_) +
+                           " were not compared with a count: that takes a backup without --no-count, and "
+                           "version 0.8.0 or later of ashlar and ashlard");
     if (damaged && !whole.empty())
         out.line("The files of the other nodes make up for it: every acknowledged write is still there in " +
                  name_list(whole));

@@ -49,6 +49,8 @@ struct Habits {
     /// For keys where nothing was found: what others write in the same moment stays, and a value keeps the time at
     /// which it was first written. Else each record replaces what is there.
     bool fills_gaps = false;
+    /// A value keeps the time at which it was first written, although it replaces what is there.
+    bool keeps_times = false;
 
     /// What a value is sent with.
     Life life_of(const Value& value) const;

@@ -46,7 +46,9 @@ thrift::MultiPutRequest Pipeline::request_of(const Flight& flight, const Which& 
         item.__set_key(record.key);
         item.__set_value(record.values.front().bytes);
         if (!habits.fills_gaps) item.__set_overwrite(true);
-        if (const auto& written = record.values.front().written_us; habits.fills_gaps && written)
+        if (!record.replaces.empty()) item.__set_context(record.replaces);
+        if (const auto& written = record.values.front().written_us;
+            (habits.fills_gaps || habits.keeps_times) && written)
             item.__set_written_us(*written);
         habits.life_of(record.values.front()).set(item);
     }

@@ -26,6 +26,8 @@ struct Record {
     std::string
         key_if_taken;  ///< where the input had a record of that key before; empty: the same, the last one counts
     std::vector<Value> values;  ///< usually one; several are siblings from an export
+    /// Where gaps are filled: the causal context of older values that this record replaces. Empty: there are none.
+    std::string replaces = {};
 };
 
 /// Why a record is not stored. Reasons are few and counted; the detail is an example for a person.

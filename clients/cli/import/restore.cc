@@ -47,6 +47,10 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
     });
     course.apart = kinds.size() > 1;
     if (habits_.fills_gaps) course.at = course.apart ? At::leave : At::write;
+    course.replaces = !record.replaces.empty();
+    course.context = record.replaces;
+    // An operation would add to the older value, so that value is removed first.
+    if (course.replaces && !kinds.empty()) course.at = At::clear;
     return true;
 }
 
@@ -77,10 +81,12 @@ void Restorer::send(thrift::AshlarClient& client, const std::string& key, const 
     request.__set_value(write.bytes);
     request.__set_options(options);
     write.life.set(request);
-    if (habits_.fills_gaps && write.written_us && !course.apart) request.__set_written_us(*write.written_us);
+    if ((habits_.fills_gaps || habits_.keeps_times) && write.written_us && !course.apart)
+        request.__set_written_us(*write.written_us);
     if (write.operation) request.__set_operation(true);
     // Values stay beside each other, as each covers only what was there before: also in a table without blind puts.
-    if ((!write.operation || course.apart) && !course.context.empty()) request.__set_context(course.context);
+    if ((!write.operation || course.apart || course.replaces) && !course.context.empty())
+        request.__set_context(course.context);
     client.send_put(request);
 }
 

@@ -3,8 +3,8 @@
 // What is there is taken away first, then the values are put beside each other, a write of every record at a time. When
 // a node goes away with some of it unanswered, the records concerned begin anew with what is there then.
 //
-// Where gaps are filled (Habits), nothing was there and nothing is taken away: the write without an answer is sent
-// again under its request id.
+// Where gaps are filled (Habits), only older values are taken away, by their context: the write without an answer is
+// sent again under its request id.
 #pragma once
 
 #include <string>
@@ -46,8 +46,9 @@ private:
         std::vector<Write> writes;
         std::size_t written = 0;
         At at = At::look;
-        bool apart = false;   ///< several kinds that merge: each must not have seen the others
-        std::string context;  ///< of what was there, then of its removal
+        bool apart = false;     ///< several kinds that merge: each must not have seen the others
+        bool replaces = false;  ///< gaps are filled, but this key has older values
+        std::string context;    ///< of what was there, then of its removal
         std::string request_id = new_request_id();
         std::string why;
     };

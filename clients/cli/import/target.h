@@ -23,6 +23,7 @@ public:
     std::size_t batch_max() const { return static_cast<std::size_t>(std::max(0, hello_.batch_max)); }
     /// Whether operations have an effect there; nothing where only trying tells.
     std::optional<bool> merges() const;
+    const TableFacts& facts() const { return facts_; }
     const Place& place() const { return place_; }
     /// Whether a key is there; a node that does not say is no reason to believe that it is gone.
     bool may_have(const std::string& key);

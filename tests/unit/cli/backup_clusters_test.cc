@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "backup/catalogue.h"
+#include "backup/choice.h"
 #include "backup/clusters.h"
 #include "backup/deletion.h"
 #include "backup/retention.h"
@@ -215,9 +215,41 @@ TEST_F(Place, ABrokenBackupOfAnotherClusterKeepsItsFilesAndStopsNobody) {
     EXPECT_FALSE(delete_backups(*store_, *contents_of(*store_), {"20260102-000000"}));
 }
 
-TEST_F(Place, ANameIsGivenOnce) {
-    EXPECT_TRUE(*store_->reserve("20260101-000000.unfinished"));
-    EXPECT_FALSE(*store_->reserve("20260101-000000.unfinished"));
+Manifest counted(const std::string& id, const std::string& cluster_id, const std::string& node, std::int64_t began_us,
+                 std::uint64_t entries) {
+    Manifest out = made(id, cluster_id, node);
+    out.began_us = began_us;
+    out.nodes[0].entries = std::map<std::int64_t, std::uint64_t>{{1, entries}};
+    return out;
+}
+
+TEST_F(Place, ARestoreAsksAboutAPredecessorButNotAboutANeighbour) {
+    const auto restored = [this](const std::string& named = "") {
+        auto out = find_backup(*store_, {"", named, true, true}, cluster(wiki_id, n2));
+        return out ? out->manifest.id : out.failure().sentence;
+    };
+    add(counted("20260101-000000", orders_id, n1, 1, 900));
+    add(counted("20260102-000000", wiki_id, n2, 2, 500));
+    EXPECT_NE(restored().find("\n  20260101-000000  cluster ashlar"), std::string::npos) << restored();
+    EXPECT_EQ(restored(wiki_id), "20260102-000000");
+    add(counted("20260103-000000", orders_id, n1, 3, 900));
+    EXPECT_EQ(restored(), "20260102-000000") << "the two clusters run side by side";
+    add(counted("20260104-000000", wiki_id, n2, 4, 49));
+    EXPECT_NE(restored(wiki_id).find("500 entries: older"), std::string::npos) << restored(wiki_id);
+    add(counted("20260105-000000", wiki_id, n2, 5, 50));
+    EXPECT_EQ(restored(), "20260105-000000");
+    write("20260106-000000.backup", "{\"ashlar_backup\":");
+    EXPECT_NE(restored().find("There may have been a newer backup"), std::string::npos) << restored();
+}
+
+TEST_F(Place, TheTimeNamesABackupUnlessTwoBeganThen) {
+    add(made("20260101-000000-0000000a", orders_id, n1));
+    EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101-000000"), "20260101-000000-0000000a");
+    EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101"), "20260101");
+    add(made("20260101-000000-0000000b", wiki_id, n2));
+    EXPECT_EQ(full_backup_id(*contents_of(*store_), "20260101-000000").failure().exit, Exit::usage);
+    add(made("20260101-000000", wiki_id, n2));
+    EXPECT_EQ(*full_backup_id(*contents_of(*store_), "20260101-000000"), "20260101-000000");
 }
 
 }  // namespace

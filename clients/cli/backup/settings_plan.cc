@@ -1,0 +1,256 @@
+#include "backup/settings_plan.h"
+
+#include <algorithm>
+
+#include "kit/rights.h"
+#include "output/byte_text.h"
+#include "settings/json.h"
+
+namespace ashlar::cli::backup {
+namespace {
+
+using Step = SettingChange::Step;
+
+/// Nodes drop the revocation of a certificate this long after it has expired.
+constexpr std::int64_t revocation_kept_s = std::int64_t{30} * 86'400;
+
+const boost::json::object* object_in(const boost::json::object& from, std::string_view name) {
+    const boost::json::value* value = from.if_contains(name);
+    return value == nullptr ? nullptr : value->if_object();
+}
+
+/// Sets those settings of `into` that the object has.
+template <class Owner, std::size_t count>
+Result<Done> read_settings(const boost::json::object& from, const kit::Setting<Owner> (&rows)[count], Owner& into) {
+    const auto texts = texts_in(from, rows);
+    if (!texts) return failed("the settings in the backup cannot be used: " + texts.failure().sentence);
+    if (const auto applied = kit::apply_texts(rows, *texts, into); !applied) return failed(applied.error().detail);
+    return Done{};
+}
+
+bool is_access_setting(View name) {
+    return name == "readers" || name == "writers" || name == "named-only";
+}
+
+bool has_name(const kit::Names& names, const std::string& name) {
+    return std::ranges::binary_search(names, name);
+}
+
+void add_name(kit::Names& names, const std::string& name) {
+    if (!has_name(names, name)) names.insert(std::ranges::lower_bound(names, name), name);
+}
+
+std::string list_edit(const kit::Names& from, const kit::Names& to) {
+    std::string out;
+    for (const std::string& name : to)
+        if (!has_name(from, name)) out += (out.empty() ? "+" : ",+") + name;
+    for (const std::string& name : from)
+        if (!has_name(to, name)) out += (out.empty() ? "-" : ",-") + name;
+    return out;
+}
+
+class SettingsPlanner {
+public:
+    SettingsPlanner(const Manifest& manifest, const BackupRestore& wanted, const Destination& destination)
+        : manifest_(manifest),
+          wanted_(wanted),
+          here_(destination),
+          before_(destination.cluster.value_or(kit::ClusterSettings())),
+          next_(before_) {}
+
+    Result<SettingsPlan> plan(const kit::Names& revoked, std::int64_t now_s) {
+        if (wanted_.rights && !manifest_.rights.empty() && !here_.cluster)
+            return failed("nothing was changed: --rights needs an administrator of a cluster that has permissions");
+        if (wanted_.rights && manifest_.rights.empty())
+            out_.notes.emplace_back("the backup has no permissions, since none were granted when it was made");
+        if (auto done = take_cluster(); !done) return done.failure();
+        if (auto done = take_revocations(revoked, now_s); !done) return done.failure();
+        for (const Destination::Table& table : here_.tables)
+            if (auto done = take_table(table); !done) return done.failure();
+        if (auto done = keep_user_in(); !done) return done.failure();
+        for (const auto& row : kit::cluster_settings)
+            compare(row.name == "revoked" ? Step::revoke : Step::access, "", row, before_, next_);
+        std::ranges::stable_sort(out_.changes, {}, &SettingChange::step);
+        if (!manifest_.rights.empty() && !here_.is_backed_up_cluster)
+            out_.notes.push_back("the backup is from " + utc_time(manifest_.began_us).substr(0, 19) +
+                                 "Z: repeat any revocation of a certificate or grant that was made after that");
+        return std::move(out_);
+    }
+
+private:
+    bool restores_cluster() const { return wanted_.rights && wanted_.tables.empty() && !manifest_.rights.empty(); }
+
+    template <class Owner>
+    void compare(Step step, const std::string& table, const kit::Setting<Owner>& row, const Owner& from,
+                 const Owner& to) {
+        SettingChange change{step, table, std::string(row.name), kit::text_of(row, from), kit::text_of(row, to), {}};
+        if (change.from == change.to) return;
+        const auto* list = std::get_if<kit::Names Owner::*>(&row.member);
+        change.edit = list != nullptr ? list_edit(from.**list, to.**list) : change.to;
+        out_.changes.push_back(std::move(change));
+    }
+
+    Result<Done> take_cluster() {
+        if (!restores_cluster()) return Done{};
+        auto recorded = cluster_settings_in(manifest_);
+        if (!recorded) return recorded.failure();
+        next_ = std::move(*recorded);
+        next_.revoked = before_.revoked;
+        return Done{};
+    }
+
+    Result<Done> take_revocations(kit::Names revoked, std::int64_t now_s) {
+        std::erase_if(revoked, [&](const std::string& entry) {
+            const auto one = kit::Revocation::read(entry);
+            return has_name(before_.revoked, entry) ||
+                   (one && one->ends_s != 0 && one->ends_s <= now_s - revocation_kept_s);
+        });
+        if (revoked.empty()) return Done{};
+        const std::string which =
+            std::to_string(revoked.size()) + (revoked.size() == 1 ? " revocation" : " revocations");
+        if (!wanted_.revocations) {
+            out_.notes.push_back("--no-revocations leaves out " + which +
+                                 " of the backup, so these certificates are accepted here");
+            return Done{};
+        }
+        // The cluster that made the backup has its own revocations, even if this user cannot see them.
+        if (!here_.cluster && here_.is_backed_up_cluster) return Done{};
+        if (!here_.cluster)
+            return failed("nothing was changed: the backup has " + which +
+                          ", which only an administrator can restore. Use an administrator's certificate, or leave "
+                          "them out with --no-revocations");
+        if (!here_.user.serial.empty() && kit::Revocations(revoked).has(here_.user))
+            return failed("nothing was changed: the backup revokes the certificate of '" + here_.user.name +
+                          "', which this command uses. Use another certificate, or leave the revocations out with "
+                          "--no-revocations");
+        for (const std::string& entry : revoked) add_name(next_.revoked, entry);
+        return Done{};
+    }
+
+    /// Sets the grants of a table, and whether it is restricted.
+    Result<Done> take_grants(const BackupTable& from, const kit::TableSettings& recorded,
+                             kit::TableSettings& next) const {
+        const boost::json::object* tables = object_in(manifest_.rights, "tables");
+        const boost::json::object* grants = tables == nullptr ? nullptr : object_in(*tables, from.name);
+        if (!wanted_.rights || grants == nullptr) return Done{};
+        if (auto read = read_settings(*grants, kit::table_settings, next); !read) return read;
+        // The table may have been restricted by a setting of the cluster, which is not restored with it.
+        if (!restores_cluster() && recorded.named_only) next.named_only = true;
+        return Done{};
+    }
+
+    Result<Done> take_table(const Destination::Table& table) {
+        kit::TableSettings recorded;
+        if (auto read = read_settings(table.from->settings, kit::table_settings, recorded); !read) return read;
+        const kit::TableSettings before = table.settings.value_or(recorded);
+        kit::TableSettings next = before;
+        std::string created, kept;
+        for (const auto& row : kit::table_settings) {
+            if (row.is_local()) continue;
+            const std::string name(row.name), was = kit::text_of(row, recorded), is = kit::text_of(row, before);
+            if (row.since == 100 || !row.is_usual(recorded))
+                created += (created.empty() ? "" : ", ") + name + " " + was;
+            if (was == is || (wanted_.rights && is_access_setting(name) && !manifest_.rights.empty())) continue;
+            // Another number of replicas would move data, and may not fit this cluster.
+            if (wanted_.rights && !row.is_fixed() && name != "replicas" && !is_access_setting(name))
+                static_cast<void>(kit::apply_texts(kit::table_settings, {{name, was}}, next));
+            else
+                kept += (kept.empty() ? "" : ", ") + name + " " + is + " instead of " + was;
+        }
+        if (const auto read_only = table.from->read_only; read_only && *read_only != before.read_only) {
+            if (wanted_.rights || (*read_only && table.is_unused))
+                next.read_only = *read_only;
+            else if (*read_only)
+                kept += (kept.empty() ? "" : ", ") + std::string("read-only false instead of true");
+        }
+        if (auto done = take_grants(*table.from, recorded, next); !done) return done;
+        if (!table.settings) out_.changes.push_back({Step::create, table.name, "", "", created, ""});
+        for (const auto& row : kit::table_settings) {
+            const bool freezes = row.name == "read-only" && next.read_only;
+            compare(is_access_setting(row.name) ? Step::access
+                    : freezes                   ? Step::freeze
+                                                : Step::alter,
+                    table.name, row, before, next);
+        }
+        if (!kept.empty())
+            out_.notes.push_back("table " + table.name +
+                                 " exists with other settings than in the backup, and keeps them: " + kept);
+        if (before.read_only && next.read_only)
+            out_.notes.push_back("table " + table.name +
+                                 " is read-only, so no key can be written to it until you run: ashlar table alter " +
+                                 table.name + " --no-read-only");
+        if (closed_to_user_.empty() && !may_fill(next)) closed_to_user_ = table.name;
+        return Done{};
+    }
+
+    bool may_fill(const kit::TableSettings& table) const {
+        const std::string& user = here_.user.name;
+        if ((!table.named_only && !next_.tables_named_only) || has_name(next_.admin, user)) return true;
+        return (has_name(table.readers, user) || has_name(next_.readers, user)) &&
+               (has_name(table.writers, user) || has_name(next_.writers, user));
+    }
+
+    Result<Done> keep_user_in() {
+        const std::string& user = here_.user.name;
+        if (here_.user_is_node || !here_.cluster || has_name(next_.admin, user)) return Done{};
+        const bool loses_cluster = restores_cluster() && (next_.named_only || has_name(before_.admin, user));
+        if (!loses_cluster && closed_to_user_.empty()) return Done{};
+        const std::string what = closed_to_user_.empty() ? "the cluster" : "table " + closed_to_user_;
+        if (user.empty())
+            return failed("nothing was changed: " + what +
+                          " would be restricted to users with a grant, and this command has no certificate. Connect "
+                          "with one, or create the tables yourself and restore without --rights");
+        if (!restores_cluster())
+            return failed("nothing was changed: " + what + " would be restricted, and '" + user +
+                          "' could not write its keys. Become an administrator first: " +
+                          kit::grant_command(user, kit::right::admin, {}));
+        add_name(next_.admin, user);
+        out_.notes.push_back(
+            "'" + user +
+            "' is not an administrator in the backup, but will be one here so that the restore does not lock you out");
+        return Done{};
+    }
+
+    const Manifest& manifest_;
+    const BackupRestore& wanted_;
+    const Destination& here_;
+    const kit::ClusterSettings before_;
+    kit::ClusterSettings next_;
+    std::string closed_to_user_;  ///< a table that the user could not read and write
+    SettingsPlan out_;
+};
+
+}  // namespace
+
+std::string SettingChange::text() const {
+    const std::string where = table.empty() ? "cluster: " : "table " + table + ": ";
+    if (step == Step::create) return where + "create with " + to;
+    if (edit == to)
+        return where + setting + ": " + from + " -> " + to +
+               (step == Step::freeze ? ", after its keys are restored" : "");
+    std::string parts;
+    for (const View part : kit::comma_parts(edit))
+        parts += kit::text(parts.empty() ? "" : ", ", part.starts_with('+') ? "add " : "remove ", part.substr(1));
+    return where + setting + ": " + parts;
+}
+
+bool SettingsPlan::stays_read_only(const Destination::Table& table) const {
+    return table.settings && table.settings->read_only &&
+           std::ranges::none_of(changes, [&](const SettingChange& change) {
+               return change.table == table.name && change.setting == "read-only";
+           });
+}
+
+Result<kit::ClusterSettings> cluster_settings_in(const Manifest& manifest) {
+    kit::ClusterSettings out;
+    if (const boost::json::object* cluster = object_in(manifest.rights, "cluster"))
+        if (auto read = read_settings(*cluster, kit::cluster_settings, out); !read) return read.failure();
+    return out;
+}
+
+Result<SettingsPlan> plan_settings(const Manifest& manifest, const kit::Names& revoked, const BackupRestore& wanted,
+                                   const Destination& destination, std::int64_t now_s) {
+    return SettingsPlanner(manifest, wanted, destination).plan(revoked, now_s);
+}
+
+}  // namespace ashlar::cli::backup

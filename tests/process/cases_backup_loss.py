@@ -1,0 +1,309 @@
+"""Backups and restores after a loss of data: none of them reports success while data is missing."""
+
+import ctypes
+import json
+import os
+import re
+import shutil
+import subprocess
+import unittest
+
+from cases_backup import PLUGINS, command_for, manifest
+from cases_rights import WithUsers
+from client import *  # noqa: F403
+from cluster import Cluster
+from harness import ASHLAR, ROOT, UNHURRIED, Cli, Workspace, wait_until
+
+
+def rewrite(place, change):
+    """Changes the list of the newest backup, and gives it a valid checksum again."""
+    listed = manifest(place)
+    change(listed)
+    body = (json.dumps(listed, separators=(",", ":")) + "\n").encode()
+    digest = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    digest.argtypes, digest.restype = (ctypes.c_char_p, ctypes.c_size_t), ctypes.c_uint64
+    with open("%s/%s.backup" % (place, listed["id"]), "wb") as out:
+        out.write(body + b'{"checksum":"%016x"}\n' % digest(body, len(body)))
+
+
+class Losses(unittest.TestCase):
+    def setUp(self):
+        self.workspace = Workspace()
+        self.addCleanup(self.workspace.close)
+        self.place = self.workspace.file("backups")
+
+    def ok(self, cli, *words, code=0):
+        done = cli(*words, ASHLAR_BACKUP_DIRECTORY=self.place, **PLUGINS)
+        self.assertEqual(done.returncode, code, (words, done.stdout, done.stderr))
+        return (done.stdout + (b"" if "--json" in words else done.stderr)).decode()
+
+    def json(self, cli, *words, code=0):
+        return json.loads(self.ok(cli, *words, "--json", code=code))
+
+    def back_up(self, cli, *words):
+        return self.json(cli, "backup", "create", *words)["backup"]
+
+    def fill(self, daemon, count, table="default"):
+        with Store(daemon.client_port) as store:
+            for at in range(0, count, 500):
+                items = [PutItem(key=b"k%d" % i, value=b"v", overwrite=True) for i in range(at, min(at + 500, count))]
+                answer = store.multi_put(MultiPutRequest(table=table, items=items))
+                self.assertEqual({item.status for item in answer.items}, {constants.STATUS_OK})
+
+
+class Counts(Losses):
+    def test_every_entry_is_counted_once(self):
+        """More entries than the node counts in one slice, in files and in memory, with a tombstone among them."""
+        for engine in ("lsm", "memory"):
+            self.place = self.workspace.file(engine + "-backups")
+            daemon = self.workspace.daemon(engine, storage_engine__use=engine, **UNHURRIED).start()
+            cli = Cli(daemon)
+            self.fill(daemon, 9000)
+            self.ok(cli, "delete", "k7")
+            self.assertEqual(self.json(cli, "backup", "create")["entries"], 9000)
+            self.assertEqual(manifest(self.place)["nodes"][0]["engine"], engine)
+            checked = self.json(cli, "backup", "verify")
+            self.assertEqual((checked["keys"], checked["counts_checked"]), (8999, True))
+            self.assertNotIn("entries", self.json(cli, "backup", "create", "--no-count"))
+            self.assertFalse(self.json(cli, "backup", "verify")["counts_checked"])
+
+    def test_entries_that_no_file_has_fail_verify_and_restore(self):
+        daemon = self.workspace.daemon(storage_engine__use="memory").start()
+        cli = Cli(daemon)
+        self.fill(daemon, 900)
+        self.back_up(cli)
+        rewrite(self.place, lambda listed: listed["nodes"][0]["files"].pop())
+        for words in (["verify"], ["restore", "--into", "copy"], ["restore", "--into", "dry", "--dry-run"]):
+            said = self.ok(cli, "backup", *words, code=1)
+            self.assertRegex(said, r"the node had 900 entries of table default, but 8\d\d were read")
+            self.assertNotIn("Every key", said)
+
+    def test_a_reader_that_fails_is_no_verification(self):
+        cli = Cli(self.workspace.daemon().start())
+        self.back_up(cli)
+        self.assertIn("the backup was not verified", self.ok(cli, "backup", "verify", "--ashlard", "/bin/false", code=3))
+
+    def test_an_older_backup_that_names_the_wrong_engine_is_read_with_the_right_one(self):
+        daemon = self.workspace.daemon().start()
+        cli = Cli(daemon)
+        self.fill(daemon, 900)
+        self.back_up(cli)
+
+        def as_before(listed):
+            listed["nodes"][0]["engine"] = "memory"
+            del listed["nodes"][0]["entries"]
+        rewrite(self.place, as_before)
+        self.assertEqual(self.json(cli, "backup", "verify")["keys"], 900)
+        self.assertEqual(self.json(cli, "backup", "restore", "--into", "copy")["tables"][0]["stored"], 900)
+
+        def of_an_unknown_engine(listed):
+            for file in listed["nodes"][0]["files"]:
+                file["name"] = "unknown-" + file["name"]
+        rewrite(self.place, of_an_unknown_engine)
+        self.assertIn("recognizes its files", self.ok(cli, "backup", "verify", code=1))
+
+
+class Engines(Losses):
+    def test_each_node_is_read_with_its_own_engine(self):
+        cluster = Cluster(self.workspace, 2, "shop", storage_engine__use="memory", **UNHURRIED)
+        with open(cluster.daemons[1].config, "r+", encoding="utf-8") as config:
+            text = config.read()
+            self.assertIn("memory", text)
+            config.seek(0)
+            config.write(text.replace("memory", "lsm"))
+            config.truncate()
+        cli = command_for(cluster.start())
+        self.ok(cli, "table", "create", "solo", "--replicas", "1")
+        cluster.wait_table("solo")
+        self.fill(cluster.daemons[0], 900, "solo")
+        self.back_up(cli)
+        self.assertEqual(sorted(node["engine"] for node in manifest(self.place)["nodes"]), ["lsm", "memory"])
+        checked = self.json(cli, "backup", "verify")
+        self.assertEqual((checked["keys"], checked["counts_checked"]), (900, True))
+        self.assertEqual(self.json(cli, "backup", "restore", "-t", "solo", "--into", "again")["tables"][0]["stored"], 900)
+
+
+class WhichBackup(Losses):
+    def test_the_nightly_job_ran_after_all_disks_were_lost(self):
+        daemon = self.workspace.daemon().start()
+        self.fill(daemon, 5)
+        good = self.back_up(Cli(daemon))
+        daemon.kill()
+        shutil.rmtree(daemon.data)
+        cli = Cli(daemon.start())
+        self.ok(cli, "put", "written after the loss", "v")
+        nightly = self.back_up(cli)
+        self.assertEqual(self.json(cli, "backup", "prune", "--keep-last", "1")["deleted"], [])
+        for words in ([], ["--dry-run"], ["--keep-existing"], ["--cluster", "ashlar"]):
+            self.assertRegex(self.ok(cli, "backup", "restore", *words, code=2),
+                             r"(?s)say which backup.*%s .* 1 entries.*%s .* 5 entries" % (nightly, good))
+        self.assertIn(good, self.ok(cli, "backup", "get", "k3", code=5))
+        self.ok(cli, "backup", "restore", good[:len("20260131-235959")])
+        self.assertEqual(self.ok(cli, "get", "k3"), "v")
+
+    def test_a_cluster_in_memory_keeps_its_id_when_it_loses_its_data(self):
+        daemon = self.workspace.daemon(storage_engine__use="memory").start()
+        self.fill(daemon, 5)
+        good = self.back_up(Cli(daemon))
+        daemon.kill()
+        cli = Cli(daemon.start())
+        empty = [self.back_up(cli) for _ in range(2)]
+        pruned = self.json(cli, "backup", "prune", "--keep-last", "1")
+        self.assertEqual((pruned["kept"], pruned["deleted"]), ([good, empty[1]], empty[:1]))
+        self.assertIn(good, self.ok(cli, "backup", "restore", code=2))
+
+    def test_two_clusters_that_reach_one_object_store_in_the_same_second(self):
+        os.mkdir(self.place)
+        arrived = self.workspace.file("arrived")
+        os.mkdir(arrived)
+        at = '"%s/$ASHLAR_BACKUP_FILE"' % self.place
+        # Neither stores anything before both have chosen their names.
+        meet = "touch %s/$WHO; until [ $(ls %s | wc -l) = 2 ]; do sleep 0.02; done; " % (arrived, arrived)
+        commands = {"ASHLAR_BACKUP_TO_COMMAND": meet + "cat > " + at, "ASHLAR_BACKUP_FROM_COMMAND": "cat " + at,
+                    "ASHLAR_BACKUP_LIST_COMMAND": "ls " + self.place, "ASHLAR_BACKUP_DELETE_COMMAND": "rm " + at}
+        clis = {name: Cli(self.workspace.daemon(name).start()) for name in ("orders", "wiki")}
+        for name, cli in clis.items():
+            self.ok(cli, "put", "owner", name)
+        running = [subprocess.Popen([ASHLAR, "backup", "create"], env={**cli.environment, **commands, "WHO": name}, stdout=subprocess.DEVNULL)
+                   for name, cli in clis.items()]
+        self.assertEqual([process.wait() for process in running], [0, 0])
+        for name, cli in clis.items():
+            self.assertTrue(self.ok(cli, "backup", "get", "owner").startswith(name))
+
+    def test_the_nightly_prune_has_no_time_limit(self):
+        with open(os.path.join(ROOT, "packaging/systemd/ashlar-backup.service"), encoding="utf-8") as unit:
+            self.assertIn("TimeoutStopSec=infinity", unit.read().splitlines())
+
+
+class TwoBackups(Losses):
+    TABLES = {"carts": "dotted_version_vector", "clocks": "vector_clock", "latest": "last_write_wins", "sums": "crdt", "seats": "serial"}
+
+    def setUp(self):
+        super().setUp()
+        daemon = self.workspace.daemon("old").start()
+        old = Cli(daemon)
+        for table, resolver in self.TABLES.items():
+            self.ok(old, "table", "create", table, "--resolver", resolver)
+        self.backups = []
+        for day, hits in (("yesterday", "5"), ("today", "4")):
+            for table in self.TABLES:
+                self.ok(old, "put", "-t", table, "changed", day)
+            self.ok(old, "put", "-t", "carts", "rewritten", day)
+            self.ok(old, "update", "-t", "sums", "hits", "--increment", hits)
+            self.ok(old, "update", "-t", "sums", "days", "--add", day)
+            with Store(daemon.client_port) as store:
+                store.put(PutRequest(table="carts", key=b"siblings", value=day.encode()))
+            self.backups.append(self.back_up(old))
+        self.daemon = self.workspace.daemon("new").start()
+        self.cli = Cli(self.daemon)
+
+    def values(self, table, key):
+        with Store(self.daemon.client_port) as store:
+            return sorted(version.value.decode() for version in store.get(GetRequest(table=table, key=key.encode())).values)
+
+    def assert_today(self, tables):
+        self.assertEqual({table: self.values(table, "changed") for table in tables}, {table: ["today"] for table in tables})
+        self.assertEqual(self.values("sums", "hits"), ["9"])
+        self.assertEqual(sorted(json.loads(self.values("sums", "days")[0])), ["today", "yesterday"])
+        self.assertEqual(self.values("carts", "siblings"), ["today", "yesterday"])
+
+    def test_the_newer_one_replaces_the_values_of_the_older_one_but_no_later_write(self):
+        self.ok(self.cli, "backup", "restore", self.backups[0])
+        self.ok(self.cli, "put", "-t", "carts", "rewritten", "by an application")
+        kept = self.ok(self.cli, "backup", "restore", self.backups[1], "--keep-existing")
+        self.assertIn("have an older value, which stays", kept)
+        self.assertEqual(self.values("carts", "changed"), ["yesterday"])
+        said = self.ok(self.cli, "backup", "restore", self.backups[1])
+        self.assert_today(["carts", "clocks", "latest", "sums"])
+        self.assertEqual(self.values("carts", "rewritten"), ["by an application"])
+        self.assertEqual(self.values("seats", "changed"), ["yesterday"], "a fencing token does not tell the age of its value")
+        self.assertNotIn("theirs is later", kept + said)
+
+    def test_the_older_one_replaces_nothing(self):
+        for backup in reversed(self.backups):
+            self.ok(self.cli, "backup", "restore", backup)
+        self.assert_today(self.TABLES)
+
+    def test_a_value_keeps_its_time_when_it_overwrites(self):
+        self.ok(self.cli, "backup", "restore", self.backups[0], "-t", "carts", "--overwrite")
+        self.ok(self.cli, "backup", "restore", self.backups[1], "-t", "carts")
+        self.assertEqual(self.values("carts", "changed"), ["today"])
+
+
+class Majority(Losses):
+    def test_the_survivor_says_how_to_go_on(self):
+        cluster = Cluster(self.workspace, 3, "shop").start()
+        for number in (1, 2):
+            cluster.kill(number)
+            shutil.rmtree(cluster.daemons[number].data)
+        left = command_for(cluster)
+        cluster.daemons[1].start()
+        wait_until("the advice", lambda: re.search(r"n2 came back with an empty data directory.*majority of the 3 members.*--allow-missing",
+                                                   " ".join(left.json("status")[1]["warnings"])))
+        wait_until("the reason", lambda: "majority" in Cli(cluster.daemons[1]).json("status")[1]["problem"])
+
+
+class Access(WithUsers):
+    def setUp(self):
+        super().setUp()
+        self.one_node("web", "thief", "later", "on-duty")
+        for line in ("table create carts --writers web --readers web", "put -t carts ann cup", "table alter carts --read-only",
+                     "table alter default --ttl 1h", "cluster grant admin admin", "cluster alter --named-only --tables-named-only --anyway",
+                     "keys revoke thief"):
+            self.does("admin", line)
+        self.environment = {**PLUGINS, "ASHLAR_BACKUP_DIRECTORY": self.workspace.file("backups")}
+        self.first = json.loads(self.does("admin", "backup create --json", **self.environment))["backup"]
+
+    def lose_disk(self):
+        self.daemon.kill()
+        shutil.rmtree(self.daemon.data)
+        self.daemon.start()
+
+    def test_another_administrator_sees_every_change_first_and_is_not_locked_out(self):
+        self.lose_disk()
+        before = self.does("on-duty", "rights --json")
+        shown = [self.does("on-duty", "backup restore --rights --dry-run", **self.environment)]
+        self.assertEqual(self.does("on-duty", "rights --json"), before)
+        shown.append(self.does("on-duty", "backup restore --rights", **self.environment))
+        for said in shown:
+            for change in ("cluster: revoked: add serial:", "cluster: administrators: add admin, add on-duty", "cluster: named-only: false -> true",
+                           "table carts: create with replicas", "table carts: readers: add web", "table default: ttl: 0",
+                           "table carts: read-only: false -> true"):
+                self.assertLess(said.index(change), said.index("table carts: 1 keys"))
+        self.assertEqual(self.does("web", "get -t carts ann"), "cup")
+        self.cannot("web", "put -t carts ann tea", "read-only")
+        self.does("on-duty", "table create probe")
+        self.assertIn('"ttl_s":3600', self.does("on-duty", "table describe default --json"))
+
+    def test_a_node_certificate_needs_no_grant_and_a_cluster_without_tls_is_refused(self):
+        self.lose_disk()
+        self.assertIn("cluster: administrators: add admin\n", self.does("node-node1.pem", "backup restore --rights", **self.environment))
+        plain = Cli(self.workspace.daemon("plain").start())
+        refused = plain("backup", "restore", "--dry-run", **self.environment)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(b"this command has no certificate", refused.stderr)
+        plain("table", "create", "carts")
+        done = plain("backup", "restore", "--no-revocations", **self.environment)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn(b"leaves out 1 revocation", done.stderr)
+        self.assertEqual(plain("get", "-t", "carts", "ann").stdout, b"cup")
+
+    def test_revocations_come_back_without_being_asked_for_and_none_is_withdrawn(self):
+        self.does("admin", "keys revoke later")
+        self.does("admin", "backup create", **self.environment)
+        self.lose_disk()
+        for user, words in (("web", "Become an administrator first"), ("thief", "the backup revokes the certificate of 'thief'")):
+            for dry in ("--dry-run", ""):
+                self.cannot(user, "backup restore %s %s" % (self.first, dry), words, **self.environment)
+        self.assertNotIn("carts", self.does("admin", "table list"))
+        self.does("admin", "cluster grant admin admin")
+        self.does("admin", "keys revoke on-duty")
+        self.does("admin", "backup restore " + self.first, **self.environment)
+        self.cannot("admin", "put -t carts ann tea", "read-only")
+        for words in ("", "--rights"):
+            self.does("admin", "backup restore %s %s" % (self.first, words), **self.environment)
+            for user in ("thief", "later", "on-duty"):
+                self.cannot(user, "get k", "revoked")
+
+
+del Losses, WithUsers
