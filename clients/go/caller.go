@@ -105,6 +105,8 @@ type caller struct {
 	seeds    []*node   // the same, with a node for each address of a name
 	spreadAt time.Time // when that was looked up
 
+	contention contention
+
 	budget  atomic.Int64
 	far     atomic.Bool     // an address that never answered was silent: perhaps none is within reach but those that did
 	closing context.Context // done when the store is closed
@@ -120,6 +122,7 @@ func newCaller(addresses []string, options Options) *caller {
 	c := &caller{options: options}
 	c.closing, c.close = context.WithCancel(context.Background())
 	c.budget.Store(budgetMax)
+	c.contention.queues, c.contention.windows = map[subject]*updateQueue{}, map[subject]lastUpdate{}
 	for _, address := range addresses {
 		one := c.node(address)
 		one.named = net.ParseIP(one.host) == nil

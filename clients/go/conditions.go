@@ -3,18 +3,11 @@ package ashlar
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"time"
 )
 
 // Writes that are made only if the key is as it was read, and what serial tables make of them: one winner.
-
-const (
-	overtakenPauseMin = 5 * time.Millisecond // at most, after an update that another one has overtaken; then twice as long
-	overtakenPauseMax = 250 * time.Millisecond
-	overtakenTryMin   = 50 * time.Millisecond // for one more try: with less its outcome would be unknown
-)
 
 func (t *Table[T]) isSerial() bool { return t.caller.isSerial(t.name) }
 
@@ -120,29 +113,6 @@ func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) 
 		return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "the key has a value, and nothing was written"}
 	}
 	return e, nil
-}
-
-// overtaken counts the tries of an update, and spreads those of many clients.
-type overtaken struct {
-	tries   int
-	longest time.Duration
-}
-
-func (o *overtaken) await(c *caller, l *limit) error {
-	if o.tries, o.longest = o.tries+1, 2*o.longest; o.longest == 0 {
-		o.longest = overtakenPauseMin
-	} else if o.longest > overtakenPauseMax {
-		o.longest = overtakenPauseMax
-	}
-	wait := time.Duration(random(int64(o.longest)))
-	cause := context.DeadlineExceeded
-	if wait+overtakenTryMin <= l.left() {
-		if cause = c.pause(l, wait); cause == nil {
-			return nil
-		}
-	}
-	return &Error{Code: CodeConflict, kind: ErrUnavailable, cause: cause,
-		why: fmt.Sprintf("others changed the key first, %d times, and nothing was written: try later, or with more time", o.tries)}
 }
 
 // Settle takes an ErrOutcomeUnknown of the write of one key in a serial table. True: the write was made. False: it was not, and never

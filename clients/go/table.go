@@ -292,7 +292,14 @@ func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, er
 	if err != nil {
 		return nil, err
 	}
-	for again := (overtaken{}); ; {
+	me := &contender{caller: t.caller, subject: subject{t.name, key}, began: time.Now()}
+	defer me.leave()
+	for {
+		if t.isSerial() && me.turn == nil {
+			if err := me.queueUp(l); err != nil {
+				return nil, err
+			}
+		}
 		before, err := t.read(l, key)
 		if err != nil {
 			return nil, err
@@ -309,7 +316,7 @@ func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, er
 		if overtaken := t.isConflict(err) && errors.Is(err, ErrRejected) || isCrowded(err) && !e.Exists; !overtaken {
 			return e, err
 		}
-		if err = again.await(t.caller, l); err != nil {
+		if err = me.backOff(l); err != nil {
 			return nil, err
 		}
 	}

@@ -97,11 +97,37 @@ def update_that_is_always_overtaken(t: Trial) -> None:
     for _ in range(8):
         before = len(t.calls("put_if"))
         said = t.told({"do": "update", "key": "a", "add": "!", "timeout_ms": 1500})
-        expect(len(t.calls("put_if")) - before < 60, f"{len(t.calls('put_if')) - before} tries in 1.5 s")
+        expect(len(t.calls("put_if")) - before < 80, f"{len(t.calls('put_if')) - before} tries in 1.5 s")
         expect(said.get("error") in ("unavailable", "outcome_unknown"), f"it said {said}")
         if (said["error"], said["code"]) == ("unavailable", contract.CONSTANTS["ERROR_CONFLICT"]):
             return
     expect(False, f"it never says that others were faster: {said}")
+
+
+@case(values="text")
+def updates_of_one_store_take_turns(t: Trial) -> None:
+    """They do not conflict with each other. A machine that stalls lets one go ahead now and then."""
+    table = Serial(t.nodes)
+    t.ask("get", key="a")
+
+    def slowly(arrival: Arrival) -> Any:
+        time.sleep(0.005)
+        return table.serves(arrival)
+    table.fates(put_if=[slowly])
+    told = t.ask("many", calls=[{"do": "update", "key": "a", "add": "!"}] * 32)
+    expect(all("ok" in one for one in told) and table.values[b"a"].data == b"!" * 32, f"some failed: {[one for one in told if 'ok' not in one]}")
+    expect(len(t.calls("put_if")) < 48, f"32 updates took {len(t.calls('put_if'))} tries")
+
+
+@case(values="text")
+def stalled_update_holds_up_no_other(t: Trial) -> None:
+    """The node tells the first one to come back in five seconds."""
+    table = Serial(t.nodes)
+    t.ask("get", key="a")
+    table.fates(put_if=[error("OVERLOADED", after_ms=5000), table.serves])
+    t.ask("many", calls=[{"do": "update", "key": "a", "add": mark, "timeout_ms": 60_000} for mark in "AB"])
+    first, second = (one.request["value"] for one in t.calls("put_if")[:2])
+    expect(table.values[b"a"].data == second + first, f"the second waited for the first: the value is {table.values[b'a'].data!r}")
 
 
 @case(nodes=3, values="text")

@@ -30,9 +30,10 @@ function failure(what, { code, tries, unsure, limit, settle }) {
  * Between two tries of which none has written.
  * @param {Limit} limit
  * @param {number} ms
+ * @param {(wake: () => void) => void} [withWake] gets a function that ends the pause early
  */
-async function pause(limit, ms) {
-  await limit.pause(ms).catch(why => { throw failure(why.message, { code: CODES.UNAVAILABLE, tries: [], unsure: false, limit }) })
+async function pause(limit, ms, withWake) {
+  await limit.pause(ms, withWake).catch(why => { throw failure(why.message, { code: CODES.UNAVAILABLE, tries: [], unsure: false, limit }) })
 }
 
 /**

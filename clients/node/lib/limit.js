@@ -94,12 +94,15 @@ class Limit {
     })
   }
 
-  /** @param {number} ms */
-  async pause(ms) {
+  /** @param {number} ms @param {(wake: () => void) => void} [withWake] gets a function that ends the pause early */
+  async pause(ms, withWake) {
     /** @type {NodeJS.Timeout | undefined} */
     let timer
     try {
-      await this.wait(resolve => { timer = setTimeout(resolve, ms, undefined) })
+      await this.wait(resolve => {
+        timer = setTimeout(resolve, ms, undefined)
+        withWake?.(() => resolve(undefined))
+      })
     } finally {
       clearTimeout(timer)
     }

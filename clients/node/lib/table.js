@@ -2,10 +2,10 @@
 
 const api = require('./api.js')
 const { Batches } = require('./batch.js')
-const { CODES, isCrowded, KeyTaken, Rejected, Unavailable } = require('./errors.js')
+const { Contender } = require('./contention.js')
+const { CODES, isCrowded, KeyTaken, Rejected } = require('./errors.js')
 const { encoded, Entry, inside, settled } = require('./entry.js')
 const { OF_THE_TABLE } = require('./expiry.js')
-const { pause } = require('./failure.js')
 const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
@@ -17,10 +17,6 @@ const { keyBytes } = require('./values.js')
 /** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number }} CallOptions */
 /** @typedef {CallOptions & { ttl?: number, ttlMs?: number }} WriteOptions */
 /** @typedef {import('./lists.js').ListOptions} ListOptions */
-
-const FIRST_PAUSE_MS = 5 // at most, after an update that another one has overtaken; then twice as long
-const PAUSE_MOST_MS = 250
-const TRY_LEAST_MS = 50 // for one more try: with less its outcome would be unknown
 
 class Table {
   #requests
@@ -77,25 +73,38 @@ class Table {
     const options = inSeconds(given)
     const bytes = keyBytes(key)
     return this.#requests.within('update', 'write', options, async limit => {
-      for (let tries = 1, longest = FIRST_PAUSE_MS; ; ++tries, longest = Math.min(2 * longest, PAUSE_MOST_MS)) {
-        const entry = await this.#requests.read(bytes, options, limit)
-        const value = await change(settled(entry, true))
-        if (value === undefined) throw new Rejected('the function that update() was given returned nothing: it must return the new value')
-        entry.value = value
-        try {
-          await this.#requests.write(entry, encoded(entry), options, limit)
-          return entry
-        } catch (why) {
-          if (!(why instanceof Rejected)) throw why
-          if (this.#requests.serial ? why.code !== CODES.CONFLICT : entry.exists || !isCrowded(why.code, why.message)) throw why
+      const contender = new Contender(this.#requests.caller.tables.contention, this.name, bytes)
+      try {
+        for (; ; await contender.backOff(limit)) {
+          if (this.#requests.serial && !contender.queued) await contender.queueUp(limit)
+          const entry = await this.#updateOnce(bytes, change, options, limit)
+          if (entry) return entry
         }
-        const ms = Math.random() * longest
-        if (ms + TRY_LEAST_MS > limit.left) {
-          throw new Unavailable(`others changed the key first, ${tries} times, and nothing was written: try later, or with a longer timeout`, CODES.CONFLICT)
-        }
-        await pause(limit, ms)
+      } finally {
+        contender.leave()
       }
     })
+  }
+
+  /**
+   * Returns nothing if another write came first.
+   * @param {Buffer} key
+   * @param {(value: any) => any} change
+   * @param {WriteOptions | undefined} options
+   * @param {Limit} limit
+   */
+  async #updateOnce(key, change, options, limit) {
+    const entry = await this.#requests.read(key, options, limit)
+    const value = await change(settled(entry, true))
+    if (value === undefined) throw new Rejected('the function that update() was given returned nothing: it must return the new value')
+    entry.value = value
+    try {
+      await this.#requests.write(entry, encoded(entry), options, limit)
+      return entry
+    } catch (why) {
+      if (!(why instanceof Rejected)) throw why
+      if (this.#requests.serial ? why.code !== CODES.CONFLICT : entry.exists || !isCrowded(why.code, why.message)) throw why
+    }
   }
 
   /** @param {string | Uint8Array} key @param {any} value @param {WriteOptions} [given] */

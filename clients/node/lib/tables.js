@@ -1,10 +1,12 @@
 // What a store has learned about its tables.
 
+const { Contention } = require('./contention.js')
 const { NotAuthorized } = require('./errors.js')
 
 const UNREAD_MS = 60_000 // until a write tries again to read a table that it may not
 
 class Tables {
+  contention = new Contention()
   /**
    * Of each table, as its gets tell: whether the latest write wins.
    * @type {Map<string, boolean>}

@@ -2,12 +2,12 @@
 from __future__ import annotations
 
 import math
-import random
 import time
 from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, Sequence, TypeVar, Union
 
 from . import _api as api
 from ._codec import Fields, flag, i64, text
+from ._contention import Contender
 from ._entry import NOT_YET, VALUE, Entry, Ttl, seconds_of, ttl_seconds
 from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
@@ -21,7 +21,6 @@ LIMIT_MAX = 60.0
 UNREAD = 60.0  # seconds until a write tries again to read a table that it may not
 SPARE = 1.25  # times the life that a touch asks for, as nodes give it
 TOUCHES = 3  # tries at a node that does not touch, while others write the key
-PAUSE_MIN, PAUSE_MAX = 0.005, 0.25  # seconds, at most, after the first and the last update that another one has overtaken
 TIME_MIN = 0.05  # seconds for one more try: with less its outcome would be unknown
 WITHOUT_VALUES = flag(api.GET_REQUEST_WITHOUT_VALUES, True)
 TABLE = api.GET_REQUEST_TABLE  # as in every request
@@ -245,23 +244,35 @@ class Calls(Generic[V]):
     def update(self, key: Key, change: Change, ttl: Optional[Ttl], timeout: Optional[float],
                consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         limits = self.limits(timeout, consistency)
-        pause, tries = PAUSE_MIN, 0
-        while True:
-            entry = yield from self.read(key_bytes(key), limits)
-            value = change(self.settled(entry, latest=True))
-            if value is None:
-                raise Rejected("the function that update() was given returned None: it must return the new value")
-            entry.value = value
-            try:
-                yield from self.write(entry, self.dump(value), ttl, limits)
-                return entry
-            except Rejected as why:
-                if not (why.code == CONFLICT and self.serial or is_crowded(why) and not entry.exists):
-                    raise
-            wait, pause, tries = random.uniform(0, pause), min(2 * pause, PAUSE_MAX), tries + 1
-            if self.core.clock() + wait + TIME_MIN > limits.end:
-                raise Unavailable(f"others changed the key first, {tries} times, and nothing was written: try later, or with a longer timeout", CONFLICT)
-            yield wait
+        contender, last_start = Contender(self.core.contention, (self.table, key_bytes(key))), limits.end - TIME_MIN
+        try:
+            while not self.serial or contender.queued or (yield from contender.queue_up(last_start)):
+                entry = yield from self.update_once(key, change, ttl, limits)
+                if entry is not None:
+                    return entry
+                pause = contender.pause()
+                if self.core.clock() + pause > last_start:
+                    break
+                yield pause
+        finally:
+            contender.leave()
+        raise Unavailable(f"other updates of the key came first ({contender.conflicts} conflicts), and nothing was written: "
+                          "try later, or with a longer timeout", CONFLICT)
+
+    def update_once(self, key: Key, change: Change, ttl: Optional[Ttl], limits: Limits) -> Steps[Optional[Entry[V]]]:
+        """Returns None if another write came first."""
+        entry = yield from self.read(key_bytes(key), limits)
+        value = change(self.settled(entry, latest=True))
+        if value is None:
+            raise Rejected("the function that update() was given returned None: it must return the new value")
+        entry.value = value
+        try:
+            yield from self.write(entry, self.dump(value), ttl, limits)
+        except Rejected as why:
+            if not (why.code == CONFLICT and self.serial or is_crowded(why) and not entry.exists):
+                raise
+            return None
+        return entry
 
     def only_serial(self, call: str, key: bytes, limits: Limits) -> Steps[None]:
         """Before anything is written: an older node would not refuse it, and let two clients win."""

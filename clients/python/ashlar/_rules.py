@@ -1,6 +1,6 @@
 """How often a call is tried, where, and how long. No socket, no thread: both kinds of program are driven by these rules.
 
-A call is a generator. It yields a Try, and gets back what the node answered or the exception Lost; or it yields seconds to wait.
+A call is a generator. It yields a Try, and gets back what the node answered or the exception Lost; or it yields a Wait, or seconds to wait.
 """
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from typing import Any, Callable, Dict, Generator, List, Mapping, NamedTuple, Op
 
 from . import _api as api, _codec as codec
 from ._codec import Fields
+from ._contention import Contention, Wait
 from ._nodes import NEVER, PATIENCE, Nodes, log
 from ._ring import Ring, text
 from ._version import VERSION
@@ -114,7 +115,7 @@ class Try:
                            REPEATED if self.repeated or self.landed and self.rid else b"", b"\0", self.after)
 
 
-Step = Union[Try, float]
+Step = Union[Try, Wait, float]
 Steps = Generator[Step, Any, T]
 
 
@@ -140,11 +141,13 @@ class Core(Nodes):
         self.run: Callable[[Steps[Any]], Any]  # as the program makes its calls
         self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
         self.without_touch: Set[str] = set()  # nodes whose last hello had an API version before TOUCH_SINCE
+        self.contention = Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
         self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
 
     def after_fork(self) -> None:
         self.lock, self.learning, self.asking = threading.Lock(), 0.0, 0.0  # a thread that the child does not have may be at it
+        self.contention = Contention(self.clock)
 
     # Connections.
 

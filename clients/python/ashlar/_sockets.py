@@ -6,6 +6,7 @@ wrong: a connection that nobody has any more is closed, and makes room for anoth
 from __future__ import annotations
 
 import collections
+import concurrent.futures
 import os
 import socket
 import ssl
@@ -16,6 +17,7 @@ from typing import Any, Callable, Deque, Dict, List, Optional, Set
 
 from . import _codec as codec
 from ._connection import OPENING, READY, Answer, Connection, Late, addresses_of, host_and_port, sentence, written
+from ._contention import Wait
 from ._rules import OPERATION, Core, Elsewhere, Lost, Steps, T, Try, given_up
 from .errors import AshlarError
 
@@ -168,6 +170,9 @@ class Pool:
                         raise
                     else:
                         step = steps.send(answer)
+                elif type(step) is Wait:
+                    concurrent.futures.wait([step.future], step.seconds)
+                    step = next(steps)
                 else:
                     self.closed.wait(step)  # type: ignore[arg-type]
                     step = next(steps)

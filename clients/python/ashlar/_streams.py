@@ -12,6 +12,7 @@ from typing import Any, AsyncGenerator, Callable, Dict, List, Optional, Set, Tup
 from . import _codec as codec
 from ._codec import Fields
 from ._connection import OPENING, host_and_port, keep_alive, sentence, written
+from ._contention import Wait
 from ._dialing import dial
 from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, T, Try, given_up
 from ._sockets import CLOSED
@@ -103,6 +104,8 @@ class Connection(asyncio.Protocol):
 
         def late() -> None:
             nonlocal timer
+            if self._unsent:  # uvloop may run timers before the callback that sends.
+                self.flush()
             if call.done():
                 return
             now, quiet = time.monotonic() + 0.001, max(self.heard, sent) + silence
@@ -234,6 +237,9 @@ class Streams:
                         raise
                     else:
                         step = steps.send(answer)
+                elif type(step) is Wait:
+                    await asyncio.wait([asyncio.wrap_future(step.future)], timeout=step.seconds)
+                    step = next(steps)
                 else:
                     loop = asyncio.get_running_loop()
                     here = self.loops.get(loop) or await self.begin(loop)

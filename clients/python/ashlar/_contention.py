@@ -1,0 +1,114 @@
+"""Keeps update() fair when many callers change one key of a serial table.
+
+The callers of one store queue up, so only one of them competes with other processes. After a conflict a caller pauses for a random time
+within a window that doubles. The pauses shrink as the call gets older, and a store that has just won pauses before its next update of the
+key, so the calls that have waited longest are the most likely to win.
+"""
+from __future__ import annotations
+
+import collections
+import random
+import threading
+from concurrent.futures import Future
+from typing import Callable, Deque, Dict, Generator, NamedTuple, Tuple, Union
+
+Subject = Tuple[str, bytes]  # a table and a key
+WINDOW_MIN, WINDOW_MAX = 0.005, 0.25  # seconds
+AGEING, SHRINK_MAX = 0.25, 5  # a pause is divided by 1 + age / AGEING, and by SHRINK_MAX at most
+STALL = 0.25  # seconds after which the caller at the head of a queue no longer holds up the others
+FORGET = 1.0  # seconds without an update after which a key no longer counts as contended
+REMEMBERED_MAX = 1024  # contended keys
+
+
+class Wait(NamedTuple):
+    """A step that waits until the future is done, or for so many seconds."""
+
+    future: "Future[None]"
+    seconds: float
+
+
+class Queue:
+    def __init__(self, now: float) -> None:
+        self.turns: Deque["Future[None]"] = collections.deque()
+        self.moved = now
+
+
+class Contention:
+    """What the updates of one store share, across threads and event loops."""
+
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self.clock, self.lock = clock, threading.RLock()  # The garbage collector may end an abandoned update at any time.
+        self.queues: Dict[Subject, Queue] = {}
+        self.windows: Dict[Subject, Tuple[float, float]] = {}  # the window of the last update, and when it ended
+
+    def join(self, subject: Subject, turn: "Future[None]") -> Queue:
+        with self.lock:
+            queue = self.queues.setdefault(subject, Queue(self.clock()))
+            queue.turns.append(turn)
+            if len(queue.turns) == 1:
+                turn.set_result(None)
+            return queue
+
+    def leave(self, subject: Subject, turn: "Future[None]") -> None:
+        with self.lock:
+            queue = self.queues.get(subject)
+            if not queue or turn not in queue.turns:
+                return
+            queue.turns.remove(turn)
+            if not queue.turns:
+                del self.queues[subject]
+            elif not queue.turns[0].done():
+                queue.moved = self.clock()
+                queue.turns[0].set_result(None)
+
+    def skip_stalled(self, subject: Subject, queue: Queue) -> None:
+        """The function of the first caller may be slow, or may itself update the key."""
+        with self.lock:
+            stalled = queue.turns[0] if queue.turns and self.clock() >= queue.moved + STALL else None
+        if stalled:
+            self.leave(subject, stalled)
+
+
+class Contender:
+    """One call of update()."""
+
+    def __init__(self, shared: Contention, subject: Subject) -> None:
+        self.shared, self.subject, self.began = shared, subject, shared.clock()
+        self.turn: "Future[None]" = Future()
+        self.queued, self.conflicts, self.window = False, 0, 0.0
+
+    def queue_up(self, until: float) -> Generator[Union[Wait, float], None, bool]:
+        """Returns False if its turn has not come in time."""
+        shared, self.queued = self.shared, True
+        queue = shared.join(self.subject, self.turn)
+        while not self.turn.done():
+            if shared.clock() >= until:
+                return False
+            yield Wait(self.turn, max(min(queue.moved + STALL, until) - shared.clock(), 0.001))
+            shared.skip_stalled(self.subject, queue)
+        window, ended = shared.windows.get(self.subject, (0.0, 0.0))
+        now = shared.clock()
+        if window and now < ended + FORGET:
+            self.window = window
+            pause = min(random.uniform(0, window) - (now - min(ended, self.began)), (until - now) / 4)
+            if pause > 0:
+                yield pause
+        return True
+
+    def pause(self) -> float:
+        """Seconds to wait after a conflict."""
+        self.conflicts += 1
+        self.window = min(max(2 * self.window, WINDOW_MIN), WINDOW_MAX)
+        return random.uniform(0, self.window) / min(1 + (self.shared.clock() - self.began) / AGEING, SHRINK_MAX)
+
+    def leave(self) -> None:
+        if not self.queued:
+            return
+        shared, window = self.shared, self.window if self.conflicts else self.window / 2
+        if window >= WINDOW_MIN:
+            if len(shared.windows) >= REMEMBERED_MAX:
+                shared.windows.clear()
+            shared.windows[self.subject] = window, shared.clock()
+        elif self.window:
+            shared.windows.pop(self.subject, None)
+        shared.leave(self.subject, self.turn)
