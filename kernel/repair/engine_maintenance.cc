@@ -37,11 +37,25 @@ void EngineMaintenance::pump(const port::Turn& turn) {
     if (!working_ && ask_at_ <= turn.now.steady) ask(turn);
 }
 
+/// The earliest present time that a reading of the last grace period implies; nothing until the node has run so long.
+/// A purge cannot be taken back, so it must not follow a clock that is fast for a moment.
+std::optional<WallTime> EngineMaintenance::confirmed_time(const Now& now) {
+    readings_.push_back(now);
+    const auto is_old = [&](const Now& reading) { return reading.steady + limits_.tombstone_grace <= now.steady; };
+    while (readings_.size() > 1 && is_old(readings_[1])) readings_.pop_front();
+    if (!is_old(readings_.front())) return std::nullopt;
+    WallTime out = now.wall;
+    for (const Now& reading : readings_) out = std::min(out, reading.wall + (now.steady - reading.steady));
+    return out;
+}
+
 void EngineMaintenance::purge_tombstones(const port::Turn& turn) {
+    const auto now = confirmed_time(turn.now);
+    if (!now) return;
     for (const port::Table& table : catalogue_.tables()) {
         const tables::LoadedResolver* resolver = catalogue_.resolver(table.resolver);
         if (resolver == nullptr) continue;
-        const auto before = forget_before(*catalogue_.ring(), catalogue_.self(), resolver->capabilities, turn.now.wall,
+        const auto before = forget_before(*catalogue_.ring(), catalogue_.self(), resolver->capabilities, *now,
                                           limits_.tombstone_grace);
         if (!before) continue;
         if (engine_.may_hold(table.id)) catalogue_.want_purge(table.id, *before);

@@ -5,8 +5,10 @@
 // room after the next compaction. Loop only.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
@@ -33,6 +35,7 @@ public:
     void stop() { stopped_ = true; }
 
 private:
+    std::optional<WallTime> confirmed_time(const Now& now);
     void purge_tombstones(const port::Turn& turn);
     void ask(const port::Turn& turn);
     void go_on(const port::Turn& turn, std::shared_ptr<ScrubWork> scrub, ScrubThen then);
@@ -45,6 +48,7 @@ private:
     Instant ask_at_{0};   ///< no new request before
     Instant wake_at_{0};  ///< next request, even if nothing else happens
     Instant purge_at_{0};
+    std::deque<Now> readings_;  ///< of the clocks, back to one grace period ago
     bool working_ = false;
     bool stopped_ = false;
 };

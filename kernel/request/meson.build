@@ -13,4 +13,5 @@ kernel_sources += files(
   'serial/key_changes.cc', 'serial/promises.cc', 'serial/serial_leader.cc', 'serial/serial_owner.cc',
   'serial/serial_round.cc', 'serial/serial_router.cc',
   'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
+  'serial/forgotten_ids.cc',
 )

@@ -106,6 +106,11 @@ public:
     /// Tombstones wait that could go up to then: for a serial table this node will propose that.
     void want_purge(TableId table, WallTime proven);
     WallTime wanted_purge() const { return wanted_purge_; }
+    void withdraw_purge() { wanted_purge_ = WallTime{0}; }
+    /// This node took part in a proof that may permit a purge up to this time.
+    void note_purge_proof(WallTime floor) { tombstones_from_ = std::max(tombstones_from_, floor); }
+    /// A new tombstone with an earlier time could be purged before all owners have it.
+    WallTime tombstones_from() const { return tombstones_from_; }
     OwnedTokens owned();
     /// What only this node owns of these tokens, as words for the operator; empty: all that `engine` holds there has
     /// another owner.
@@ -147,6 +152,7 @@ private:
     bool stands_aside_ = false;
     SerialState serial_;
     WallTime wanted_purge_{0};
+    WallTime tombstones_from_{0};
     bool keeps_order_ = false;
     ring::PartitionLoads loads_;
 };

@@ -50,14 +50,22 @@ void HybridClock::observe_stamp(WallTime stamp, WallTime wall) {
 }
 
 Result<void> HybridClock::admit(WallTime stamp, WallTime wall) {
-    if (beyond(stamp, wall, skew_most_)) {
+    if (beyond(stamp, wall, clock_error_max))
         return fail(Code::invalid_request,
-                    kit::text("the write replaces a version with a timestamp ", (stamp.us - wall.us) / 1'000'000,
-                              " s ahead of this node's clock, over the limit of ", skew_most_.us / 1'000'000,
-                              " s (limits.clock_skew); write without a context, or with overwrite"));
-    }
-    last_ = std::max(last_, stamp);
+                    "the context has a timestamp more than 100 years ahead of this node's clock; write without a "
+                    "context, or with overwrite");
+    observe_stamp(stamp, wall);
     return {};
+}
+
+bool HybridClock::knows_stamps_ahead(WallTime wall) const {
+    return std::max(farthest_, fell_from_) > wall;
+}
+
+void HybridClock::fall_back(WallTime wall) {
+    if (!beyond(last_, wall, skew_most_)) return;
+    fell_from_ = std::max(fell_from_, last_);
+    last_ = wall;
 }
 
 void HybridClock::pump(const port::Turn& turn) {

@@ -84,6 +84,12 @@ public:
     Duration oldest() const { return oldest_; }
     /// No version that this node creates from now on may have an earlier timestamp: a proof has reported its clock.
     WallTime stamps_from() const { return WallTime{tools_.told.us - limits_.tombstone_grace.us}; }
+    /// The clock is now far behind stamps_from(). Forgets what was derived from its earlier readings.
+    void clock_fell_back(WallTime now) {
+        tools_.told = WallTime{0};
+        proofs_.clear();
+        permits_.forget_beyond(now);
+    }
 
     /// Requests from the rounds of other nodes, and the results that they report.
     void hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask) { responder_.hear(turn, from, ask); }

@@ -150,8 +150,13 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     age.differs = false;
     age.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
     PurgeProofs& proofs = proofs_.try_emplace(table, limits_.tombstone_grace).first->second;
-    for (const auto& [piece, clock] : outcome.proven)
-        proofs.prove(piece, WallTime{clock.us - limits_.tombstone_grace.us}, turn.now.steady);
+    for (const auto& [piece, clock] : outcome.proven) {
+        // The clock may have been corrected during the round.
+        if (clock > turn.now.wall + limits_.tombstone_grace + limits_.clock_skew) continue;
+        const WallTime floor{clock.us - limits_.tombstone_grace.us};
+        proofs.prove(piece, floor, turn.now.steady);
+        tools_.catalogue.note_purge_proof(floor);
+    }
     const WallTime permit = proofs.permit(tokens, turn.now.steady);
     if (age.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
     if (permit.us > 0) permits_.adopt(turn, table, tokens, permit);

@@ -162,6 +162,7 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
         return say(turn, from, port::Channel::background, answer);
     }
     tools_.told = std::max(tools_.told, answer.wall);
+    tools_.catalogue.note_purge_proof(WallTime{std::min(answer.wall, ask.as_of).us - permits_.grace().us});
     const std::vector<NodeId> owners = tools_.catalogue.owners(ask.table, ask.pieces.front().first);
     const bool owner = std::find(owners.begin(), owners.end(), tools_.members.self().node) != owners.end();
     std::uint64_t keys = 0;

@@ -20,6 +20,7 @@ public:
     PurgePermits(StorageEngine& engine, const tables::Catalogue& catalogue, Log& log, Duration grace)
         : engine_(engine), catalogue_(catalogue), log_(log), grace_(grace) {}
 
+    Duration grace() const { return grace_; }
     /// The permit that covers all these tokens; 0: none is known.
     WallTime known(TableId table, const TokenRange& tokens) const {
         auto at = permits_.upper_bound({table, tokens.first});
@@ -41,6 +42,10 @@ public:
         // them.
         permits_.erase(permits_.lower_bound({table, tokens.first}), permits_.upper_bound({table, tokens.last}));
         permits_[{table, tokens.first}] = Permit{tokens.last, before};
+    }
+    /// Forgets the permits that reach beyond this time, so that comparisons see new tombstones again.
+    void forget_beyond(WallTime time) {
+        std::erase_if(permits_, [time](const auto& one) { return one.second.before > time; });
     }
 
 private:

@@ -20,16 +20,20 @@ Result<void> admit_expiry(WallTime expires, WallTime now) {
                 kit::text("expires_us is ", expires.us, ", in microseconds since 1970; ", what, now.us));
 }
 
-/// A value that is stored again is not younger than now, up to the difference that clocks may have.
-Result<void> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
-                           WallTime now) {
+/// Returns the time with which a value is stored again. It may be ahead of the clock, if it was written under a wrong
+/// one. A serial table keeps it as the fencing token. Where the latest write wins its true time is unknown, so the
+/// value gets the earliest one: it fills a gap, and replaces nothing.
+Result<WallTime> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
+                               WallTime now) {
     const bool has_order = table.resolver.stamps_decide() || table.resolver.is_serial;
-    const bool fits = written.us > 0 && (!has_order || gate.stamps.admit(written, now));
-    if (fits) return {};
-    return fail(Code::invalid_request, kit::text("written_us is ", written.us,
-                                                 ", in microseconds since 1970; it must be a time in the past: "
-                                                 "this node's clock shows ",
-                                                 now.us));
+    if (written.us <= 0 || (has_order && written > now + tables::clock_error_max))
+        return fail(Code::invalid_request, kit::text("written_us is ", written.us,
+                                                     ", in microseconds since 1970; it must be a time in the past: "
+                                                     "this node's clock shows ",
+                                                     now.us));
+    if (!table.resolver.stamps_decide()) return written;
+    gate.stamps.observe_stamp(written, now);
+    return written > now + gate.limits.clock_skew ? WallTime{1} : written;
 }
 
 Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
@@ -219,8 +223,9 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
             op.ttl = Duration{op.expires.us - turn.now.wall.us};
         }
         if (item.written) {
-            if (auto past = admit_written(gate, table, *item.written, turn.now.wall); !past) return past;
-            op.written_at = *item.written;
+            const auto written = admit_written(gate, table, *item.written, turn.now.wall);
+            if (!written) return written.error();
+            op.written_at = *written;
         }
         if (op.ttl.us < 0 || op.ttl > ttl_max) {
             return fail(Code::invalid_request, "the time to live must lie between 0 (never expires) and 1,000 years");

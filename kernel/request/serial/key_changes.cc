@@ -3,14 +3,16 @@
 #include <algorithm>
 
 #include "kit/hash.h"
+#include "request/serial/steady_expiry.h"
 
 namespace ashlar::request {
 namespace {
 
-/// Further from the clock, the first bytes of an id are no time: libraries before API version 7 draw all sixteen.
+/// Further from the clock, the first bytes of an unmarked id may be no time: libraries before API version 7 draw all
+/// sixteen.
 constexpr Duration id_time_span = seconds(86'400);
-/// The record of a repeat keeps out first tries up to its time, so that may not be far ahead.
-constexpr Duration repeat_ahead_most = seconds(60);
+/// Up to so far ahead, the time of an unmarked id is remembered, since another leader's clock may take it for a time.
+constexpr Duration id_lead_remembered = seconds(366 * 86'400);
 
 bool is_marked_as_timed(const RequestId& id) {
     RequestId marked = id;
@@ -38,16 +40,20 @@ wire::SerialResponse serial_failure(Code code, View detail, bool may_have_landed
 
 }  // namespace
 
-KeyChanges::KeyChanges(const kit::SerialEntry& latest, WallTime now, WallTime purged_before, Bytes& scratch)
-    : entry_(latest), now_(std::max(now, purged_before)), purged_before_(purged_before), records_(scratch) {
+KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch)
+    : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch) {
+    // Other owners may have purged such a value already, even if it has not expired by this leader's clock.
+    if (entry_.is_over(times_.purged_before) && entry_.last_time() < times_.purged_before) expire_now();
     expire();
 }
 
-/// A write ends the value, so that it does not come back under a leader with a slower clock.
 void KeyChanges::expire() {
-    if (!entry_.has_value || !entry_.is_over(now_)) return;
-    entry_.has_value = false;
-    changed_ = true;
+    if (entry_.is_over(times_.now)) expire_now();
+}
+
+/// A write ends the value, so that it does not come back under a leader with a slower clock.
+void KeyChanges::expire_now() {
+    if (std::exchange(entry_.has_value, false)) changed_ = true;
 }
 
 wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
@@ -110,30 +116,36 @@ wire::SerialResponse KeyChanges::as_recorded(const wire::SerialRequest& asked, c
     return out;
 }
 
-bool KeyChanges::is_timed(const RequestId& id) const {
-    const std::int64_t apart = kit::time_of(id).us - now_.us;
-    return -id_time_span.us <= apart && apart <= id_time_span.us;
+bool KeyChanges::may_be_timed(const RequestId& id) const {
+    return is_marked_as_timed(id) || kit::time_of(id) <= std::max(times_.now, entry_.time) + id_lead_remembered;
 }
 
 /// A request without a record may be one whose record is gone. For a repeat that is any record. A first try need only
 /// fear that of its own repeat, which is rare: so clients that queue for a busy key are not refused.
 std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequest& asked) const {
     const WallTime made = kit::time_of(asked.request);
+    const bool is_marked = is_marked_as_timed(asked.request);
     if (!asked.repeated) {
-        const WallTime limit = std::max(entry_.forgotten_repeat, purged_before_);
-        const bool may_be_drawn = made.us <= limit.us - id_time_span.us && !is_marked_as_timed(asked.request);
-        if (limit < made || may_be_drawn) return {};
+        if (!times_.may_be_purged(made) && !forgotten_.may_hold_retry(asked.request)) return {};
+        const WallTime limit = std::min(std::max(entry_.forgotten_repeat, times_.purged_before), times_.now);
+        if (!is_marked && made + id_time_span <= limit) return {};
         return serial_failure(Code::invalid_request,
                               "the time in the request_id is older than what the key remembers, and nothing was "
-                              "written: look at the client's clock, and send the write with a new id",
+                              "written: send the write with a new id. If that fails too, the clock of a node or of the "
+                              "client is wrong (`ashlar status` compares those of the nodes)",
                               false);
     }
-    if (!is_timed(asked.request) || made > now_ + repeat_ahead_most)
+    if (!is_marked && (made + id_time_span < times_.now || times_.now + id_time_span < made))
         return serial_failure(Code::invalid_request,
                               "the key has no record of this request_id, whose first six bytes are not the time by "
                               "the leader's clock: read the key to know what became of the write",
                               true);
-    if (made > std::max(entry_.forgotten, purged_before_)) return {};
+    if (made > times_.now && !forgotten_.has_room_for_retry_ahead())
+        return serial_failure(Code::invalid_request,
+                              "the key has no record of this request_id, and no room for another one whose time is "
+                              "ahead of the leader's clock: read the key to know what became of the write",
+                              true);
+    if (!times_.may_be_purged(made) && !forgotten_.may_hold(asked.request)) return {};
     return serial_failure(Code::invalid_request,
                           "the key has forgotten requests as old as this one: read it to know what became of the write",
                           true);
@@ -154,7 +166,8 @@ bool KeyChanges::holds(const wire::SerialRequest& asked) const {
 }
 
 WallTime KeyChanges::next_time() const {
-    return WallTime{std::max({entry_.time.us + 1, purged_before_.us + 1, now_.us, std::int64_t{2}})};
+    return WallTime{std::max(
+        {entry_.time.us + 1, times_.purged_before.us + 1, times_.writes_from.us, times_.now.us, std::int64_t{2}})};
 }
 
 void KeyChanges::write(const wire::SerialRequest& asked) {
@@ -162,14 +175,15 @@ void KeyChanges::write(const wire::SerialRequest& asked) {
     entry_.writer = serial_writer(asked.request);
     entry_.has_value = asked.kind == wire::SerialRequest::Kind::put;
     entry_.value = asked.value;
-    entry_.expires = asked.expires.us != 0 || asked.ttl.us == 0 ? asked.expires : now_ + asked.ttl;
+    entry_.expires = asked.expires.us != 0 || asked.ttl.us == 0 ? asked.expires : times_.now + asked.ttl;
+    if (entry_.time != times_.now && written_ttl(entry_)) ++entry_.time.us;
 }
 
 void KeyChanges::note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome) {
     if (!std::exchange(owns_records_, true)) records_.assign(entry_.records);
     const bool stores = asked.kind == wire::SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
     kit::append_serial_record(records_, {asked.request, stores ? entry_.time : WallTime{0}, serial_fingerprint(asked),
-                                         outcome, asked.repeated, is_timed(asked.request)});
+                                         outcome, asked.repeated, may_be_timed(asked.request)});
     entry_.records = records_;
     changed_ = true;
 }
@@ -177,7 +191,7 @@ void KeyChanges::note(const wire::SerialRequest& asked, kit::SerialRecord::Outco
 /// The oldest go first. Of young ones those of repeats go last, since to forget one keeps out first tries.
 void KeyChanges::forget_records() {
     if (!owns_records_) return;
-    const WallTime old{now_.us - young.us};
+    const WallTime old{times_.now.us - young.us};
     std::size_t at = 0;
     while (entry_.record_count() > records_least) {
         const bool are_too_many = entry_.record_count() > records_max;
@@ -192,9 +206,7 @@ void KeyChanges::forget_records() {
             ++at;
             continue;
         }
-        const WallTime made = record.timed ? kit::time_of(record.id) : WallTime{0};
-        entry_.forgotten = std::max(entry_.forgotten, made);
-        if (record.repeated) entry_.forgotten_repeat = std::max(entry_.forgotten_repeat, made);
+        if (record.timed || is_marked_as_timed(record.id)) forgotten_.add(record.id, record.repeated);
         records_.erase(at * kit::SerialRecord::bytes, kit::SerialRecord::bytes);
         entry_.records = records_;
     }
@@ -210,7 +222,11 @@ Bytes KeyChanges::finish(const kit::SerialBallot& ballot) {
         entry_.time = next_time();
         entry_.writer = std::max<std::uint64_t>(entry_.writer, 1);
     }
-    return kit::write_serial(entry_);
+    kit::SerialEntry stored = entry_;
+    Bytes records;
+    forgotten_.store(stored, records);
+    stored.records = records.append(entry_.records);
+    return kit::write_serial(stored);
 }
 
 }  // namespace ashlar::request

@@ -7,6 +7,8 @@
 #include <optional>
 
 #include "kit/serial_entry.h"
+#include "request/serial/forgotten_ids.h"
+#include "request/serial/leader_times.h"
 #include "wire/serial_messages.h"
 
 namespace ashlar::request {
@@ -23,10 +25,11 @@ public:
     static constexpr std::size_t records_least = 8, records_max = 64;
     static constexpr Duration young = seconds(10);
 
-    /// `latest` and all requests must outlive this and its answers. `purged_before`: all that was purged is older.
-    /// `scratch` is memory for the records.
-    KeyChanges(const kit::SerialEntry& latest, WallTime now, WallTime purged_before, Bytes& scratch);
+    /// `latest` and all requests must outlive this and its answers. `scratch` is memory for the records.
+    KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch);
 
+    /// Ends the value, whatever the clock shows.
+    void expire_now();
     /// Without its ref, and the counts of replicas. may_have_landed: it has changed the value.
     wire::SerialResponse apply(const wire::SerialRequest& asked);
     /// Whether the entry must be stored before any of them is answered.
@@ -44,11 +47,12 @@ private:
     void note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome);
     void expire();
     void forget_records();
-    bool is_timed(const RequestId& id) const;
+    bool may_be_timed(const RequestId& id) const;
     WallTime next_time() const;
 
     kit::SerialEntry entry_;
-    const WallTime now_, purged_before_;
+    const LeaderTimes times_;
+    ForgottenIds forgotten_;
     Bytes& records_;
     bool owns_records_ = false;
     bool changed_ = false;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "base/clock_skew.h"
+#include "kit/text.h"
+
 namespace ashlar::request {
 namespace {
 
@@ -83,7 +86,34 @@ bool SerialPromises::wants_purge() const {
     return catalogue_.wanted_purge() > catalogue_.serial().purged_before + limits_.tombstone_grace;
 }
 
+void SerialPromises::watch_purge_time(const Now& now) {
+    if (const WallTime agreed = catalogue_.serial().purged_before; agreed != purge_.before)
+        purge_ = {agreed, now.steady, Duration{0}, false};
+    purge_.lead = base::lead_of(purge_.before, now.wall);
+    purge_.was_ahead = purge_.was_ahead || purge_.lead > limits_.clock_skew;
+}
+
+/// A purge time covers only entries that were written before it was agreed. If it is ahead of the clock, its value says
+/// nothing about the request IDs of today, but those made since this node learned of it cannot have been purged.
+LeaderTimes SerialPromises::times(const Now& now, WallTime purged_before) {
+    watch_purge_time(now);
+    LeaderTimes out{now.wall, purged_before, catalogue_.tombstones_from()};
+    if (!purge_.was_ahead || purge_.before != purged_before) return out;
+    out.recent_from.us = now.wall.us - std::min(now.steady - purge_.known_since, limits_.tombstone_grace).us;
+    out.recent_until = now.wall + limits_.clock_skew;
+    return out;
+}
+
+std::string SerialPromises::problem() const {
+    if (purge_.lead <= limits_.clock_skew) return {};
+    return kit::text("serial tables were purged up to a time ", purge_.lead.us / 1'000'000,
+                     " s ahead of this node's clock: this clock is slow, or the clocks of all nodes were fast; new "
+                     "fencing tokens are that far ahead");
+}
+
 void SerialPromises::pump(const port::Turn& turn) {
+    watch_purge_time(turn.now);
+    if (catalogue_.wanted_purge() > turn.now.wall) catalogue_.withdraw_purge();
     // The mark of the missing data is what reminds a later start.
     missing_.hold(catalogue_.serial().any && has_lost());
     // Without such a table nothing was promised. The node is in the present epoch, since it was compared in it.

@@ -15,6 +15,7 @@
 #include "kit/serial_entry.h"
 #include "ledger/changes.h"
 #include "port/limits.h"
+#include "request/serial/leader_times.h"
 #include "tables/catalogue.h"
 
 namespace ashlar::request {
@@ -39,6 +40,11 @@ public:
     /// Others have promised a higher round than `ballot`, or a write under it was not confirmed.
     void stop_leading(TableId table, Token token, const kit::SerialBallot& ballot, std::uint64_t round_seen = 0);
 
+    /// For a round that began when the members had agreed on `purged_before`.
+    LeaderTimes times(const Now& now, WallTime purged_before);
+    /// For status; empty if the agreed purge time is not ahead of the clock.
+    std::string problem() const;
+
     /// Asks for the epochs that serial tables need: after a loss of data, and for a purge.
     void pump(const port::Turn& turn);
     Instant due() const { return wants_epoch() && !is_proposing_ ? propose_at_ : port::never; }
@@ -52,6 +58,7 @@ private:
     std::optional<Refusal> lease(const port::Turn& turn, std::uint64_t round);
     bool has_lost() const { return may_have_lost_ || losses_seen_ != missing_.losses(); }
     bool wants_purge() const;
+    void watch_purge_time(const Now& now);
     bool wants_epoch() const { return catalogue_.serial().any && (has_lost() || wants_purge()); }
 
     ledger::Changes& changes_;
@@ -70,6 +77,12 @@ private:
     std::uint64_t losses_seen_ = 0;
     bool is_proposing_ = false;
     Instant propose_at_{0};
+    struct {
+        WallTime before{0};
+        Instant known_since{0};
+        Duration lead{0};        ///< over this node's clock, at the last look
+        bool was_ahead = false;  ///< by more than clocks may differ, at any look
+    } purge_;
 };
 
 }  // namespace ashlar::request

@@ -20,6 +20,7 @@
 #include "base/deadlines.h"
 #include "request/replica/local_replica.h"
 #include "request/serial/serial_parts.h"
+#include "request/serial/steady_expiry.h"
 #include "request/serial/votes.h"
 
 namespace ashlar::request {
@@ -125,6 +126,7 @@ private:
     base::Deadlines looks_;
     /// Marks of entries that were found stored, and so need no read again. A later one takes the place of another.
     std::vector<std::uint64_t> found_stored_;
+    SteadyExpiry steady_expiry_;
     Bytes records_;  ///< memory for KeyChanges
     std::size_t waiting_ = 0;
     std::uint32_t steps_;

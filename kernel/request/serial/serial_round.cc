@@ -141,6 +141,10 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialV
     if (voter == nullptr || voter->state != Voter::State::asked) return;
     // The round may still be won with the others. The next one has a higher ballot.
     if (vote.promised != 0) parts_.promises.stop_leading(round->table, round->token, round->ballot, vote.promised);
+    if (vote.fault.none())
+        parts_.silent.voted(from);
+    else if (const auto code = static_cast<Code>(vote.fault.code); code == Code::conflict || code == Code::overloaded)
+        voter->defers = parts_.silent.defers(from, turn.now.steady);
     if (!vote.fault.none())
         note_failure(*round, *voter, vote.fault.error());
     else if (round->step == Step::reading)
@@ -204,6 +208,9 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
                !parts_.silent.is(voter.node, turn.now.steady);
     });
     if (waits) return;
+    // An owner that will answer in a moment may be the only one with the latest entry, so the round is tried again.
+    if (std::ranges::any_of(round.votes.voters, [](const Voter& voter) { return voter.is_read && voter.defers; }))
+        return give_up(turn, round, fail(Code::conflict, "an owner of the key is not ready to answer yet"));
     const kit::SerialBallot made = open_or_none(round.latest)->ballot;
     if (made > round.ballot) {
         parts_.promises.stop_leading(round.table, round.token, round.ballot, made.round);
@@ -220,7 +227,9 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
 }
 
 void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) {
-    KeyChanges changes(*open_or_none(round.latest), turn.now.wall, round.purged_before, records_);
+    const kit::SerialEntry latest = *open_or_none(round.latest);
+    KeyChanges changes(latest, parts_.promises.times(turn.now, round.purged_before), records_);
+    if (steady_expiry_.has_run_out(round.key, latest, turn.now, parts_.limits.clock_skew)) changes.expire_now();
     for (Asked& asked : round.served) {
         asked.request.value = asked.value;
         asked.answer = changes.apply(asked.request);

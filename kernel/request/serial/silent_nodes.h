@@ -26,9 +26,23 @@ public:
         return at != since_.end() && (now < at->second + seconds(1) || members_.heard(node) <= at->second);
     }
 
+    /// An owner has answered "not yet", for example while it stores its promise. Returns whether it is still worth
+    /// waiting for: one that has said nothing else for a second is treated like a silent one.
+    bool defers(NodeId node, Instant now) {
+        std::erase_if(deferring_, [now](const auto& one) { return one.second.last + seconds(10) < now; });
+        Deferring& known = deferring_.try_emplace(node, Deferring{now, now}).first->second;
+        known.last = now;
+        return now < known.first + seconds(1);
+    }
+    void voted(NodeId node) { deferring_.erase(node); }
+
 private:
+    struct Deferring {
+        Instant first, last;
+    };
     const member::Members& members_;
     std::map<NodeId, Instant> since_;
+    std::map<NodeId, Deferring> deferring_;
 };
 
 }  // namespace ashlar::request

@@ -22,6 +22,7 @@ public:
         bool counts = true;        ///< false: it lacks data, so what it holds proves nothing
         bool synced = false;       ///< what it holds is on its disk
         std::uint64_t digest = 0;  ///< of that
+        bool defers = false;       ///< its no means "not yet"
     };
     enum class Of : std::uint8_t { readers, both_sides };
 

@@ -1,6 +1,7 @@
 // A tombstone may be purged only after all owners were proven to hold it, and no member can bring anything older.
 #include <gtest/gtest.h>
 
+#include "tables/hybrid_clock.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -56,6 +57,20 @@ TEST(SafeDeletes, ATombstoneMayGoOnAllOwnersOnceAllWereProvenToHoldIt) {
     EXPECT_EQ(cluster.said("push_entries"), given);
     EXPECT_EQ(cluster.said("fetch_request"), fetched);
     EXPECT_FALSE(holds_anything(cluster, 2, "key"));
+}
+
+TEST(SafeDeletes, ATombstoneFromAClockThatIsHoursSlowIsNotCoveredByEarlierPermits) {
+    TestCluster cluster(prompt());
+    ASSERT_TRUE(remove(cluster, 1, "key").ok());
+    cluster.run(seconds(9));
+    cluster.at(1).now.wall = cluster.at(1).now.wall + seconds(-7'200);
+    ASSERT_TRUE(cluster.put(1, "key", "value", all).ok());
+    ASSERT_TRUE(remove(cluster, 1, "key").ok());
+    const Bytes entry(cluster.at(1).engine->get(EntryKey{kit::hash64("key"), first_table, "key"})->entry());
+    Reading reading;
+    ASSERT_TRUE(cluster.at(1).resolver->read(kit::without_records(entry), WallTime{0}, reading));
+    EXPECT_TRUE(may_forget(cluster, 2, "key", cluster.at(1).now.wall));
+    EXPECT_FALSE(may_forget(cluster, 2, "key", tables::latest_of(reading)));
 }
 
 TEST(SafeDeletes, TablesThatComeMeanwhileKeepNoneOfThem) {

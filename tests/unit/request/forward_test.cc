@@ -133,7 +133,12 @@ TEST(Forwarding, AValueThatIsStoredAgainNeverReplacesALaterOne) {
         ASSERT_EQ(got.value(), "old");
         EXPECT_EQ(got.item.versions[0].wall, before);
         old.item.written = cluster.at(through).now.wall + seconds(86'400);
-        EXPECT_FALSE(cluster.call(through, old).ok()) << "a time to come";
+        old.item.value = "from a fast clock";
+        ASSERT_TRUE(cluster.call(through, old).ok());
+        EXPECT_EQ(cluster.get(3, "gap", all).value(), "old") << "it replaces nothing";
+        old.item.key = "another gap";
+        ASSERT_TRUE(cluster.call(through, old).ok());
+        EXPECT_EQ(cluster.get(3, "another gap", all).value(), "from a fast clock");
     }
 }
 

@@ -44,7 +44,8 @@ protected:
     }
     wire::SerialResponse apply(const wire::SerialRequest& request) {
         before_ = entry_;
-        KeyChanges changes(before_.empty() ? kit::SerialEntry{} : *kit::open_serial(before_), now_, purged_, scratch_);
+        KeyChanges changes(before_.empty() ? kit::SerialEntry{} : *kit::open_serial(before_), {now_, purged_},
+                           scratch_);
         const wire::SerialResponse out = changes.apply(request);
         if (changes.changed()) entry_ = changes.finish({Epoch{1}, ++rounds_, NodeId{1}});
         return out;
@@ -58,6 +59,17 @@ protected:
             now_ = now_ + each;
             ASSERT_EQ(apply(put("other")).outcome, Outcome::done);
         }
+    }
+    /// A put by a client whose clock shows `when`.
+    wire::SerialRequest put_at(WallTime when, View value = "other") {
+        wire::SerialRequest out = put(value);
+        out.request = id_made(when);
+        mark_as_timed(out.request);
+        return out;
+    }
+    bool is_unknown(const wire::SerialRequest& request) {
+        const wire::SerialResponse answer = apply(request);
+        return answer.outcome == Outcome::failed && answer.may_have_landed;
     }
 
     WallTime now_{1'700'000'000'000'000}, purged_{0};
@@ -136,7 +148,7 @@ TEST_F(OneKey, ARepeatThatIsForgottenIsNotMadeAgain) {
         EXPECT_TRUE(answer.may_have_landed);
         EXPECT_EQ(value(), "other");
     }
-    EXPECT_EQ(kit::open_serial(entry_)->record_count(), KeyChanges::records_least);
+    EXPECT_EQ(kit::open_serial(entry_)->record_count(), KeyChanges::records_least + 1) << "and one span of older ids";
 }
 
 TEST_F(OneKey, AFirstTryThatComesAfterItsRefusalIsNeverMade) {
@@ -199,6 +211,75 @@ TEST_F(OneKey, AValueThatIsStoredAgainFillsOnlyAGapAndKeepsItsToken) {
     EXPECT_EQ(apply(restored).outcome, Outcome::refused);
     apply(remove());
     EXPECT_EQ(apply(restored).outcome, Outcome::refused);
+}
+
+TEST_F(OneKey, AWriteUnderALeaderWhoseClockIsDaysOffIsNeverAppliedTwice) {
+    for (const Duration error : {seconds(3 * 86'400), seconds(-3 * 86'400)}) {
+        for (const bool is_marked : {true, false}) {
+            entry_.clear();
+            const WallTime right = now_;
+            const auto mine = is_marked ? put_at(right, "mine") : put("mine");
+            now_ = right + error;
+            ASSERT_EQ(apply(mine).outcome, Outcome::done);
+            for (std::size_t i = 0; i < KeyChanges::records_max; ++i) apply(put_at(right + milliseconds(1)));
+            now_ = right + seconds(1);
+            EXPECT_TRUE(is_unknown(settling(mine))) << error.us << " " << is_marked;
+            EXPECT_TRUE(is_unknown(repeated(mine)));
+            EXPECT_EQ(value(), "other");
+        }
+    }
+}
+
+TEST_F(OneKey, AClientWithAFastClockLosesOnlyItsOwnRetries) {
+    for (const Duration lead : {seconds(30), seconds(7'200), seconds(400 * 86'400)}) {
+        entry_.clear();
+        const auto first = put_at(now_ + lead, "fast");
+        apply(first);
+        for (int i = 0; i < 200; ++i) {
+            now_ = now_ + milliseconds(1);
+            const auto fast = put_at(now_ + lead);
+            ASSERT_EQ(apply(i % 2 == 0 ? fast : repeated(fast)).outcome, Outcome::done);
+        }
+        EXPECT_EQ(apply(put_at(now_)).outcome, Outcome::done) << lead.us;
+        EXPECT_EQ(apply(repeated(put_at(now_))).outcome, Outcome::done);
+        EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
+        EXPECT_TRUE(is_unknown(repeated(first)));
+        now_ = now_ + lead;
+        EXPECT_TRUE(is_unknown(repeated(first))) << "also when its time has come";
+    }
+}
+
+TEST_F(OneKey, AFastClientThatKeepsWritingRarelyCostsOthersAnAnswer) {
+    int unknown = 0;
+    for (int i = 0; i < 1'000; ++i) {
+        now_ = now_ + milliseconds(100);
+        ASSERT_EQ(apply(put_at(now_ + seconds(30))).outcome, Outcome::done);
+        if (i >= 500 && i % 5 == 0) unknown += is_unknown(settling(put_at(now_ + milliseconds(-50))));
+    }
+    EXPECT_LE(unknown, 5) << "of 100";
+    EXPECT_LT(entry_.size(), 4'096u);
+}
+
+TEST_F(OneKey, RetriesWorkAgainOnceTheClockOfLeaderAndClientsIsCorrected) {
+    others_write(20, seconds(86'400));
+    const WallTime right = now_;
+    now_ = right + seconds(7'200);
+    for (int i = 0; i < 100; ++i) {
+        now_ = now_ + seconds(20);
+        ASSERT_EQ(apply(repeated(put_at(now_))).outcome, Outcome::done);
+    }
+    now_ = right + seconds(2'000);
+    EXPECT_EQ(apply(put_at(now_)).outcome, Outcome::done);
+    EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
+}
+
+TEST_F(OneKey, OnceAnOlderLeaderHasDroppedASpanOnlyTheHighWaterMarkCounts) {
+    for (std::size_t i = 0; i <= KeyChanges::records_max; ++i) apply(put_at(now_ + seconds(60)));
+    const Bytes whole = entry_;
+    kit::SerialEntry entry = *kit::open_serial(whole);
+    entry.records.remove_prefix(kit::SerialRecord::bytes);
+    entry_ = kit::write_serial(entry);
+    EXPECT_TRUE(is_unknown(settling(put_at(now_))));
 }
 
 }  // namespace

@@ -190,6 +190,93 @@ TEST(SerialTable, TombstonesAndExpiredValuesGoOnlyAsFarAsAllHaveAgreed) {
     }
 }
 
+TEST(SerialTable, AFirstReadWaitsForAnOwnerThatIsNotReadyYet) {
+    for (const int refusals : {3, 1'000'000}) {
+        TestCluster cluster(serial_cast());
+        cluster.hold_back_comparisons();
+        copy_seat(cluster, unfinished("sold", 0, 1), 3);
+        int left = refusals;
+        cluster.change([&left](std::uint32_t from, wire::Message& message) {
+            auto* vote = std::get_if<wire::SerialVote>(&message);
+            if (vote != nullptr && from == 3 && vote->fault.none() && left-- > 0)
+                vote->fault = wire::Fault{static_cast<std::uint8_t>(Code::conflict), "not yet"};
+        });
+        EXPECT_EQ(cluster.get(1, "seat").value(), refusals == 3 ? "sold" : "(none)") << "it does not wait for ever";
+    }
+}
+
+void shift_clocks(TestCluster& cluster, std::uint32_t nodes, Duration by) {
+    for (std::uint32_t node = 1; node <= nodes; ++node) cluster.at(node).now.wall = cluster.at(node).now.wall + by;
+}
+
+port::Request locking(View holder) {
+    port::Request out = creating(holder);
+    out.item.has_ttl = true;
+    out.item.ttl = seconds(5);
+    return out;
+}
+
+TEST(SerialTable, AClockThatIsFastForAMomentMovesNoPurge) {
+    TestCluster cluster(serial_cast(1));
+    ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
+    shift_clocks(cluster, 1, seconds(7'200));
+    cluster.at(1).restart();
+    cluster.run(seconds(3));
+    shift_clocks(cluster, 1, seconds(-7'200));
+    cluster.run(seconds(1));
+    EXPECT_LT(cluster.at(1).ledger->state().agreed.purged_before, cluster.at(1).now.wall);
+    EXPECT_NE(cluster.at(1).node->facts().problem.find("clock has jumped back by 7200 s"), std::string::npos);
+}
+
+TEST(SerialTable, LocksWorkAgainAfterAllClocksWereFastForLong) {
+    for (const std::uint32_t nodes : {1u, 3u}) {
+        ClusterOptions cast = serial_cast(nodes);
+        cast.limits.convergence_target = seconds(3);
+        cast.limits.tombstone_grace = seconds(2);
+        TestCluster cluster(cast);
+        shift_clocks(cluster, nodes, seconds(7'200));
+        ASSERT_TRUE(cluster.put(1, "seat", "ann").ok());
+        ASSERT_TRUE(cluster.call(1, TestNode::order_of(port::Call::remove, "seat")).found);
+        cluster.run(seconds(20));
+        shift_clocks(cluster, nodes, seconds(-7'200));
+        cluster.run(seconds(1));
+        const WallTime purged = cluster.at(1).ledger->state().agreed.purged_before;
+        ASSERT_GT(purged, cluster.at(1).now.wall + seconds(7'000)) << nodes;
+        EXPECT_NE(cluster.at(1).node->facts().problem.find("serial tables were purged up to"), std::string::npos);
+
+        ASSERT_TRUE(cluster.call(1, locking("bob")).stored) << nodes;
+        EXPECT_GT(cluster.get(1, "seat").item.versions.at(0).wall, purged) << "tokens still rise";
+        EXPECT_FALSE(cluster.call(1, locking("cat")).stored);
+        cluster.run(seconds(5));
+        EXPECT_TRUE(cluster.call(1, locking("cat")).stored) << nodes;
+    }
+}
+
+TEST(SerialTable, ALockTakenUnderAFastClockEndsAfterItsTtl) {
+    TestCluster cluster(serial_cast());
+    shift_clocks(cluster, 1, seconds(2 * 86'400));
+    ASSERT_TRUE(cluster.call(1, locking("ann")).stored);
+    shift_clocks(cluster, 1, seconds(-2 * 86'400));
+    EXPECT_FALSE(cluster.call(2, locking("bob")).stored);
+    cluster.run(seconds(4));
+    EXPECT_FALSE(cluster.call(2, locking("bob")).stored);
+    cluster.run(seconds(1));
+    EXPECT_TRUE(cluster.call(2, locking("bob")).stored);
+}
+
+TEST(SerialTable, ARestoreKeepsATokenThatIsAheadOfTheClock) {
+    TestCluster cluster(serial_cast());
+    port::Request restored = TestNode::put_request("seat", "ann");
+    const WallTime token = cluster.at(1).now.wall + seconds(3 * 86'400);
+    restored.item.written = token;
+    ASSERT_TRUE(cluster.call(2, restored).ok());
+    EXPECT_EQ(cluster.get(3, "seat").item.versions.at(0).wall, token);
+    ASSERT_TRUE(cluster.put(3, "seat", "bob").ok());
+    EXPECT_GT(cluster.get(3, "seat").item.versions.at(0).wall, token);
+    restored.item.written = WallTime{token.us * 1000};
+    EXPECT_EQ(cluster.call(2, restored).failure.value().error.code, Code::invalid_request) << "nanoseconds";
+}
+
 TEST(SerialTable, ItsLevelIsAMajorityAndItsWritesAreSynced) {
     TestCluster cluster(serial_cast());
     EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of all owners"), std::string::npos);

@@ -52,12 +52,9 @@ TEST_F(StampClock, ComesBehindWhatWasReadOrJoined) {
     EXPECT_EQ(stamps.next(noon, {}), noon + seconds(60) + microseconds(1));
 }
 
-TEST_F(StampClock, RefusesFromAClientWhatLiesBeyondTheBound) {
+TEST_F(StampClock, FollowsAContextUpToTheBoundAndRefusesOnlyImpossibleStamps) {
     EXPECT_TRUE(stamps.admit(noon + seconds(60), noon));
-    auto refused = stamps.admit(noon + seconds(61), noon);
-    ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().code, Code::invalid_request);
-    EXPECT_NE(refused.error().detail.find("61 s ahead"), std::string::npos) << refused.error().detail;
+    EXPECT_TRUE(stamps.admit(noon + seconds(61), noon));
     EXPECT_EQ(stamps.next(noon, {}), noon + seconds(60) + microseconds(1));
     EXPECT_FALSE(stamps.admit(WallTime{std::numeric_limits<std::int64_t>::max()}, noon));
     EXPECT_TRUE(stamps.admit(WallTime{std::numeric_limits<std::int64_t>::min()}, noon));
@@ -124,21 +121,43 @@ TEST(StampsInACluster, AWrongClockIsToldOfWhereNothingIsStamped) {
             << cluster.at(node).node->facts().problem;
 }
 
-TEST(StampsInACluster, AStampFarAheadIsRefusedWhereAClientBringsItAndReportedWhereItIsJoined) {
+TEST(StampsInACluster, AStampFarAheadIsReportedAndItsKeyStaysWritable) {
     TestCluster cluster(ClusterOptions{3, 3, "last_write_wins"});
     cluster.at(1).now.wall = cluster.at(1).now.wall + seconds(600);
     ASSERT_TRUE(cluster.put(1, "key", "far", Consistency{Level::all, 0}).ok()) << "replicas join it";
     Bytes seen = cluster.get(1, "key").item.context;
-    Answer refused = put_with(cluster, 2, "key", "new", seen);
-    ASSERT_FALSE(refused.ok());
-    EXPECT_EQ(refused.failure->error.code, Code::invalid_request);
+    ASSERT_TRUE(put_with(cluster, 2, "key", "with a context", seen).ok());
+    EXPECT_EQ(cluster.get(3, "key").value(), "with a context");
+    cluster.at(3).engine->needs_disk = true;
+    ASSERT_TRUE(cluster.put(3, "key", "blind").ok());
+    EXPECT_EQ(cluster.get(2, "key").value(), "blind");
     EXPECT_NE(cluster.at(2).node->facts().problem.find("clock"), std::string::npos);
     EXPECT_EQ(cluster.at(1).node->facts().problem.find("stamp"), std::string::npos);
-    // The alternative that the error message suggests.
     port::Request over = TestNode::put_request("key", "new");
     over.item.overwrite = true;
     ASSERT_TRUE(cluster.call(2, over).ok());
     EXPECT_EQ(cluster.get(3, "key").value(), "new");
+}
+
+TEST(StampsInACluster, ANodeFollowsItsClockBackOnceThatIsCorrected) {
+    ClusterOptions cast{3, 3, "last_write_wins"};
+    cast.limits.convergence_target = seconds(3);
+    TestCluster cluster(cast);
+    cluster.at(1).now.wall = cluster.at(1).now.wall + seconds(7'200);
+    ASSERT_TRUE(cluster.put(1, "key", "fast").ok());
+    ASSERT_TRUE(cluster.call(2, TestNode::order_of(port::Call::remove, "waits for its purge")).ok());
+    cluster.run(seconds(10));
+    cluster.at(1).now.wall = cluster.at(2).now.wall;
+    port::Request session = TestNode::put_request("session", "ann");
+    session.item.has_ttl = true;
+    session.item.ttl = seconds(60);
+    ASSERT_TRUE(cluster.call(1, session).ok());
+    const port::ReplyVersion stored = cluster.get(1, "session").item.versions.at(0);
+    EXPECT_LE(stored.wall, cluster.at(2).now.wall + seconds(1));
+    EXPECT_LE(stored.expires, cluster.at(2).now.wall + seconds(60));
+    cluster.at(1).engine->needs_disk = true;
+    ASSERT_TRUE(cluster.put(1, "key", "right").ok());
+    EXPECT_EQ(cluster.get(2, "key").value(), "right");
 }
 
 }  // namespace

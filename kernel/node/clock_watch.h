@@ -1,0 +1,45 @@
+// Notices when this node's wall clock jumps, by comparing it with the monotonic clock. A node without peers has no
+// other way to tell the operator about a wrong clock. Loop only.
+#pragma once
+
+#include <cstdlib>
+#include <optional>
+#include <string>
+
+#include "ashlar/host.h"
+#include "base/clock_skew.h"
+#include "kit/text.h"
+
+namespace ashlar::node {
+
+class ClockWatch {
+public:
+    ClockWatch(Duration clock_skew, Log& log) : clock_skew_(clock_skew), log_(log) {}
+
+    void observe(const Now& now) {
+        if (last_) {
+            const Duration jump = base::lead_of(now.wall, last_->wall + (now.steady - last_->steady));
+            if (base::is_far_off(jump, clock_skew_)) report(jump, now.steady);
+        }
+        last_ = now;
+    }
+    /// For status: the last jump, for ten minutes after it. Empty if there was none.
+    std::string problem() const { return last_ && last_->steady < shown_until_ ? problem_ : std::string(); }
+
+private:
+    void report(Duration jump, Instant now) {
+        problem_ = kit::text("this node's clock has jumped ", jump.us > 0 ? "forward" : "back", " by ",
+                             std::abs(jump.us / 1'000'000), " s, more than limits.clock_skew (",
+                             clock_skew_.us / 1'000'000, " s): check that it is right now, since TTLs depend on it");
+        shown_until_ = now + seconds(600);
+        log_.write(LogLevel::warn, problem_);
+    }
+
+    Duration clock_skew_;
+    Log& log_;
+    std::optional<Now> last_;
+    Instant shown_until_{0};
+    std::string problem_;
+};
+
+}  // namespace ashlar::node

@@ -1,0 +1,62 @@
+// A bounded summary of the request IDs whose records a key of a serial table has dropped.
+//
+// The summary may claim an ID that it was never given, but it never denies one. It consists of spans of ID times, each
+// with a small Bloom filter. A single high-water mark would be enough for safety, but one ID from a clock that is hours
+// fast would then cover the IDs of all other clients for hours. The leader's clock decides only which spans are merged,
+// so a wrong clock can make the summary less precise, but not wrong. Pure.
+//
+// The entry keeps the high-water marks too. The spans are stored as pseudo-records in front of the real records. A
+// leader that does not know them drops the first span before any real record, and the marks alone apply from then on.
+#pragma once
+
+#include <array>
+#include <vector>
+
+#include "kit/serial_entry.h"
+
+namespace ashlar::request {
+
+class ForgottenIds {
+public:
+    /// Takes the spans out of `entry.records`, which then holds only real records.
+    ForgottenIds(kit::SerialEntry& entry, WallTime now);
+
+    /// Whether a record with this ID may have been dropped.
+    bool may_hold(const RequestId& id) const { return all_.may_hold(id); }
+    /// The same, counting only the records of retries and of `settle`.
+    bool may_hold_retry(const RequestId& id) const { return retries_.may_hold(id); }
+    /// False if so many retries with IDs ahead of the clock were dropped that more would block other clients' writes.
+    bool has_room_for_retry_ahead() const;
+
+    void add(const RequestId& id, bool was_retry);
+    /// Sets the entry's high-water marks, and appends the spans to `records`.
+    void store(kit::SerialEntry& entry, Bytes& records) const;
+
+    /// How many bytes at the front of an entry's records are spans.
+    static std::size_t bytes_in(View records);
+
+private:
+    struct Span {
+        WallTime first{0}, last{0};
+        bool was_ahead = false;  ///< of the leader's clock, when an ID was added
+        std::array<std::uint8_t, 15> filter{};
+        void absorb(const Span& other);
+    };
+    struct Spans {
+        WallTime latest{0};
+        std::vector<Span> sorted;
+        bool may_hold(const RequestId& id) const;
+    };
+
+    static Span span_of(const RequestId& id);
+    /// Whether clients with correct clocks may still send IDs with these times.
+    bool is_current(const Span& span) const;
+    void add(Spans& spans, const Span& one) const;
+    void merge_neighbours(std::vector<Span>& spans) const;
+    void enforce_limits(std::vector<Span>& spans) const;
+
+    WallTime now_;
+    Spans all_, retries_;
+};
+
+}  // namespace ashlar::request

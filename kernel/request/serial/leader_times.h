@@ -1,0 +1,23 @@
+// The times against which the leader of a serial table's key judges requests. A plain value.
+#pragma once
+
+#include "ashlar/types.h"
+
+namespace ashlar::request {
+
+struct LeaderTimes {
+    WallTime now{0};
+    /// All that was purged is older, and all that is written is later. It never falls, so it stays ahead of `now` after
+    /// clocks that were fast for a long time have been corrected.
+    WallTime purged_before{0};
+    /// No write may be earlier, because a purge up to this time may be agreed later.
+    WallTime writes_from{0};
+    /// Request IDs with times in (recent_from, recent_until] are too recent to have been purged.
+    WallTime recent_from{0}, recent_until{0};
+
+    bool may_be_purged(WallTime id_time) const {
+        return id_time <= purged_before && !(recent_from < id_time && id_time <= recent_until);
+    }
+};
+
+}  // namespace ashlar::request

@@ -1,0 +1,45 @@
+// Ends values that were given their TTL by a clock that was far ahead.
+//
+// A lock that was taken for 30 seconds under a clock two days fast would otherwise be held for two days after that
+// clock is corrected. The leader therefore times such a value on its monotonic clock, from when it first sees the
+// value. The whole TTL has then passed, whichever wall clock is right. Loop only.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "kit/hash.h"
+#include "kit/serial_entry.h"
+
+namespace ashlar::request {
+
+/// The TTL that a value was written with, if the entry shows it. TTLs are whole seconds, and the leader makes sure that
+/// expiry and time differ by whole seconds only if both come from one reading of its clock.
+inline std::optional<Duration> written_ttl(const kit::SerialEntry& entry) {
+    if (!entry.has_value || entry.expires <= entry.time) return std::nullopt;
+    const Duration ttl{entry.expires.us - entry.time.us};
+    return ttl.us % seconds(1).us == 0 ? std::optional(ttl) : std::nullopt;
+}
+
+class SteadyExpiry {
+public:
+    bool has_run_out(View key, const kit::SerialEntry& entry, const Now& now, Duration clock_skew) {
+        const auto ttl = entry.time > now.wall + clock_skew ? written_ttl(entry) : std::nullopt;
+        if (!ttl) return false;
+        const std::uint64_t version = kit::hash64(key, entry.writer ^ static_cast<std::uint64_t>(entry.time.us));
+        if (const auto known = ends_.find(version); known != ends_.end()) return known->second <= now.steady;
+        if (ends_.size() >= values_max) {
+            // An arbitrary value makes room. It is timed again when it is next seen.
+            const auto neighbour = ends_.lower_bound(version);
+            ends_.erase(neighbour == ends_.end() ? ends_.begin() : neighbour);
+        }
+        ends_.emplace(version, now.steady + *ttl);
+        return false;
+    }
+
+private:
+    static constexpr std::size_t values_max = 65'536;
+    std::map<std::uint64_t, Instant> ends_;
+};
+
+}  // namespace ashlar::request
