@@ -10,6 +10,15 @@ namespace {
 
 /// How long requests wait after a start for the first gossip.
 constexpr Duration early_most = seconds(1);
+/// For so long after that, a node may still be fetching the epochs that it missed while it was down.
+constexpr Duration catching_up_most = seconds(5);
+
+bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
+    return std::ranges::any_of(ring.members, [&members](const Member& one) {
+        const wire::RosterEntry* entry = members.entry(one.node);
+        return entry != nullptr && entry->epoch > members.self().epoch;
+    });
+}
 
 }  // namespace
 
@@ -68,7 +77,12 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (ops_.away(turn.now.steady) && several())
         return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)));
     auto table = admit_request(context_, turn, request);
-    if (!table) return replies_.refuse(turn, request.ticket, table.error());
+    if (!table) {
+        if (table.error().code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
+            knows_of_later_epoch(members_, *context_.catalogue.ring()))
+            table = fail(Code::unavailable, "this node has just started, and does not know the latest tables yet");
+        return replies_.refuse(turn, request.ticket, table.error());
+    }
     if (!context_.guard.lets(request, (*table)->position))
         if (const auto refusal = context_.guard.judge(turn.now, request, (*table)->position))
             return turn.effects.refuse(request.ticket, *refusal);

@@ -50,6 +50,14 @@ Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::s
     return {};
 }
 
+void QuorumWrite::replace_own_copy(const port::Turn& turn, Operation& op, const Error& why) {
+    ReplicaRequest* own = op.awaited(context_.catalogue.self());
+    if (own == nullptr) return;
+    const tables::Target target = own->target;
+    count(op, *own, LocalWriteResult{false, why, false});
+    ask_stand_in(turn, op, target);
+}
+
 wire::WriteRequest QuorumWrite::to_message(const port::Turn& turn, const Operation& op,
                                            const tables::Target& target) const {
     wire::WriteRequest ask;

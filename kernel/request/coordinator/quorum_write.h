@@ -39,6 +39,8 @@ public:
     Result<void> write_here(const port::Turn& turn, Operation& op, View entry);
     /// Sends the write to all chosen replicas except this node.
     void write_to_others(const port::Turn& turn, Operation& op);
+    /// After write_here() has failed and the others were asked: counts the failure, and asks a fallback node instead.
+    void replace_own_copy(const port::Turn& turn, Operation& op, const Error& why);
     /// Instead of all these, for a write that is stored already and has no other replica: waits until it is durable.
     /// Gives the answer if there is one at once.
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, Operation& op, tables::ServedTable& table,

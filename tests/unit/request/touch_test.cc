@@ -123,6 +123,17 @@ TEST(Touching, AnExpiryThatOnlyOneOwnerHasIsWrittenAgain) {
     EXPECT_EQ(left_at(cluster, 3), left);
 }
 
+TEST(Touching, ANodeWithAFullDiskHasTheOtherOwnersStoreIt) {
+    TestCluster cluster(3);
+    ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
+    cluster.at(1).engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    EXPECT_EQ(left_s(cluster, cluster.call(1, touching())), 125);
+    for (const std::uint32_t owner : {2u, 3u}) EXPECT_EQ(left_at(cluster, owner), 125);
+    cluster.at(2).engine->refuse_writes = fail(Code::no_space, "the disk is full");
+    EXPECT_EQ(left_s(cluster, cluster.call(1, touching(seconds(1'000)))), 125) << "one disk is no quorum";
+    EXPECT_EQ(touches(cluster, 1, "touches_missed"), 1);
+}
+
 TEST(Touching, ANodeAloneTouches) {
     TestCluster cluster(1, 1);
     ASSERT_TRUE(cluster.call(1, expiring("ann", seconds(10))).ok());
