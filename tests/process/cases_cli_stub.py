@@ -82,7 +82,7 @@ class ExitCodes(unittest.TestCase):
             done = cli("put", "k", "v")
             self.assertEqual(done.returncode, 3)
             self.assertIn(b"may or may not", done.stderr)
-            self.assertEqual([name for name, _ in node.calls if name != "hello"], ["get"])
+            self.assertEqual([name for name, _ in node.calls if name != "hello"], ["get", "ring"], "it only asks whether the table is serial")
 
     def test_nothing_is_asked_of_a_node_that_hangs_while_another_answers(self):
         healthy = dict(get=lambda _: GetResponse(status=1, values=[version(b"v")], context=b"", achieved=achieved()),

@@ -14,6 +14,7 @@ import subprocess
 import termios
 import unittest
 
+from client import RingResponse
 from cluster import WholeCluster
 from harness import ASHLAR, PATIENCE_S, ROOT, Cli, OneNode, Workspace, clean_environment, command_again, wait_until
 from stub_server import StubNode, hang
@@ -262,7 +263,7 @@ class Writes(Manners):
         self.misread("put", "once", "v", "--request-id", "12", saying=["16 bytes"])
 
     def test_an_update_that_may_have_happened_says_how_to_try_again(self):
-        with StubNode(put=hang, remove=hang, put_if=hang) as node:
+        with StubNode(put=hang, remove=hang, put_if=hang, ring=lambda _: RingResponse(status=1)) as node:
             def sent(*words):
                 """A busy machine may not even reach the node in so short a time."""
                 for timeout in ("100ms", "1s", "10s"):

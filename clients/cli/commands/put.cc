@@ -3,8 +3,9 @@
 #include "arguments/verb.h"
 #include "commands/crdt_operation.h"
 #include "commands/remove_prefix.h"
+#include "commands/settle.h"
 #include "commands/value_source.h"
-#include "import/patience.h"
+#include "connection/write_retries.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -59,15 +60,6 @@ void report(const char* done, const std::string& table, const std::string& key, 
                          (got.hints > 0 ? ", " + std::to_string(got.hints) + " hints" : "")));
 }
 
-/// Of a write whose fate is unknown: how to try it again as the same one.
-Exit fail(Failure failure, const thrift::RequestOptions& options, Session& session) {
-    if (failure.unsure && options.__isset.request_id) {
-        failure.request_id = to_hex(options.request_id);
-        failure.sentence += "; to try it again as the same write: --request-id " + failure.request_id;
-    }
-    return session.fail(failure);
-}
-
 Exit put_if(const Put& put, const std::string& value, Session& session) {
     thrift::PutIfRequest request;
     request.__set_table(put.table);
@@ -76,12 +68,8 @@ Exit put_if(const Put& put, const std::string& value, Session& session) {
     request.__set_expected(put.context);
     if (put.ttl_s) request.__set_ttl_s(*put.ttl_s);
     request.__set_options(put.options);
-    auto answer = session.data.ask(Repeat::never, [&](auto& client) {
-        thrift::PutIfResponse out;
-        client.put_if(out, request);
-        return out;
-    });
-    if (!answer) return fail(answer.failure(), put.options, session);
+    auto answer = write_with_retries(session, &thrift::AshlarClient::put_if, std::move(request), Resend::if_serial);
+    if (!answer) return session.fail(answer.failure());
     report("stored", put.table, put.key, *answer, session, "stored", answer->stored);
     if (answer->stored) return Exit::ok;
     session.out.complain(put.context.empty() ? "not stored: something is there already"
@@ -101,12 +89,9 @@ Exit run(const Put& put, Session& session) {
     if (put.when == Put::When::overwrite) request.__set_overwrite(true);
     if (put.ttl_s) request.__set_ttl_s(*put.ttl_s);
     request.__set_options(put.options);
-    auto answer = session.data.ask(Repeat::never, [&](auto& client) {
-        thrift::PutResponse out;
-        client.put(out, request);
-        return out;
-    });
-    if (!answer) return fail(answer.failure(), put.options, session);
+    const Resend resend = put.when == Put::When::overwrite ? Resend::if_serial : Resend::unless_latest_wins;
+    auto answer = write_with_retries(session, &thrift::AshlarClient::put, std::move(request), resend);
+    if (!answer) return session.fail(answer.failure());
     report("stored", put.table, put.key, *answer, session, "stored", true);
     return Exit::ok;
 }
@@ -120,16 +105,9 @@ Exit run(const Update& update, Session& session) {
     if (update.context) request.__set_context(*update.context);
     // An operation does not expire, whatever the table says of values.
     request.__set_ttl_s(0);
-    thrift::RequestOptions options = update.options;
-    // Counted once, should a node pass it on twice, or somebody try again.
-    if (!options.__isset.request_id) options.__set_request_id(import::new_request_id());
-    request.__set_options(options);
-    auto answer = session.data.ask(Repeat::never, [&](auto& client) {
-        thrift::PutResponse out;
-        client.put(out, request);
-        return out;
-    });
-    if (!answer) return fail(answer.failure(), options, session);
+    request.__set_options(update.options);
+    auto answer = write_with_retries(session, &thrift::AshlarClient::put, std::move(request), Resend::never);
+    if (!answer) return session.fail(answer.failure());
     report("updated", update.table, update.key, *answer, session, "stored", true);
     return Exit::ok;
 }
@@ -143,12 +121,9 @@ Exit run(const Remove& remove, Session& session) {
     request.__set_key(remove.key);
     if (remove.context) request.__set_context(*remove.context);
     request.__set_options(remove.options);
-    auto answer = session.data.ask(Repeat::never, [&](auto& client) {
-        thrift::RemoveResponse out;
-        client.remove(out, request);
-        return out;
-    });
-    if (!answer) return fail(answer.failure(), remove.options, session);
+    const Resend resend = request.context.empty() ? Resend::if_serial : Resend::unless_latest_wins;
+    auto answer = write_with_retries(session, &thrift::AshlarClient::remove, std::move(request), resend);
+    if (!answer) return session.fail(answer.failure());
     report("removed", remove.table, remove.key, *answer, session, "found", answer->found);
     if (answer->found) return Exit::ok;
     if (!session.json)
@@ -272,6 +247,7 @@ void add_put(Verb& ashlar) {
             return misused("the prefix is empty: to remove all keys of a table, drop it and create it again");
         return std::nullopt;
     });
+    describe_settle(ashlar.verb("settle", "Find out whether a write to a serial table was applied"));
 }
 
 }  // namespace ashlar::cli

@@ -63,7 +63,8 @@ Failure refused(const thrift::StoreError& error) {
     out.sentence += advice(error);
     out.exit = exit_of(error.error_code);
     out.error_code = error.error_code;
-    out.unsure = error.error_code == thrift::g_ashlar_constants.ERROR_TIMED_OUT && !error.retry_safe;
+    out.unsure =
+        error.may_have_landed || (error.error_code == thrift::g_ashlar_constants.ERROR_TIMED_OUT && !error.retry_safe);
     if (error.__isset.retry_after_ms) out.retry_after_ms = error.retry_after_ms;
     if (error.__isset.achieved) out.achieved = error.achieved;
     return out;

@@ -42,9 +42,17 @@ bool is_worth_repeating(std::int32_t error_code) {
 std::string new_request_id() {
     thread_local std::mt19937_64 chance(std::random_device{}() * std::uint64_t{0x9E3779B97F4A7C15} ^
                                         std::random_device{}());
-    std::string out(16, '\0');
-    for (char& c : out) c = static_cast<char>(chance());
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+    std::string out;
+    for (int shift = 40; shift >= 0; shift -= 8) out += static_cast<char>(ms >> shift);
+    out += "ms";
+    while (out.size() < 16) out += static_cast<char>(chance());
     return out;
+}
+
+bool has_time(const std::string& request_id) {
+    return request_id.size() == 16 && request_id.compare(6, 2, "ms") == 0;
 }
 
 }  // namespace ashlar::cli::import

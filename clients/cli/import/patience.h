@@ -40,7 +40,9 @@ private:
 
 /// Later, or elsewhere, the same may succeed.
 bool is_worth_repeating(std::int32_t error_code);
-/// 16 bytes by which nodes know a write again that comes twice.
+/// 16 bytes by which nodes recognise a retry: the time in milliseconds, the letters "ms", and eight random bytes.
 std::string new_request_id();
+/// Whether a request ID has that form.
+bool has_time(const std::string& request_id);
 
 }  // namespace ashlar::cli::import

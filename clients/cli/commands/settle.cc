@@ -1,0 +1,50 @@
+// settle: the outcome of a write to a serial table whose answer was lost.
+#include "commands/settle.h"
+
+#include "connection/session.h"
+#include "output/byte_text.h"
+#include "output/json_output.h"
+
+namespace ashlar::cli {
+namespace {
+
+Exit run_settle(const thrift::SettleRequest& request, Session& session) {
+    const auto answer = session.data.ask(Repeat::elsewhere, [&request](auto& client) {
+        thrift::SettleResponse out;
+        client.settle(out, request);
+        return out;
+    });
+    if (!answer) return session.fail(answer.failure());
+    if (session.json) {
+        auto document = json_document();
+        document["table"] = request.table;
+        add_bytes(document, "key", request.key);
+        document["stored"] = answer->stored;
+        if (answer->stored) document["context"] = to_base64(answer->context);
+        if (answer->__isset.written_us) document["written_us"] = answer->written_us;
+        session.document(document);
+    } else {
+        session.out.line(answer->stored ? "applied" : "not applied");
+    }
+    return answer->stored ? Exit::ok : Exit::conflict;
+}
+
+}  // namespace
+
+void describe_settle(Verb& settle) {
+    auto& request = settle.does<thrift::SettleRequest>(run_settle);
+    auto& typed = settle.keep<std::string>();
+    settle.key(request.key);
+    settle.table(request.table);
+    settle.option("--request-id", &typed, "ID of the write, 32 hex digits, as its error message shows it").required();
+    settle.check([&](const Common& common) -> std::optional<Failure> {
+        const auto id = from_hex(typed);
+        if (!id || id->size() != 16) return misused("--request-id " + typed + " is not 16 bytes in hex");
+        request.request_id = *id;
+        request.options.__set_timeout_ms(static_cast<std::int32_t>(common.clients.timeout_ms));
+        request.__isset.options = true;
+        return std::nullopt;
+    });
+}
+
+}  // namespace ashlar::cli

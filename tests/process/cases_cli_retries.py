@@ -1,0 +1,94 @@
+"""The command retries a write whose answer was lost where that is safe, and `settle` tells what became of one."""
+
+import json
+import socket
+import socketserver
+import struct
+import threading
+import time
+
+from harness import Cli, OneNode
+from rivals import new_id
+
+
+def read_frame(stream):
+    head = stream.read(4)
+    return head + stream.read(struct.unpack(">I", head)[0]) if len(head) == 4 else b""
+
+
+class LossyProxy(socketserver.ThreadingTCPServer):
+    """Passes calls on to a node, but closes the connection instead of returning the answers to the first `losses` writes."""
+
+    daemon_threads = True
+
+    def __init__(self, port, losses, after_loss):
+        self.writes = []
+        proxy = self
+
+        class Connection(socketserver.StreamRequestHandler):
+            def handle(self):
+                with socket.create_connection(("127.0.0.1", port)) as node, node.makefile("rb") as answers:
+                    while call := read_frame(self.rfile):
+                        node.sendall(call)
+                        answer = read_frame(answers)
+                        if call[12:].startswith((b"put", b"remove")):
+                            proxy.writes.append(call)
+                            if len(proxy.writes) <= losses:
+                                return after_loss()
+                        self.wfile.write(answer)
+
+        super().__init__(("127.0.0.1", 0), Connection)
+        threading.Thread(target=self.serve_forever, kwargs={"poll_interval": 0.02}, daemon=True).start()
+
+
+class LostAnswers(OneNode):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        for name, resolver in ("seats", "serial"), ("latest", "last_write_wins"), ("sums", "crdt"):
+            assert Cli(cls.daemon)("table", "create", name, "--resolver", resolver).returncode == 0
+
+    def lossy(self, *words, losses=1, after_loss=lambda: None):
+        """Returns the exit code, the JSON answer, and how often the write was sent."""
+        with LossyProxy(self.daemon.client_port, losses, after_loss) as proxy:
+            try:
+                done = Cli(endpoints="127.0.0.1:%d" % proxy.server_address[1])(*words, "--json")
+            finally:
+                proxy.shutdown()
+        return done.returncode, json.loads(done.stdout), len(proxy.writes)
+
+    def value(self, table, key):
+        return self.cli("get", "-t", table, key).stdout
+
+    def test_a_write_to_a_serial_table_is_retried_and_applied_once(self):
+        code, answer, sent = self.lossy("put", "-t", "seats", "1A", "ann", "--if-absent")
+        self.assertEqual((code, answer["stored"], sent), (0, True, 2))
+        code, _, sent = self.lossy("put", "-t", "seats", "1A", "bob", after_loss=lambda: self.cli("put", "-t", "seats", "1A", "cat"))
+        self.assertEqual((code, sent, self.value("seats", "1A")), (0, 2, b"cat"))
+        code, answer, sent = self.lossy("remove", "-t", "seats", "1A")
+        self.assertEqual((code, answer["found"], sent), (0, True, 2))
+
+    def test_in_other_tables_only_a_write_that_cannot_undo_another_is_retried(self):
+        code, _, sent = self.lossy("put", "blind", "once", "--blind")
+        self.assertEqual((code, sent, self.value("default", "blind")), (0, 2, b"once"))
+        for words in (["put", "k", "v"], ["put", "new", "v", "--if-absent"], ["remove", "k"], ["put", "-t", "latest", "k", "v", "--blind"],
+                      ["update", "-t", "sums", "k", "--increment", "1"]):
+            code, answer, sent = self.lossy(*words)
+            self.assertEqual((code, len(answer["error"]["request_id"]), sent), (3, 32, 1), words)
+
+    def test_settle_tells_what_became_of_a_write_that_never_got_an_answer(self):
+        began = time.time()
+        code, answer, _ = self.lossy("put", "-t", "seats", "2A", "ann", "--if-absent", losses=100)
+        request_id = answer["error"]["request_id"]
+        self.assertEqual((code, bytes.fromhex(request_id)[6:8]), (3, b"ms"))
+        self.assertTrue(began - 1 <= int(request_id[:12], 16) / 1000 <= time.time())
+        done = self.cli("settle", "-t", "seats", "2A", "--request-id", request_id)
+        self.assertEqual((done.returncode, done.stdout), (0, b"applied\n"))
+
+    def test_a_write_that_was_settled_as_not_applied_never_is(self):
+        request_id = new_id().hex()
+        done = self.cli("settle", "-t", "seats", "3A", "--request-id", request_id)
+        self.assertEqual((done.returncode, done.stdout), (6, b"not applied\n"))
+        self.assertEqual(self.cli("put", "-t", "seats", "3A", "late", "--request-id", request_id).returncode, 6)
+        self.assertEqual(self.cli("exists", "-t", "seats", "3A").returncode, 5)
+        self.assertEqual(self.cli("settle", "3A", "--request-id", request_id).returncode, 1, "the table is not serial")
