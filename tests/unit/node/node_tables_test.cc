@@ -349,6 +349,10 @@ TEST(NodeStop, WithAFailedLogItStopsUnclean) {
 TEST(NodeUpkeep, TombstonesMayGoAfterTheGraceAndNotBefore) {
     TestNode stage;
     stage.settle();
+    EXPECT_TRUE(stage.engine->retirements.empty()) << "its clock has not been watched for long enough";
+    stage.pass(seconds(600));
+    stage.step(port::Woken{});
+    stage.settle();
     ASSERT_FALSE(stage.engine->retirements.empty());
     const Retirement& retirement = stage.engine->retirements.back();
     EXPECT_FALSE(retirement.whole);
