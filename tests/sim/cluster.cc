@@ -72,6 +72,9 @@ void Cluster::draw() {
     if (plan_.days == 0) draw_crowd(SeededRandom(plan_.seed ^ 0x7465616d));
     if (plan_.serial) draw_serial(SeededRandom(plan_.seed ^ 0x7365617473));
     if (plan_.groups) draw_groups(SeededRandom(plan_.seed ^ 0x67726f7570));
+    if (plan_.serial) draw_wrong_clocks();
+    storm_.young_copy = plan_.serial;
+    storm_.one_full_disk = plan_.groups && !plan_.serial;
     if (!random_.one_in(2)) swarm_.table_change_every = Duration{0};
     for (const std::string& kind : plan_.without) {
         if (!switch_off(kind, swarm_, storm_)) complain("there is no kind of fault '" + kind + "'");
@@ -207,6 +210,7 @@ Verdict Cluster::run() {
     if (plan_.machines && std::ranges::count(plan_.without, "crash") == 0) schedule(seconds(15), &Cluster::crash_machine);
     make_crowd();
     if (serial_) make_serial_table();
+    if (storm_.wrong_clocks) set_clocks_wrong();
     if (storm_.alters) schedule(Duration{storm_.ring_change_every.us / 2}, &Cluster::alter);
     if (storm_.death_within.us != 0)
         agenda_.in(
@@ -216,6 +220,9 @@ Verdict Cluster::run() {
     agenda_.run(Instant{plan_.length.us}, [this] { return wrong(); });
     if (scaling_ && !wrong()) find_size();
     if (!wrong()) heal();
+    if (!wrong() && storm_.wrong_clocks) check_corrected_clocks();
+    if (!wrong() && storm_.young_copy) restore_young_copy();
+    if (!wrong() && storm_.one_full_disk) write_through_full_disk();
     verdict_.trace_hash = trace_.hash();
     verdict_.orders = town_->acted;
     verdict_.acked = serial_ ? serial_->acked() : model_->acked();

@@ -107,6 +107,18 @@ private:
     void strike_after_answer();
     void judge_serial();
 
+    // cluster_clocks.cc
+    void draw_wrong_clocks();
+    void set_clocks_wrong();
+    void shift_clock(Post& post, Duration by);
+    void check_corrected_clocks();
+    void check_ttl_through(Machine& machine);
+
+    // cluster_disks.cc
+    std::vector<Machine*> shuffled_owners(const std::string& table, const Bytes& key, SeededRandom& random) const;
+    void restore_young_copy();
+    void write_through_full_disk();
+
     // cluster_machines.cc
     static constexpr std::uint32_t nodes_a_machine = 2;
     static std::string machine_of(std::size_t place);
@@ -231,6 +243,7 @@ private:
         std::size_t leader = 0;          ///< the machine that has led last
         bool purges_soon = false;
     } serial_faults_;
+    SeededRandom clock_faults_{0};
     std::map<Epoch, Agreed> agreed_;              ///< as first seen
     std::map<TableId, std::string> table_names_;  ///< each has had one only
     std::string rival_;                           ///< a table of the other operator

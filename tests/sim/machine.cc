@@ -99,6 +99,7 @@ void Machine::go_down(Loss loss) {
     when_stopped_ = nullptr;
     gathered_.clear();
     paused_until_ = Instant{0};
+    wall_least_ = WallTime{0};
     // The next life has another clock. Elsewhere the figure matters little, and recorded seeds keep their traces.
     if (reports_.busy) busy_told_ = Instant{0};
     ++life_;
@@ -155,7 +156,7 @@ void Machine::later(Duration wait, std::function<void()> act) {
 }
 
 void Machine::step(const port::Event& event) {
-    Now now{steady(), wall()};
+    Now now{steady(), wall_for_node()};
     node_->step(now, event, *this);
     if (node_->ring().epoch != epoch_) {
         epoch_ = node_->ring().epoch;
@@ -218,6 +219,12 @@ void Machine::fill_disk(bool full) {
     full_ = full;
     trace_.note(agenda_.now(), full ? "disk fills up" : "disk has room again");
     disk_->set_capacity(full ? std::optional<std::uint64_t>(disk_->used() + random_.below(200'000)) : std::nullopt);
+}
+
+void Machine::exhaust_disk() {
+    full_ = true;
+    trace_.note(agenda_.now(), seat_.name, " has no room on its disk");
+    disk_->set_capacity(disk_->used());
 }
 
 void Machine::heal() {

@@ -182,6 +182,8 @@ public:
     void jump_clock(Duration by);
     WallTime wall() const { return Walls::epoch + Duration{agenda_.now().us} + wall_offset_; }
     void fill_disk(bool full);
+    /// Leaves the disk no free byte.
+    void exhaust_disk();
     /// No sync of the engine begins any more in this life.
     void stall_syncs() { stalled_life_ = life_; }
     /// No more faults.
@@ -272,6 +274,8 @@ private:
     bool pretends_vote(const port::Peer& to, const wire::Message& message);
     void pretend_yes(NodeId node, wire::Ref ref);
     bool bend_serial(NodeId from, wire::Message& message);
+    void bend_request_id(RequestId& id, bool is_repeated) const;
+    WallTime wall_for_node();
     void forget_at_start();
     void keep_id();
     // machine_groups.cc: planted bugs of lists and touches
@@ -338,6 +342,7 @@ private:
     bool rotten_ = false;      ///< this disk
     bool lost_power_ = false;  ///< at its last end
     Duration wall_offset_{0};
+    WallTime wall_least_{0};     ///< in this life, under the planted bug
     Duration steady_offset_{0};  ///< drawn for each life: such a clock means nothing to others, nor after a start
     Instant paused_until_{0};
     Instant dozed_off_{0};

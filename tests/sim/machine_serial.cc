@@ -66,6 +66,9 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
         write->entry = bent_entry_ = kit::write_serial(entry);
     }
     auto* vote = std::get_if<wire::SerialVote>(&message);
+    if (vote != nullptr && bug == Sabotage::not_yet_is_no && static_cast<Code>(vote->fault.code) == Code::conflict &&
+        vote->promised == 0 && vote->fault.detail.ends_with("its promise"))
+        vote->fault.code = static_cast<std::uint8_t>(Code::unavailable);
     if (vote == nullptr || !vote->fault.none()) return false;
     if (bug == Sabotage::show_unsynced) vote->synced = true;
     if (bug == Sabotage::count_gap) vote->complete = true;
@@ -82,6 +85,22 @@ bool Machine::bend_serial(NodeId from, wire::Message& message) {
     for (const NodeId node : so_far.unheard) pretend_yes(node, vote->ref);
     serial_reads_.erase(reading);
     return false;
+}
+
+void Machine::bend_request_id(RequestId& id, bool is_repeated) const {
+    if (!id.given()) return;
+    const WallTime made = kit::time_of(id);
+    if (recipe_.sabotage == Sabotage::trust_purge_time && made <= agreed().purged_before)
+        std::fill_n(id.bytes.begin(), 5, 0);
+    if (recipe_.sabotage == Sabotage::forget_distant_ids && !is_repeated &&
+        std::abs(made.us - wall().us) > seconds(86'400).us)
+        id.bytes.back() ^= 1;
+}
+
+WallTime Machine::wall_for_node() {
+    if (recipe_.sabotage != Sabotage::clock_stays_ahead) return wall();
+    wall_least_ = std::max(wall_least_, WallTime{wall().us - swarm_.limits.tombstone_grace.us});
+    return std::max(wall(), wall_least_);
 }
 
 void Machine::forget_at_start() {

@@ -218,7 +218,8 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
                                          Planted{Sabotage::list_misses_first, "list_misses_first", 2},
                                          Planted{Sabotage::list_includes_end, "list_includes_end", 2},
                                          Planted{Sabotage::list_trusts_digest, "list_trusts_digest", 72},
-                                         Planted{Sabotage::skip_slices, "skip_slices", 1}),
+                                         Planted{Sabotage::skip_slices, "skip_slices", 1},
+                                         Planted{Sabotage::touch_needs_own_disk, "touch_needs_own_disk", 1}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 class PlantedInSerial : public testing::TestWithParam<Planted> {};
@@ -229,6 +230,7 @@ Verdict run_with_serial(std::uint64_t seed, Sabotage sabotage) {
     plan.recipe.engine = "lsm";
     plan.recipe.sabotage = sabotage;
     plan.cluster = plan.serial = true;
+    plan.without = {"wrong_clock"};
     return run(plan);
 }
 
@@ -242,14 +244,40 @@ TEST_P(PlantedInSerial, IsCaughtByASeedThatIsCleanWithoutIt) {
 INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
                          testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 2},
                                          Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 10},
-                                         Planted{Sabotage::forget_promises, "forget_promises", 82},
-                                         Planted{Sabotage::read_without_promise, "read_without_promise", 1},
+                                         Planted{Sabotage::forget_promises, "forget_promises", 1},
+                                         Planted{Sabotage::read_without_promise, "read_without_promise", 17},
                                          Planted{Sabotage::answer_alone, "answer_alone", 5},
                                          Planted{Sabotage::read_nothing_first, "read_nothing_first", 1},
                                          Planted{Sabotage::show_minority, "show_minority", 84},
                                          Planted{Sabotage::forget_ids, "forget_ids", 1},
-                                         Planted{Sabotage::forget_refusal, "forget_refusal", 7},
-                                         Planted{Sabotage::skip_expiry, "skip_expiry", 57}),
+                                         Planted{Sabotage::forget_refusal, "forget_refusal", 5},
+                                         Planted{Sabotage::skip_expiry, "skip_expiry", 57},
+                                         Planted{Sabotage::not_yet_is_no, "not_yet_is_no", 1}),
+                         [](const auto& param) { return std::string(param.param.name); });
+
+class PlantedWithWrongClocks : public testing::TestWithParam<Planted> {};
+
+Verdict run_with_wrong_clocks(std::uint64_t seed, Sabotage sabotage) {
+    Plan plan;
+    plan.seed = seed;
+    plan.recipe.engine = "lsm";
+    plan.recipe.sabotage = sabotage;
+    plan.cluster = plan.serial = true;
+    return run(plan);
+}
+
+TEST_P(PlantedWithWrongClocks, IsCaughtByASeedThatIsCleanWithoutIt) {
+    const auto seed = noticing_seed(GetParam(), run_with_wrong_clocks);
+    ASSERT_TRUE(seed) << "a thousand seeds did not notice";
+    const Verdict honest = run_with_wrong_clocks(*seed, Sabotage::none);
+    EXPECT_FALSE(honest.complaint) << "seed " << *seed << ": " << *honest.complaint;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedWithWrongClocks,
+                         testing::Values(Planted{Sabotage::trust_purge_time, "trust_purge_time", 6},
+                                         Planted{Sabotage::clock_stays_ahead, "clock_stays_ahead", 13},
+                                         Planted{Sabotage::forget_distant_ids, "forget_distant_ids", 11},
+                                         Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 2}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {

@@ -92,6 +92,8 @@ void SerialClients::act(std::size_t home) {
     // Whatever it is answered, the history says what the later tries were.
     const Duration late = up_to(random_.one_in(2) ? seconds(1) : seconds(40));
     town_.agenda.in(late, [this, order = effort->order] {
+        town_.trace.note(town_.agenda.now(), "seats: ", order.item.key, " gets the late first try of ",
+                         order.item.value);
         town_.machines[random_.below(town_.machines.size())]->send(order, [](const OwnedAnswer&) {});
     });
     effort->is_in_doubt = true;
@@ -120,10 +122,16 @@ void SerialClients::draw_write(Effort& effort) {
         if (creates || (!removes && random_.one_in(2))) order.call = port::Call::put_if;
     }
     // By the clock of the client's machine.
-    const auto ms = static_cast<std::uint64_t>(town_.machines[effort.home]->wall().us / 1000);
-    for (std::size_t i = 0; i < order.request.bytes.size(); ++i)
-        order.request.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random_.next());
-    request::mark_as_timed(order.request);
+    order.request = id_made(town_.machines[effort.home]->wall() + (effort.home == 0 ? clock_error_ : Duration{0}));
+}
+
+RequestId SerialClients::id_made(WallTime when) {
+    const auto ms = static_cast<std::uint64_t>(when.us / 1000);
+    RequestId out;
+    for (std::size_t i = 0; i < out.bytes.size(); ++i)
+        out.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random_.next());
+    request::mark_as_timed(out);
+    return out;
 }
 
 void SerialClients::attempt(const Shared& effort) {
@@ -245,6 +253,33 @@ void SerialClients::judge(const std::function<OwnedAnswer(const OwnedOrder&)>& a
     for (Key& key : keys_)
         if (const std::string fault = key.history.fault(); !fault.empty())
             return town_.complain(kit::text("no order explains what clients were told of ", key.name, ": ", fault));
+}
+
+void SerialClients::check_service(const Machine& machine, const std::function<OwnedAnswer(const OwnedOrder&)>& ask) {
+    if (keys_.empty()) return;  // the faults kept the table from being created
+    const auto serves = [&](port::Call call, const std::string& key, Duration clock_error) {
+        OwnedOrder order;
+        order.call = call;
+        order.table = table;
+        order.item.key = key;
+        order.repeated = call == port::Call::settle;
+        order.request = id_made(machine.wall() + clock_error);
+        const OwnedAnswer answer = ask(order);
+        if (answer.kind != OwnedAnswer::Kind::reply)
+            town_.complain(kit::text(order.repeated ? "settle" : "a put", " of ", key,
+                                     " fails after the clocks were corrected: ", answer.failure.error.detail));
+    };
+    std::vector<std::string> names{"beside a fast client"};
+    const Duration lead = seconds(30) + up_to(random_.one_in(2) ? seconds(30) : seconds(86'400));
+    for (std::size_t i = 0; i <= request::KeyChanges::records_max; ++i) {
+        // A purge time that is ahead keeps out a client whose clock is further off than nodes may differ.
+        const bool is_kept_out = machine.wall() < machine.agreed().purged_before;
+        serves(port::Call::put, names.front(), is_kept_out ? seconds(30) : lead);
+    }
+    for (const Key* key : hot_)
+        if (key != nullptr) names.push_back(key->name);
+    for (const std::string& name : names)
+        for (const port::Call call : {port::Call::put, port::Call::settle}) serves(call, name, Duration{0});
 }
 
 }  // namespace ashlar::sim

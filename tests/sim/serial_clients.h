@@ -21,6 +21,11 @@ public:
     void live();
     /// Reads each key a last time, by `ask`, and judges all histories.
     void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
+    /// Moves the clock of the clients on the first machine.
+    void shift_clock_of_one(Duration by) { clock_error_ = clock_error_ + by; }
+    /// After judge(), with all clocks right: the keys take writes and can settle them, also beside a client whose clock
+    /// is fast. `ask` sends to `machine`.
+    void check_service(const Machine& machine, const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
     std::uint64_t acked() const { return acked_; }
     std::uint64_t keys() const { return keys_.size(); }
 
@@ -61,6 +66,7 @@ private:
     void take_stored(Effort& effort, const OwnedAnswer& answer);
     void end(const Shared& effort, bool counts);
     Duration up_to(Duration most);
+    RequestId id_made(WallTime when);
 
     Town& town_;
     SeededRandom random_;
@@ -69,6 +75,7 @@ private:
     std::vector<Key*> hot_, cold_;
     std::vector<Shared> writes_;
     std::uint64_t values_ = 0, acked_ = 0;
+    Duration clock_error_{0};
     // Drawn for the seed; of 100.
     Duration think_, patience_;
     std::uint64_t gets_, removes_, with_ttl_, held_up_, abandons_, in_haste_;

@@ -233,7 +233,7 @@ const std::vector<std::string>& fault_kinds() {
         "cut_site",     "table",      "vote",      "level_three",  "table_terms",    "wipe",
         "rot",          "absence",    "table_ttl", "hint_room",    "older",          "rollback",
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
-        "tables",       "replicator", "haste"};
+        "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk"};
     return kinds;
 }
 
@@ -269,6 +269,9 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
     }
     if (kind == "hint_room")
         return storm.little_hint_room = false, swarm.limits.hint_bytes = port::Limits{}.hint_bytes, true;
+    if (kind == "wrong_clock") return storm.wrong_clocks = false, true;
+    if (kind == "young_copy") return storm.young_copy = false, true;
+    if (kind == "one_full_disk") return storm.one_full_disk = false, true;
     if (kind == "haste") return swarm.hasty = false, true;
     if (kind == "older") return storm.older = 0, true;
     if (kind == "tables") return storm.tables = 0, true;
@@ -302,7 +305,8 @@ std::string Storm::describe() const {
         older, "; ", newcomers, " newcomers, ring changes every ", ring_change_every.us, " us, late_nodes ", late_nodes,
         " of ", late_most.us, " us", timely ? ", little else" : "", "; death within ", death_within.us, " us in stage ",
         static_cast<int>(death_stage), blackout ? ", then a blackout" : "", other_settings ? ", other settings" : "",
-        alters ? ", alters" : "", other_replicators ? ", other replicators" : "");
+        alters ? ", alters" : "", other_replicators ? ", other replicators" : "",
+        wrong_clocks ? ", wrong clocks" : "");
 }
 
 }  // namespace ashlar::sim

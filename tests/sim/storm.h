@@ -78,6 +78,11 @@ struct Storm {
     bool alters = false;             ///< an operator gives a table other replicas now and then
     bool other_replicators = false;  ///< and lets another plugin place the keys; the machines stand in two racks
 
+    // With a serial table, or with groups.
+    bool wrong_clocks = false;   ///< clocks are hours or days off for a while
+    bool young_copy = false;     ///< after the other faults, a disk goes back a few seconds
+    bool one_full_disk = false;  ///< after the other faults, clients write through a node whose disk is full
+
     /// Of every key of a table that says nothing else.
     Reach owners() const { return Reach{replicas, by_site}; }
     /// The data centre of a machine.

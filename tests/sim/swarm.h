@@ -81,6 +81,13 @@ enum class Sabotage : std::uint8_t {
     forget_purge,          ///< a node that starts forgets up to when tombstones, and their request ids, were purged
     vote_when_wiped,       ///< a node with an empty disk keeps its id and its term
     keep_id_when_wiped,    ///< the same, but it marks its data as missing: that alone does no harm
+    // Of wrong clocks, and of nodes that work only in part.
+    not_yet_is_no = 70,    ///< a leader goes on without an owner that will be ready in a moment
+    trust_purge_time,      ///< request ids are refused up to the purge time, even if that is ahead of the clock
+    clock_stays_ahead,     ///< a node does not follow its clock back by more than the grace period
+    forget_distant_ids,    ///< a request id that is days from the node's clock leaves no trace
+    one_mark_for_ids,      ///< a key knows only the latest time of the request ids that it has forgotten
+    touch_needs_own_disk,  ///< a node whose disk is full drops touches
 };
 
 /// What keys look like: it matters where their order decides who owns them.

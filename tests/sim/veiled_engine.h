@@ -10,6 +10,7 @@
 
 #include "ashlar/storage_engine.h"
 #include "kit/serial_entry.h"
+#include "request/serial/forgotten_ids.h"
 #include "swarm.h"
 #include "tables/hint_record.h"
 
@@ -33,6 +34,13 @@ public:
             plain.assign(batch.begin(), batch.end());
             for (Write& write : plain)
                 if (write.key.table != tables::hint_table) write.entry = kit::without_records(write.entry);
+            batch = plain;
+        }
+        std::vector<Bytes> entries;
+        if (sabotage_ == Sabotage::one_mark_for_ids) {
+            plain.assign(batch.begin(), batch.end());
+            entries.reserve(plain.size());
+            for (Write& write : plain) write.entry = entries.emplace_back(without_spans(write.entry));
             batch = plain;
         }
         auto applied = engine_.apply(batch);
@@ -100,6 +108,12 @@ private:
         const auto found = engine_.snapshot()->get(write.key);
         const auto made = kit::open_serial(write.entry), held = kit::open_serial(found ? found->entry() : View());
         return made && held && !made->has_value && held->expires.us != 0 && made->records == held->records;
+    }
+    static Bytes without_spans(View bytes) {
+        auto entry = kit::open_serial(bytes);
+        if (!entry) return Bytes(bytes);
+        entry->records.remove_prefix(request::ForgottenIds::bytes_in(entry->records));
+        return kit::write_serial(*entry);
     }
     static bool only_tombstones(View entry) {
         kit::StoredVersion version;
