@@ -4,6 +4,8 @@
 //   serial:HEX                 the one with this serial number
 //   serial:HEX:ENDS            the same; it ends then (seconds since 1970, 0: not known), and the entry may go
 //   serial:HEX:ENDS:ISSUER     only if its issuer's name has this hash: two authorities may give the same numbers
+//
+// An entry that matches a CA certificate refuses every certificate below that CA.
 #pragma once
 
 #include <algorithm>
@@ -11,18 +13,35 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "kit/hash.h"
+#include "kit/quoted_name.h"
 #include "kit/setting.h"
 #include "kit/text.h"
 
 namespace ashlar::kit {
 
+/// A CA certificate on the chain of another certificate.
+struct SigningCa {
+    std::string name;
+    std::string serial;
+    std::string issuer;
+    /// An entry without an issuer does not match. CAs that number their certificates from 1 give a client the same
+    /// serial number as their own certificate has, and revoking that client must not shut out the whole cluster.
+    bool needs_issuer = false;
+    bool operator==(const SigningCa&) const = default;
+};
+
 /// By what a certificate can be revoked. All empty: there is none.
 struct CertificateId {
     std::string name;
     std::string serial;  ///< hex
-    std::string issuer;  ///< its common name
+    std::string issuer;  ///< as issuer_key() in host/security/certificate.h gives it
+    /// The first of several common names. Earlier releases took it for the user, and their revocations stay in force.
+    std::string first_name{};
+    std::vector<SigningCa> chain{};  ///< from its issuer towards the root
+    bool operator==(const CertificateId&) const = default;
 };
 
 /// In capitals, without colons and zeros in front. Empty: it is no serial number.
@@ -87,23 +106,37 @@ public:
     }
     bool empty() const { return names_.empty() && serials_.empty(); }
     bool has(const CertificateId& certificate) const {
-        if (names_.contains(certificate.name)) return true;
-        if (serials_.empty()) return false;
-        const std::string serial = plain_serial(certificate.serial);
-        for (auto at = serials_.lower_bound({serial, {}}); at != serials_.end() && at->first == serial; ++at)
-            if (at->second.empty() || at->second == Revocation::hash_of(certificate.issuer)) return true;
-        return false;
+        return names_.contains(certificate.name) || names_.contains(certificate.first_name) ||
+               has_serial(certificate.serial, certificate.issuer, false) || revoked_ca(certificate) != nullptr;
+    }
+    /// nullptr: no CA on its chain is revoked.
+    const SigningCa* revoked_ca(const CertificateId& certificate) const {
+        for (const SigningCa& ca : certificate.chain)
+            if (names_.contains(ca.name) || has_serial(ca.serial, ca.issuer, ca.needs_issuer)) return &ca;
+        return nullptr;
     }
     /// What its holder is told.
     std::string sentence(const CertificateId& certificate) const {
-        if (names_.contains(certificate.name))
-            return text("all certificates of '", certificate.name, "' were revoked: use one of another name");
-        return text("this certificate of '", certificate.name, "' was revoked: use the files of `ashlar keys renew ",
-                    certificate.name, "`");
+        for (const std::string* name : {&certificate.name, &certificate.first_name})
+            if (names_.contains(*name))
+                return text("all certificates of ", quoted_name(*name), " were revoked: use one of another name");
+        if (const SigningCa* ca = revoked_ca(certificate))
+            return text("the CA ", quoted_name(ca->name), " on the chain of this certificate of ",
+                        quoted_name(certificate.name), " was revoked: use a certificate from another CA");
+        return text("this certificate of ", quoted_name(certificate.name),
+                    " was revoked: use the files of `ashlar keys renew ", certificate.name, "`");
     }
     bool operator==(const Revocations&) const = default;
 
 private:
+    bool has_serial(View number, View issuer, bool needs_issuer) const {
+        if (serials_.empty()) return false;
+        const std::string serial = plain_serial(number);
+        for (auto at = serials_.lower_bound({serial, {}}); at != serials_.end() && at->first == serial; ++at)
+            if (at->second.empty() ? !needs_issuer : at->second == Revocation::hash_of(issuer)) return true;
+        return false;
+    }
+
     std::set<std::string> names_;
     std::set<std::pair<std::string, std::string>> serials_;  ///< with the hash of the issuer
 };

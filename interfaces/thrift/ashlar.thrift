@@ -381,6 +381,11 @@ struct ScanRequest {
   /** only keys from this one on, and only keys below that one; also in reverse. Nodes before API_VERSION 7 ignore both */
   8: optional binary from_key
   9: optional binary to_key
+  /**
+   * "export" or "remove": the scan is part of an export, or lists keys in order to remove them, and the node says so in its
+   * audit log. Other values, and nodes that do not know the field, treat it as an ordinary scan
+   */
+  10: optional string purpose
 }
 struct ScanEntry {
   1: binary key
@@ -492,7 +497,10 @@ struct RingResponse {
   5: list<RingClaim> claims
   /** stands for the members' addresses: another number when one of them moves, which leaves the epoch as it is */
   6: i64 addresses
-  /** grouped and serial tables; a new table is a new epoch. Nodes before API_VERSION 7 have none */
+  /**
+   * the grouped and serial tables that the caller may use or see. A new table is a new epoch, but a new grant is not. Nodes
+   * before API_VERSION 7 have none
+   */
   7: optional list<RingTable> tables
 }
 

@@ -274,6 +274,8 @@ struct NotedChange {
   /** for people: "'ann' from 10.0.0.4", "drop table 'carts'" */
   3: string who
   4: string what
+  /** the name in `who`, exactly as in the certificate; empty: the caller had none */
+  5: optional string user
 }
 struct HistoryResponse {
   1: i32 status

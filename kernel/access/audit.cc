@@ -1,6 +1,10 @@
 #include "access/audit.h"
 
+#include <memory>
 #include <utility>
+
+#include "access/difference.h"
+#include "kit/quoted_name.h"
 
 namespace ashlar::access {
 namespace {
@@ -9,8 +13,7 @@ constexpr Duration audit_minute = seconds(60);
 constexpr Duration audit_day = seconds(86'400);
 
 /// Parts of it come from outside, and the ledger takes texts of 1,024 bytes.
-std::string clipped(View text) {
-    std::size_t most = 1000;
+std::string clipped(View text, std::size_t most = 1000) {
     if (text.size() > most)
         while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xc0) == 0x80) --most;  // a whole character
     std::string out(text.substr(0, most));
@@ -19,11 +22,19 @@ std::string clipped(View text) {
     return text.size() > most ? out + "..." : out;
 }
 
+constexpr View abridged_mark = " more lines in the audit log)";
+
+/// What the history keeps of a change. The audit log has all lines.
+std::string history_text(const std::vector<std::string>& lines) {
+    const std::string first = clipped(lines.front(), 950);
+    return lines.size() == 1 ? first : kit::text(first, " (and ", lines.size() - 1, abridged_mark);
+}
+
 }  // namespace
 
 std::string name_words(const port::User& user) {
     if (user.name().empty()) return user.is_node ? "this node" : "somebody without a name";
-    return kit::text(user.is_node ? "node '" : "'", user.name(), "'");
+    return kit::text(user.is_node ? "node " : "", kit::quoted_name(user.name()));
 }
 
 std::string user_words(const port::User& user) {
@@ -35,32 +46,63 @@ void Audit::write(View kind, View user, View line) {
 }
 
 void Audit::follow(const port::Turn& turn, const port::AdminRequest& request, Edit& edit, ledger::Changes::Then& then) {
-    const std::string what = std::visit([](const auto& call) { return call.need().what; }, request.call);
+    const std::string asked_for = std::visit([](const auto& call) { return call.need().what; }, request.call);
     const ledger::NotedChange change{
-        {}, turn.now.wall, clipped(changes_.state().name), clipped(user_words(request.user)), clipped(what)};
-    edit = [change, edit = std::move(edit)](ledger::Agreed& state) {
-        auto edited = edit(state);
-        if (edited) state.history.push_back(change);
-        return edited;
+        {}, turn.now.wall, clipped(changes_.state().name), clipped(user_words(request.user)), clipped(asked_for)};
+    const bool is_of_ring = std::holds_alternative<port::ChangeRing>(request.call);
+    // The edit runs again if another change comes first, and its last run counts.
+    const auto lines = std::make_shared<std::vector<std::string>>();
+    undecided_.insert(change.at);
+    edit = [this, change, is_of_ring, lines, edit = std::move(edit)](ledger::Agreed& state) -> Result<void> {
+        const ledger::Agreed before = state;
+        lines->clear();
+        if (auto edited = edit(state); !edited || state == before) return edited;
+        *lines = describe_difference(before, state, changes_.state());
+        if (lines->empty())
+            lines->push_back(change.what);
+        else if (is_of_ring)
+            lines->front().insert(0, change.what + "; ");
+        state.history.push_back(change);
+        state.history.back().what = history_text(*lines);
+        return {};
     };
-    then = [this, change, user = request.user.name(), then = std::move(then)](const port::Turn& later,
-                                                                              const Result<void>& outcome) {
+    then = [this, change, lines, user = request.user.name(), then = std::move(then)](const port::Turn& later,
+                                                                                     const Result<void>& outcome) {
+        if (const auto at = undecided_.find(change.at); at != undecided_.end()) undecided_.erase(at);
         const bool is_open = !outcome && outcome.error().code == Code::timed_out;
-        if (outcome)
-            write("change", user, kit::text("changed by ", change.who, ": ", change.what));
+        const std::string why = outcome ? "" : kit::text(" (", clipped(outcome.error().detail), ")");
+        if (!outcome && (!is_open || lines->empty()))
+            write("failure", user, kit::text("not changed by ", change.who, ": ", change.what, why));
+        else if (lines->empty())
+            write("call", user, kit::text("asked by ", change.who, ", with nothing to change: ", change.what));
         else
-            write(is_open ? "change" : "failure", user,
-                  kit::text(is_open ? "perhaps" : "not", " changed by ", change.who, ": ", change.what, " (",
-                            clipped(outcome.error().detail), ")"));
+            for (const std::string& line : *lines)
+                write("change", user, kit::text(is_open ? "perhaps " : "", "changed by ", change.who, ": ", line, why));
         then(later, outcome);
     };
 }
 
 void Audit::learned(const ledger::Agreed& before, const ledger::Agreed& now) {
     if (before.epoch().value == 0) return;
-    for (const ledger::NotedChange& change : now.history)
-        if (before.epoch() < change.epoch && change.node != changes_.state().name)
-            write("change", {}, kit::text("changed by ", change.who, " at ", change.node, ": ", change.what));
+    const ledger::State& here = changes_.state();
+    const bool is_next = now.epoch().value == before.epoch().value + 1;
+    // Changes whose description the history does not have, or not all of it.
+    bool is_incomplete = !before.history.empty() && (now.history.empty() ? undecided_.empty()
+                                                                         : now.history.size() == ledger::history_max &&
+                                                                               before.epoch() < now.history[0].epoch);
+    for (const ledger::NotedChange& change : now.history) {
+        if (change.epoch <= before.epoch() || (change.node == here.name && undecided_.contains(change.at))) continue;
+        const bool is_abridged = change.what.ends_with(abridged_mark);
+        const std::string user = kit::unquoted_name(change.who);
+        for (const std::string& line :
+             is_abridged&& is_next ? describe_difference(before, now, here) : std::vector{change.what})
+            write("change", user, kit::text("changed by ", change.who, " at ", change.node, ": ", line));
+        is_incomplete = is_incomplete || (is_abridged && !is_next);
+    }
+    if (!is_incomplete) return;
+    for (const std::string& line : describe_difference(before, now, here))
+        write("summary", {},
+              kit::text("changed between epochs ", before.epoch().value, " and ", now.epoch().value, ": ", line));
 }
 
 void Audit::asked(const port::User& user, View what) {
@@ -68,15 +110,32 @@ void Audit::asked(const port::User& user, View what) {
 }
 
 void Audit::refused(Instant now, const port::User& user, View why) {
+    write_or_count(now, refusals_, user, kit::text("refused ", user_words(user), ": ", clipped(why)));
+}
+
+void Audit::scans(Instant now, const port::Request& scan) {
+    const bool is_whole = scan.prefix.empty() && scan.from_key.empty() && scan.to_key.empty();
+    const char* verb = scan.purpose == port::ScanPurpose::exports   ? " exports "
+                       : scan.purpose == port::ScanPurpose::removes ? " removes "
+                                                                    : " scans ";
+    const char* part = is_whole ? "all keys" : scan.prefix.empty() ? "a range of keys" : "the keys with a prefix";
+    write_or_count(now, scan.purpose == port::ScanPurpose::unstated ? scans_ : bulk_, *scan.user,
+                   kit::text(user_words(*scan.user), verb, part, " of table ", kit::quoted_name(scan.table)));
+}
+
+void Audit::configured(View what) {
+    write("config", {}, what);
+}
+
+void Audit::write_or_count(Instant now, Repeated& among, const port::User& user, std::string line) {
     begin_minute(now);
-    std::string line = kit::text("refused ", user_words(user), ": ", clipped(why));
-    if (const auto known = refusals_.find(line); known != refusals_.end()) {
+    if (const auto known = among.lines.find(line); known != among.lines.end()) {
         ++known->second.times;
-    } else if (refusals_.size() >= kinds_max) {
-        ++left_out_;
+    } else if (among.lines.size() >= kinds_max) {
+        ++among.left_out;
     } else {
-        write("refusal", user.name(), line);
-        refusals_.emplace(std::move(line), Repeats{user.name()});
+        write(among.kind, user.name(), line);
+        among.lines.emplace(std::move(line), Repeats{user.name()});
     }
 }
 
@@ -89,7 +148,7 @@ void Audit::daily(Instant now, View kind, const port::User& user, View what) {
     const auto known = daily_.find(line);
     if (known != daily_.end() && now < known->second) return;
     if (known == daily_.end() && daily_.size() >= daily_max) {
-        ++left_out_;
+        ++refusals_.left_out;
         return begin_minute(now);
     }
     write(kind, user.name(), line);
@@ -101,13 +160,18 @@ void Audit::begin_minute(Instant now) {
 }
 
 void Audit::end_minute(Instant now) {
-    std::erase_if(refusals_, [](const auto& one) { return one.second.times == 0; });
-    for (auto& [line, repeats] : refusals_)
-        write("refusal", repeats.user, kit::text(line, " (", std::exchange(repeats.times, 0), " more in a minute)"));
-    if (left_out_ != 0)
-        write("refusal", {},
-              kit::text(std::exchange(left_out_, 0), " more refusals and connections in a minute are not named"));
-    minute_ends_ = refusals_.empty() ? port::never : now + audit_minute;
+    minute_ends_ = port::never;
+    for (Repeated* among : {&refusals_, &scans_, &bulk_}) {
+        std::erase_if(among->lines, [](const auto& one) { return one.second.times == 0; });
+        for (auto& [line, repeats] : among->lines)
+            write(among->kind, repeats.user,
+                  kit::text(line, " (", std::exchange(repeats.times, 0), " more in a minute)"));
+        if (among->left_out != 0)
+            write(among->kind, {},
+                  kit::text(std::exchange(among->left_out, 0), " more ", among->left_out_words,
+                            " in a minute are not named"));
+        if (!among->lines.empty()) begin_minute(now);
+    }
 }
 
 }  // namespace ashlar::access

@@ -1,7 +1,6 @@
 #include "access/guard.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 namespace ashlar::access {
@@ -43,14 +42,19 @@ void Guard::follow() {
     revoked_.add(own_.revoked);
     named_ = named_users(state);
     has_rules_ = has_rules(state);
+    is_restricted_ = access::is_restricted(state);
     std::map<TableId, const port::Table*> tables;
-    std::set<TableId> with_limit;
+    std::map<TableId, std::uint32_t> with_limit;
     for (const port::Table& table : state.tables) {
         tables[table.id] = &table;
-        if (table.requests_a_second != 0) with_limit.insert(table.id);
+        if (table.requests_a_second != 0) with_limit[table.id] = table.requests_a_second;
     }
     is_idle_ = !has_rules_ && revoked_.empty() && with_limit.empty();
-    std::erase_if(used_until_ns_, [&](const auto& one) { return !with_limit.contains(one.first); });
+    // The debt that a batch ran up under one limit does not carry over to another limit.
+    std::erase_if(limits_, [&](const auto& one) {
+        const auto limit = with_limit.find(one.first);
+        return limit == with_limit.end() || limit->second != one.second.per_second;
+    });
     unnamed_.forget([&](const std::string& name, TableId id, kit::Rights right) {
         const auto found = tables.find(id);
         const port::Table* table = found == tables.end() ? nullptr : found->second;
@@ -68,7 +72,10 @@ void Guard::connected(const Now& now, const port::User& user) {
 Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
     if (!revoked_.has(user.certificate)) return {};
     refused_.add();
-    audit_.refused(now.steady, user, kit::text("certificate ", user.certificate.serial, " was revoked"));
+    const kit::SigningCa* ca = revoked_.revoked_ca(user.certificate);
+    audit_.refused(now.steady, user,
+                   kit::text(ca != nullptr ? "CA certificate " : "certificate ",
+                             ca != nullptr ? ca->serial : user.certificate.serial, " was revoked"));
     return fail(Code::not_authorized, revoked_.sentence(user.certificate));
 }
 
@@ -81,7 +88,7 @@ void Guard::work_out(const port::User& user) {
         lacks.reserve(agreed().tables.size());
         for (const port::Table& table : agreed().tables) {
             const kit::Rights has = has_rules_ ? granted(agreed(), user, &table) : kit::right::all;
-            lacks.push_back((kit::right::all & ~has) | (table.requests_a_second != 0 ? limited : 0));
+            lacks.push_back((kit::right::all & ~has) | audited | (table.requests_a_second != 0 ? limited : 0));
         }
     }
     user.by_table = lacks.data();
@@ -132,7 +139,9 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
         };
         if (auto good = lacking(now, user, lacks, &table, what); !good) return failure_of(good.error());
     }
-    return over_limit(now.steady, table, std::max<std::size_t>(request.items.size(), 1));
+    auto refusal = over_limit(now.steady, table, std::max<std::size_t>(request.items.size(), 1));
+    if (!refusal && request.user != nullptr && (needs_of(request) & audited) != 0) audit_.scans(now.steady, request);
+    return refusal;
 }
 
 /// Each request uses up its part of a second, and what was not used in the last second is left. A batch is let in as
@@ -141,7 +150,8 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
     if (table.requests_a_second == 0) return std::nullopt;
     const std::int64_t now_ns = now.us * 1000, each_ns = second_ns / table.requests_a_second;
     const auto count = static_cast<std::int64_t>(requests);
-    std::int64_t& used = used_until_ns_.try_emplace(table.id, now_ns - second_ns).first->second;
+    std::int64_t& used = limits_.try_emplace(table.id, RateLimit{table.requests_a_second, now_ns - second_ns})
+                             .first->second.used_until_ns;
     used = std::max(used, now_ns - second_ns);
     if (used + each_ns <= now_ns) {
         used += each_ns * count;
@@ -153,8 +163,9 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
                                          " requests a second at each node, and gets more here. Ask less often, or: "
                                          "ashlar table alter ",
                                          table.name, " --requests-a-second NUMBER")));
-    // Not sooner than in 10 ms, or a client that obeys would cost as much as if it were served.
-    out.retry_after = milliseconds(std::max<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10));
+    // Not sooner than in 10 ms, or a client that obeys would cost as much as if it were served. Not later than
+    // in 3 s, so that a client that obeys notices when the limit is raised.
+    out.retry_after = milliseconds(std::clamp<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10, 3000));
     return out;
 }
 
@@ -169,6 +180,10 @@ Result<void> Guard::admit(const Now& now, const port::User& user, const port::Ne
 
 bool Guard::allows(const port::User& user, kit::Rights rights, const port::Table* table) const {
     return !revoked_.has(user.certificate) && access::allows(agreed(), user, rights, table);
+}
+
+bool Guard::may_see(const port::User& user, const port::Table& table) const {
+    return access::may_see(agreed(), user, table) && !revoked_.has(user.certificate);
 }
 
 }  // namespace ashlar::access

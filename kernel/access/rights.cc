@@ -40,6 +40,16 @@ bool allows(const ledger::Agreed& state, const port::User& user, kit::Rights rig
     return !is_closed(state, table) || (granted(state, user, table) & rights) == rights;
 }
 
+bool may_see(const ledger::Agreed& state, const port::User& user, const port::Table& table) {
+    return allows(state, user, kit::right::status, nullptr) || allows(state, user, kit::right::read, &table) ||
+           allows(state, user, kit::right::write, &table);
+}
+
+bool is_restricted(const ledger::Agreed& state) {
+    return state.settings.named_only || state.settings.tables_named_only ||
+           std::ranges::any_of(state.tables, &port::Table::named_only);
+}
+
 kit::Names named_users(const ledger::Agreed& state) {
     kit::Names out;
     each_list(state, [&out](const kit::Names& names) { out.insert(out.end(), names.begin(), names.end()); });
@@ -49,8 +59,7 @@ kit::Names named_users(const ledger::Agreed& state) {
 }
 
 bool has_rules(const ledger::Agreed& state) {
-    bool out = state.settings.named_only || state.settings.tables_named_only ||
-               std::ranges::any_of(state.tables, &port::Table::named_only);
+    bool out = is_restricted(state);
     each_list(state, [&out](const kit::Names& names) { out = out || !names.empty(); });
     return out;
 }

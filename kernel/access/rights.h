@@ -16,6 +16,10 @@ kit::Rights granted(const ledger::Agreed& state, const port::User& user, const p
 /// `table`: nullptr for the rights to the cluster.
 bool is_closed(const ledger::Agreed& state, const port::Table* table);
 bool allows(const ledger::Agreed& state, const port::User& user, kit::Rights rights, const port::Table* table);
+/// Whether the user may learn that the table exists: by the right `status`, or by a right to the table.
+bool may_see(const ledger::Agreed& state, const port::User& user, const port::Table& table);
+/// Whether the cluster or any table refuses users without a grant.
+bool is_restricted(const ledger::Agreed& state);
 /// Who was granted anything, sorted.
 kit::Names named_users(const ledger::Agreed& state);
 /// Whether uses by others are counted or refused.

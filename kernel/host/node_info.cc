@@ -9,6 +9,7 @@
 #include "host/cluster_health.h"
 #include "host/machine_health.h"
 #include "host/plugins/plugin_module.h"
+#include "kit/serial_entry.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -215,6 +216,18 @@ SecurityStatus security_of(const NodeInfo& info, const node::Facts& facts) {
     return out;
 }
 
+void add_security_warnings(const NodeInfo& at, Verdict& verdict) {
+    const auto warn = [&verdict](std::string text, std::string node) {
+        verdict.warnings.push_back(std::move(text));
+        verdict.about.push_back(std::move(node));
+        verdict.health = std::max(verdict.health, Health::warning);
+    };
+    access::Guard& guard = at.node->guard();
+    if (std::string audit = at.log.audit_problem(); !audit.empty()) warn(std::move(audit), {});
+    if (guard.weakness().admits_plain) warn(access::admits_plain_words("this node"), {});
+    for (auto& [node, text] : guard.warnings().current(at.clock.now().steady)) warn(std::move(text), std::move(node));
+}
+
 StatusFacts status_of(const NodeInfo& at, bool counters) {
     const ledger::State& state = at.ledger.state();
     node::Facts facts = at.node->facts();
@@ -239,11 +252,7 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
         out.verdict.warnings.push_back(std::move(certificate.text));
         out.verdict.about.emplace_back();
     }
-    if (std::string audit = at.log.audit_problem(); !audit.empty()) {
-        out.verdict.warnings.push_back(std::move(audit));
-        out.verdict.about.emplace_back();
-        out.verdict.health = std::max(out.verdict.health, Health::warning);
-    }
+    add_security_warnings(at, out.verdict);
     const balance::GroupNotes groups = balance::group_notes(state.agreed, facts.standings);
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
     for (const auto* sentences : {&groups.large, &groups.hot})
@@ -335,7 +344,14 @@ ClientInfo client_info(const NodeInfo& at) {
     out.ring = [at]() -> const Ring& { return at.node->ring(); };
     out.addresses = [at] { return reachable_addresses(at); };
     out.rights = [at](const port::User& user) { return user_facts(at.ledger.state().agreed, user); };
-    out.tables = [at] { return std::span<const port::Table>(at.node->tables()); };
+    out.tables = [at](const port::User& user) {
+        std::vector<const port::Table*> visible;
+        for (const port::Table& table : at.ledger.state().agreed.tables)
+            if ((!table.group_by.empty() || table.resolver == kit::serial_name) &&
+                at.node->guard().may_see(user, table))
+                visible.push_back(&table);
+        return visible;
+    };
     return out;
 }
 

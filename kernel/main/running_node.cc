@@ -136,7 +136,7 @@ private:
     NodeLoop loop_{reactor_, ReplyWriter(calls_),
                    static_cast<std::uint32_t>(config_.section("threads").integer("read"))};
     /// Before the transports, which must not listen to revoked nodes even then.
-    NodeAccess access_{reactor_, security_, ledger_, config_};
+    NodeAccess access_{reactor_, security_, ledger_, config_, log_};
     /// They ask the other members about this node before it is made.
     PeerTransports transports_{{reactor_, loop_, process_.random, meter_, log_}, setup_, security_};
     /// What handlers and pages may tell of the parts above.
@@ -341,7 +341,8 @@ KeyWatch::Handlers RunningNode::on_renewal() {
             .in_use = [this] { return security_.keys(); },
             .changed =
                 [this](Keys keys) {
-                    log_.write(LogLevel::info, "renewed files are in use: " + use_keys(std::move(keys)));
+                    log_.write_fields(LogLevel::info, "renewed files are in use: " + use_keys(std::move(keys)),
+                                      {{"audit", "config"}});
                 }};
 }
 

@@ -1,6 +1,7 @@
 // The right that each call needs, and what it does in the words of a refusal and of the audit log.
 #include "port/admin_calls.h"
 
+#include "kit/quoted_name.h"
 #include "kit/setting_text.h"
 
 namespace ashlar::port {
@@ -8,7 +9,7 @@ namespace {
 
 /// Names come from outside.
 std::string table_words(View name) {
-    return kit::text("table '", name.substr(0, 64), "'");
+    return "table " + kit::quoted_name(name.substr(0, 64));
 }
 
 std::string plan_words(const RingRequest& plan) {

@@ -13,6 +13,7 @@ struct User {
     kit::CertificateId certificate{};  ///< without a name: nobody's, as without TLS
     std::string address{};             ///< from where, for people
     bool is_node = false;              ///< the certificate is a node's, which may do everything
+    WallTime expires{0};               ///< when the first certificate of its chain does; 0: never
 
     const std::string& name() const { return certificate.name; }
 

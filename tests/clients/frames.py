@@ -31,6 +31,7 @@ TMessageType, TType = thrift.TMessageType, thrift.TType
 ID, CONTEXT, END = bytes(16), b"what was read", 4_102_444_800_000_000
 UNUSED = {
     "ScanRequest.page": "sent for the second page: the case scan-goes-on",
+    "ScanRequest.purpose": "for the command, whose exports and removals by prefix are audited",
     "Consistency.strict": "for nodes before 0.3.0",
     "Consistency.owners_only": "a setting of the table",
     "RequestOptions.sync": "a setting of the node",

@@ -1,6 +1,7 @@
 // The methods about the cluster's settings and its users: set_cluster, describe_cluster, history, unnamed_uses.
 #include "host/admin/confirmation.h"
 #include "host/admin/method_kinds.h"
+#include "kit/quoted_name.h"
 #include "kit/setting_text.h"
 #include "setting_facts.h"
 
@@ -31,6 +32,7 @@ Result<void> tell_history(const Asking& asking, const thrift::HistoryRequest&, t
         change.node = from.node;
         change.who = from.who;
         change.what = from.what;
+        change.__set_user(kit::unquoted_name(from.who));
     }
     return {};
 }

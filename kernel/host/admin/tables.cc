@@ -118,13 +118,6 @@ void tell_dropped(const port::TableChanged& changed, thrift::DropTableResponse& 
     answer.id = static_cast<std::int32_t>(changed.table.id.value);
 }
 
-/// Everybody may know the tables that they may use, so that exports and imports need no right to the cluster.
-bool may_describe(const ledger::Agreed& state, const port::User& user, const port::Table& table) {
-    return access::allows(state, user, kit::right::status, nullptr) ||
-           access::allows(state, user, kit::right::read, &table) ||
-           access::allows(state, user, kit::right::write, &table);
-}
-
 Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesRequest& asked,
                          thrift::DescribeTablesResponse& answer) {
     const ledger::Agreed& state = asking.node.state().agreed;
@@ -133,7 +126,7 @@ Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesReque
     const std::optional<TableSizes> sizes = asking.node.table_sizes();
     for (const port::Table& table : state.tables) {
         if (!asked.name.empty() && table.name != asked.name) continue;
-        if (!may_describe(state, asking.user, table)) {
+        if (!access::may_see(state, asking.user, table)) {
             if (asked.name.empty()) continue;
             return asking.node.admit(asking.user, {kit::right::read, kit::text("read '", table.name, "'"), table.name});
         }

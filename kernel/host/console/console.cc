@@ -90,7 +90,7 @@ std::string Console::new_ticket(const port::User& user) {
     std::random_device random;  // the system's, not to be guessed
     const auto half = [&] { return kit::hex16(std::uint64_t{random()} << 32 | random()); };
     const std::string out = half() + half();
-    tickets_[out] = {user, now + ticket_time};
+    tickets_[out] = {user, now + ticket_time, node_.security.authorities_removed()};
     return out;
 }
 
@@ -100,6 +100,8 @@ std::optional<port::User> Console::ticket_of(const HttpRequest& request) const {
     const auto found = tickets_.find(std::string(request.authorization.substr(begin.size())));
     if (found == tickets_.end() || found->second.until <= node_.clock.now().steady) return std::nullopt;
     port::User out = found->second.user;
+    if (out.expires.us != 0 && out.expires <= node_.clock.now().wall) return std::nullopt;
+    if (found->second.authorities_removed != node_.security.authorities_removed()) return std::nullopt;
     out.address = request.user->address;
     return out;
 }

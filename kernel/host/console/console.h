@@ -41,6 +41,7 @@ private:
     struct Ticket {
         port::User user;
         Instant until;
+        std::uint32_t authorities_removed = 0;  ///< as PortSecurity said then: the next removal ends the ticket
     };
     /// Whose ticket the request has, from where it comes now.
     std::optional<port::User> ticket_of(const HttpRequest& request) const;

@@ -49,6 +49,7 @@ void list_keys(NodeCalls& calls, const port::User& user, const json::object& ask
     scan.has_page = !page->empty();
     scan.reverse = asked_flag(asked, "reverse");
     scan.keys_only = counts;
+    if (asked_flag(asked, "removes")) scan.purpose = port::ScanPurpose::removes;
     scan.limit = counts ? 0 : keys_listed;
     scan.deadline = until;
     scan.user = &user;

@@ -187,6 +187,7 @@ void HttpConnection::answer() {
         tell(why->detail);
         return refuse({tls_ ? 403U : 400U, why->detail + "\n"});
     }
+    if (tls_) user_ = server_.security()->user_of(*tls_, from_);
     const auto header = [&](auto name) { return view_of(request[name]); };
     const HttpRequest asked{request.method() == http::verb::post,
                             target.path,

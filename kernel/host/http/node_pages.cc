@@ -78,7 +78,12 @@ HttpResponse NodePages::metrics() {
 }
 
 HttpResponse NodePages::ready() const {
-    const Readiness found = readiness_of(info_.status(false), stopping_());
+    const StatusFacts status = info_.status(false);
+    Readiness found = readiness_of(status, stopping_());
+    // This page needs no certificate, and these reasons may name tables.
+    if (!found.ready && info_.state().agreed.settings.named_only &&
+        (!status.refused_tables.empty() || !status.problem.empty()))
+        found.reason = "`ashlar status` says why";
     return {found.ready ? 200 : unavailable, kit::text(found.ready ? "ready: " : "not ready: ", found.reason, "\n")};
 }
 

@@ -7,12 +7,14 @@
 #include <cerrno>
 #include <cstdio>
 #include <ctime>
+#include <filesystem>
 #include <system_error>
 
 #include <boost/json.hpp>
 
 #include "host/event_loop/clocks.h"
 #include "host/files/descriptor.h"
+#include "kit/quoted_name.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -35,12 +37,12 @@ std::string audit_line(WallTime at, View node, View kind, View user, View text) 
     char day[32];
     const View to_seconds(day, std::strftime(day, sizeof day, "%Y-%m-%dT%H:%M:%S", &parts));
     const std::string time = kit::text(to_seconds, ".", kit::text(1000 + at.us / 1000 % 1000).substr(1), "Z");
-    return boost::json::serialize(boost::json::object{{"time", time},
-                                                      {"node", as_unicode(node)},
-                                                      {"kind", kind},
-                                                      {"user", as_unicode(user)},
-                                                      {"text", as_unicode(text)}}) +
-           "\n";
+    const boost::json::object line{{"time", time},
+                                   {"node", as_unicode(node)},
+                                   {"kind", kind},
+                                   {"user", as_unicode(user)},
+                                   {"text", as_unicode(text)}};
+    return kit::escape_invisible(boost::json::serialize(line)) + "\n";
 }
 
 }  // namespace
@@ -55,6 +57,14 @@ public:
         const int failure = append(lines);
         failure_->store(failure);
         return failure == 0;
+    }
+    void check() override {
+        std::error_code ignored;
+        const bool is_there = std::filesystem::exists(path_, ignored);
+        const std::string needed =
+            is_there ? path_ : std::filesystem::absolute(path_, ignored).parent_path().string() + "/";
+        const int failure = ::faccessat(AT_FDCWD, needed.c_str(), W_OK, AT_EACCESS) == 0 ? 0 : errno;
+        failure_->store(std::filesystem::is_directory(path_, ignored) ? EISDIR : failure);
     }
 
 private:

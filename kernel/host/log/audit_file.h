@@ -24,6 +24,8 @@ public:
     void write(WallTime at, View kind, View user, View text);
     /// Why the last lines were not written, for the status; empty: they were. Any thread.
     std::string problem() const;
+    /// Has the thread look whether the file could be written, so that problem() knows before a line is lost.
+    void check() const { writer_.check_outlet(); }
     bool drain(Duration patience) const { return writer_.drain(patience); }
 
 private:

@@ -132,6 +132,11 @@ std::string ConsoleLog::audit_problem() const {
     return sink_->audit ? sink_->audit->problem() : std::string();
 }
 
+void ConsoleLog::check_audit_file() const {
+    const std::lock_guard held(sink_->lock);
+    if (sink_->audit) sink_->audit->check();
+}
+
 void ConsoleLog::last_word(LogLevel level, View line) {
     if (!sink_->in_journal) return write(level, line);
     (void)drain(seconds(1));

@@ -28,6 +28,8 @@ public:
     void audit_to(const std::string& path, const std::string& node);
     /// Empty: there is none.
     std::string audit_problem() const;
+    /// AuditFile::check(), if there is an audit file.
+    void check_audit_file() const;
     /// The last line of a process that ends. In the journal it comes through standard error, of which systemd knows
     /// whose it is: a busy journal no longer finds that out of other lines once the process is gone.
     void last_word(LogLevel level, View line);

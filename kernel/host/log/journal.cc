@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <vector>
 
+#include "kit/quoted_name.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -77,7 +78,7 @@ bool leads_to_journal(int descriptor) {
 }
 
 std::string without_controls(View text) {
-    std::string out(text);
+    std::string out = kit::escape_invisible(text);
     std::ranges::replace_if(
         out, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
     return out;

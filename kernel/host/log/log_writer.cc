@@ -91,6 +91,7 @@ struct LogWriter::SharedState {
     std::atomic<bool> refuses{false};       ///< the last write to the outlet failed
     std::atomic<std::uint32_t> bell{0};
     std::atomic<bool> is_closing{false};
+    std::atomic<bool> wants_check{false};
 };
 
 void LogWriter::SharedState::serve() {
@@ -98,7 +99,9 @@ void LogWriter::SharedState::serve() {
         // The bell before all that it tells of: a ring between a look and the wait would be lost otherwise.
         const std::uint32_t heard = bell.load();
         if (is_closing.load()) return;
-        if (is_idle())
+        if (is_idle() && wants_check.exchange(false))
+            outlet->check();
+        else if (is_idle())
             bell.wait(heard);
         else if (!carry_out())
             sleep_for(rest);
@@ -179,6 +182,11 @@ void LogWriter::write(View line) noexcept {
     std::copy_n(line.begin() + static_cast<std::ptrdiff_t>(first), line.size() - first, desk.ring.begin());
     desk.written.store(at + line.size());
     desk.ring_bell();
+}
+
+void LogWriter::check_outlet() const noexcept {
+    shared_->wants_check.store(true);
+    shared_->ring_bell();
 }
 
 bool LogWriter::drain(Duration patience) const noexcept {

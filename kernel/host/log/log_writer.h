@@ -26,6 +26,8 @@ public:
     virtual std::size_t batch_bytes() const = 0;
     /// Writes whole lines. False: it cannot now, and they are lost.
     virtual bool write(View lines) = 0;
+    /// See LogWriter::check_outlet().
+    virtual void check() {}
 };
 
 class LogWriter {
@@ -45,6 +47,8 @@ public:
 
     /// `line` is a whole line with its line feed.
     void write(View line) noexcept;
+    /// Has the log thread call LogOutlet::check() once it has nothing to write.
+    void check_outlet() const noexcept;
     /// Waits until all lines are written; false: time-out. Safe in a signal handler.
     bool drain(Duration patience) const noexcept;
 

@@ -43,6 +43,28 @@ std::string part_of(const X509_NAME* name, int part) {
     return at < 0 ? std::string() : text_at(name, at);
 }
 
+/// The position of the most specific common name (RFC 2818, section 3.1); -1 if there is none. That is the last one, as
+/// in DC=example, CN=Users, CN=ann. A subject that ends with a domain component or a country is in LDAP order, and
+/// begins with it.
+int specific_name_at(const X509_NAME* name) {
+    const int first = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
+    if (first < 0) return -1;
+    const int last_part =
+        OBJ_obj2nid(X509_NAME_ENTRY_get_object(X509_NAME_get_entry(name, X509_NAME_entry_count(name) - 1)));
+    if (first == 0 && (last_part == NID_domainComponent || last_part == NID_countryName)) return first;
+    int out = first;
+    for (int at = first; (at = X509_NAME_get_index_by_NID(name, NID_commonName, at)) >= 0;) out = at;
+    return out;
+}
+
+/// Whether another common name is in the same multi-valued RDN (CN=a+CN=b), whose parts have no order.
+bool has_equal_beside(const X509_NAME* name, int chosen) {
+    const auto rdn_of = [name](int at) { return X509_NAME_ENTRY_set(X509_NAME_get_entry(name, at)); };
+    for (int at = -1; (at = X509_NAME_get_index_by_NID(name, NID_commonName, at)) >= 0;)
+        if (at != chosen && rdn_of(at) == rdn_of(chosen)) return true;
+    return false;
+}
+
 /// A company may add units of its own.
 std::string kind_of(const X509_NAME* name) {
     for (int at = -1; (at = X509_NAME_get_index_by_NID(name, NID_organizationalUnitName, at)) >= 0;)
@@ -54,7 +76,8 @@ std::string kind_of(const X509_NAME* name) {
 std::string user_in(const X509& from) {
     const X509_NAME* subject = X509_get_subject_name(&from);
     std::string out;
-    if (const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1); at >= 0) {
+    if (const int at = specific_name_at(subject); at >= 0) {
+        if (has_equal_beside(subject, at)) return {};
         unsigned char* text = nullptr;
         const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
         if (size > 0) out.assign(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
@@ -77,6 +100,8 @@ std::string user_in(const X509& from) {
 std::string serial_of(const X509& from) {
     const std::unique_ptr<BIGNUM, decltype(&BN_free)> number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(&from), nullptr),
                                                              BN_free);
+    // Revocation lists are read without the sign, which a faulty CA may have set.
+    if (number) BN_set_negative(number.get(), 0);
     char* text = number ? BN_bn2hex(number.get()) : nullptr;
     std::string out = text != nullptr ? text : "";
     OPENSSL_free(text);
@@ -107,16 +132,27 @@ WallTime time_of(const ASN1_TIME* from) {
 
 }  // namespace
 
+std::string display_name(const X509_NAME& name) {
+    const int at = specific_name_at(&name);
+    return at < 0 ? part_of(&name, NID_organizationName) : text_at(&name, at);
+}
+
+std::string issuer_key(const X509_NAME& issuer) {
+    const std::string name = part_of(&issuer, NID_commonName);
+    return name.empty() ? part_of(&issuer, NID_organizationName) : name;
+}
+
 Certificate read_certificate(const X509& from) {
     const X509_NAME* subject = X509_get_subject_name(&from);
     const X509_NAME* issuer = X509_get_issuer_name(&from);
     Certificate out;
     out.cluster = part_of(subject, NID_organizationName);
     out.kind = kind_of(subject);
-    out.name = part_of(subject, NID_commonName);
+    if (const int at = specific_name_at(subject); at >= 0) out.name = text_at(subject, at);
+    if (std::string first = part_of(subject, NID_commonName); first != out.name) out.first_name = std::move(first);
     out.user = user_in(from);
-    out.issuer = part_of(issuer, NID_commonName);
-    if (out.issuer.empty()) out.issuer = part_of(issuer, NID_organizationName);
+    out.issuer = display_name(*issuer);
+    out.issuer_key = issuer_key(*issuer);
     out.serial = serial_of(from);
     out.digest = digest_of(from);
     out.begins = time_of(X509_get0_notBefore(&from));

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "host/security/certificate.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -129,6 +128,26 @@ Result<void> Credentials::use_in(SSL_CTX& context) const {
     X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     ERR_clear_error();
     return {};
+}
+
+std::vector<Certificate> signing_cas(const STACK_OF(X509) * verified, const SSL_CTX& context) {
+    constexpr std::size_t depth_max = 16;  // two CAs may have issued each other's certificates
+    std::vector<Certificate> out;
+    const int count = sk_X509_num(verified);
+    if (count <= 0) return out;
+    for (int i = 1; i < count; ++i) out.push_back(read_certificate(*sk_X509_value(verified, i)));
+    for (CertificateHandle top = shared(sk_X509_value(verified, count - 1));
+         !signs_itself(*top) && out.size() < depth_max;) {
+        const std::unique_ptr<X509_STORE_CTX, OpensslFree<X509_STORE_CTX_free>> search(X509_STORE_CTX_new());
+        X509* issuer = nullptr;
+        if (!search || X509_STORE_CTX_init(search.get(), SSL_CTX_get_cert_store(&context), top.get(), nullptr) != 1 ||
+            X509_STORE_CTX_get1_issuer(&issuer, search.get(), top.get()) != 1)
+            break;
+        top.reset(issuer);
+        out.push_back(read_certificate(*top));
+    }
+    ERR_clear_error();
+    return out;
 }
 
 KeyTexts texts_of_bundle(std::string_view text) {

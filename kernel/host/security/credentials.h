@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "ashlar/result.h"
+#include "host/security/certificate.h"
 #include "host/security/openssl_handle.h"
 
 namespace ashlar::host {
@@ -31,6 +32,10 @@ struct Credentials {
     /// Makes sessions of this context show and trust them.
     Result<void> use_in(SSL_CTX& context) const;
 };
+
+/// The CAs of a verified chain, from the issuer of its first certificate towards the root. Verification ends at the
+/// first trusted CA; the result continues through the trusted CAs above that one, because they can be revoked, too.
+std::vector<Certificate> signing_cas(const STACK_OF(X509) * verified, const SSL_CTX& context);
 
 /// The key, its certificate and the authorities of one text, in this order.
 KeyTexts texts_of_bundle(std::string_view text);

@@ -24,10 +24,6 @@ bool is_client(const ProvenPeer& peer) {
 
 }  // namespace
 
-kit::CertificateId id_of(const Certificate& certificate) {
-    return {certificate.user, certificate.serial, certificate.issuer};
-}
-
 SecurityMode security_mode_of(View text) {
     return text == "required" ? SecurityMode::required : text == "both" ? SecurityMode::both : SecurityMode::off;
 }
@@ -57,6 +53,10 @@ void say_end(TlsSession& session, int socket) {
 void PortSecurity::use(SecurityMode mode, std::shared_ptr<const TlsKeys> keys, RenewalAdvice advice) {
     mode_ = mode;
     advice_ = std::move(advice);
+    const auto stays = [&keys](const Certificate& one) {
+        return std::ranges::count(keys->authorities(), one.digest, &Certificate::digest) != 0;
+    };
+    if (keys && keys_ && !std::ranges::all_of(keys_->authorities(), stays)) ++authorities_removed_;
     // Handshakes may still be under way when TLS is switched off.
     if (keys) keys_ = std::move(keys);
     accepted_.clear();
@@ -89,16 +89,55 @@ bool PortSecurity::use_revocations(kit::Revocations revocations) {
     return true;
 }
 
-std::optional<Error> PortSecurity::listed(const Certificate& certificate) const {
+kit::CertificateId PortSecurity::id_of(const Certificate& certificate, const std::vector<Certificate>& chain) const {
+    constexpr std::size_t counted_serial_digits = 8;  // longer serial numbers are random, and so unique
+    kit::CertificateId out{certificate.user, certificate.serial, certificate.issuer_key, certificate.first_name};
+    for (const Certificate& ca : chain) {
+        const bool is_own = std::ranges::count(keys_->chain(), ca.digest, &Certificate::digest) != 0;
+        out.chain.push_back({ca.name, ca.serial, ca.issuer_key, is_own && ca.serial.size() <= counted_serial_digits});
+    }
+    return out;
+}
+
+std::optional<Error> PortSecurity::listed(const ProvenPeer& peer) const {
     if (revocations_.empty()) return std::nullopt;
-    const kit::CertificateId id = id_of(certificate);
+    const kit::CertificateId id = id_of(peer.certificate, peer.chain);
     if (!revocations_.has(id)) return std::nullopt;
     return fail(Code::not_authorized, revocations_.sentence(id));
 }
 
 std::optional<Error> PortSecurity::revoked(const TlsSession& session) {
-    const Certificate& it = session.peer().certificate;
-    if (auto why = listed(it)) return why;
+    if (auto why = listed(session.peer())) return why;
+    return lapsed(session, Duration{0});
+}
+
+std::optional<Error> PortSecurity::revoked_node(const TlsSession& session) {
+    if (auto why = listed(session.peer())) return why;
+    if (auto why = lapsed(session, accepted_late)) return why;
+    watch_node_expiry(session.peer());
+    return std::nullopt;
+}
+
+void PortSecurity::watch_node_expiry(const ProvenPeer& peer) {
+    const WallTime at = peer.expires + accepted_late;
+    if (!next_node_expiry_ || at < *next_node_expiry_) next_node_expiry_ = at;
+}
+
+bool PortSecurity::take_node_expiry() {
+    if (!next_node_expiry_ || reactor_.now().wall < *next_node_expiry_) return false;
+    next_node_expiry_.reset();
+    return true;
+}
+
+std::optional<Error> PortSecurity::lapsed(const TlsSession& session, Duration grace) {
+    const ProvenPeer& peer = session.peer();
+    const Certificate& it = peer.certificate;
+    // As in TlsSession::judge_peer(), the command on the node's own machine gets in after the certificate has ended.
+    if (it.digest == keys_->own().digest) return std::nullopt;
+    if (peer.expires + grace <= reactor_.now().wall)
+        return without_proof(
+            {it, kit::text("the certificate '", peer.first_to_expire, "' ended on ", date_text(peer.expires)),
+             peer.expires});
     if (accepted_.size() >= clients_most) accepted_.clear();
     const auto [verdict, is_new] = accepted_.try_emplace(it.digest, true);
     if (is_new) verdict->second = session.is_issued_by(*keys_);
@@ -125,12 +164,18 @@ bool PortSecurity::is_due(Told& told, const std::string& name, Duration pause) c
 }
 
 Result<std::string> PortSecurity::node_of(const ProvenPeer& peer) {
-    if (auto why = listed(peer.certificate)) return std::move(*why);
+    if (auto why = listed(peer)) return std::move(*why);
     auto name = proven_node(peer, keys_->own(), reactor_.now().wall);
     if (name && !peer.is_proven() && is_due(told_ending_, kit::text("node ", *name), told_each))
         log_.write(LogLevel::warn, kit::text("node ", *name, ": ", peer.why_not, ". Other nodes refuse it from ",
                                              date_text(peer.ended + accepted_late), ": ", advice_.for_node(*name)));
-    if (name) proven_[*name] = reactor_.now().steady;
+    if (!name) return name;
+    proven_[*name] = reactor_.now().steady;
+    watch_node_expiry(peer);
+    if (kit::CertificateId id = id_of(peer.certificate, peer.chain); nodes_[*name] != id) {
+        nodes_[*name] = std::move(id);
+        ++nodes_changed_;
+    }
     return name;
 }
 
@@ -145,16 +190,28 @@ std::vector<PortSecurity::Client> PortSecurity::clients() const {
     return out;
 }
 
-port::User PortSecurity::encrypted(const ProvenPeer& peer, const boost::asio::ip::address& from) {
-    --open_.plain;
-    ++open_.tls;
+port::User PortSecurity::user_of(const ProvenPeer& peer, const boost::asio::ip::address& from) const {
     port::User user{{}, from.to_string()};
     if (!peer.is_proven()) return user;
     const Certificate &it = peer.certificate, &own = keys_->own();
-    user.certificate = id_of(it);
+    user.certificate = id_of(it, peer.chain);
     user.is_node = it.digest == own.digest || (it.kind == "node" && it.cluster == own.cluster);
+    if (it.digest != own.digest) user.expires = peer.expires;
+    return user;
+}
+
+port::User PortSecurity::user_of(const TlsSession& session, const boost::asio::ip::address& from) {
+    const bool holds = session.peer().is_proven() && !lapsed(session, Duration{0});
+    return holds ? user_of(session.peer(), from) : port::User{{}, from.to_string()};
+}
+
+port::User PortSecurity::encrypted(const ProvenPeer& peer, const boost::asio::ip::address& from) {
+    --open_.plain;
+    ++open_.tls;
+    port::User user = user_of(peer, from);
+    if (!peer.is_proven()) return user;
     if (connected_) connected_(user);
-    if (is_client(peer)) remember(it);
+    if (is_client(peer)) remember(peer.certificate);
     return user;
 }
 

@@ -46,9 +46,6 @@ inline constexpr View no_tls_alert{"\x15\x03\x01\x00\x02\x02\x46", 7};
 /// Tells the client that nothing more is sent.
 void say_end(TlsSession& session, int socket);
 
-/// By what it can be revoked.
-kit::CertificateId id_of(const Certificate& certificate);
-
 /// Of connections on the ports for clients, operators and monitoring.
 struct OpenConnections {
     std::size_t plain = 0;  ///< or not known yet
@@ -74,15 +71,23 @@ public:
     static Error tls_only();
     /// Why somebody with this certificate is not served.
     Error without_proof(const ProvenPeer& peer) const;
-    /// Why somebody who had proven who it is is not served any more: the certificate was revoked, or the node was given
-    /// other authorities. Nothing: it is.
+    /// Why somebody who had proven who it is is not served any more: a certificate of the chain was revoked or has
+    /// expired, or the node was given other authorities. Nothing: it is.
     std::optional<Error> revoked(const TlsSession& session);
     /// The same of another node, whose certificate may have ended a few days ago.
-    std::optional<Error> revoked_node(const TlsSession& session) {
-        return session.peer().is_proven() ? revoked(session) : listed(session.peer().certificate);
-    }
-    /// Why this certificate is refused whoever has issued it. Nothing: it was not revoked.
-    std::optional<Error> listed(const Certificate& certificate) const;
+    std::optional<Error> revoked_node(const TlsSession& session);
+    /// Whether a connection of another node may have outlived its certificate since the last call. The caller then asks
+    /// revoked_node() about all of them.
+    bool take_node_expiry();
+    /// Who the other side is now. Once its certificate proves nothing any more it has no name, like a new connection.
+    port::User user_of(const TlsSession& session, const boost::asio::ip::address& from);
+    /// By what a certificate with this chain can be revoked.
+    kit::CertificateId id_of(const Certificate& certificate, const std::vector<Certificate>& chain) const;
+    /// By name, the certificate that each other node has shown last; and how often that has changed.
+    const std::map<std::string, kit::CertificateId>& nodes() const { return nodes_; }
+    std::uint32_t nodes_changed() const { return nodes_changed_; }
+    /// How often the node has stopped trusting an authority.
+    std::uint32_t authorities_removed() const { return authorities_removed_; }
     /// False: they are the same as before.
     bool use_revocations(kit::Revocations revocations);
     /// How often they were others.
@@ -114,6 +119,12 @@ public:
 private:
     using Told = std::map<std::string, Instant>;
     void remember(const Certificate& client);
+    port::User user_of(const ProvenPeer& peer, const boost::asio::ip::address& from) const;
+    /// Nothing: no certificate of the chain is in the revocations.
+    std::optional<Error> listed(const ProvenPeer& peer) const;
+    /// Nothing: the chain has not been expired for longer than `grace`, and still leads to a trusted authority.
+    std::optional<Error> lapsed(const TlsSession& session, Duration grace);
+    void watch_node_expiry(const ProvenPeer& peer);
     /// Whether the log may name it again.
     bool is_due(Told& told, const std::string& name, Duration pause) const;
 
@@ -126,6 +137,10 @@ private:
     OpenConnections open_;
     kit::Revocations revocations_;
     std::uint32_t revocations_changed_ = 0;
+    std::uint32_t authorities_removed_ = 0;
+    std::map<std::string, kit::CertificateId> nodes_;
+    std::uint32_t nodes_changed_ = 0;
+    std::optional<WallTime> next_node_expiry_;
     std::function<void(const port::User&)> connected_;
     Told told_;                              ///< by address: when it may be named again
     Told told_ending_;                       ///< the same of certificates, by name

@@ -24,15 +24,21 @@ Certificate first_to_end_of(X509_STORE_CTX& checked) {
     return out;
 }
 
-/// Whether the authority has issued the certificate, whatever the date. Gives the one that ends first.
-Result<Certificate> check_issuer(SSL_CTX& context, X509& own, const Certificate& facts) {
+struct OwnChain {
+    Certificate first_to_end;
+    std::vector<Certificate> cas;
+};
+
+/// Checks that the authority has issued the certificate, whatever the date.
+Result<OwnChain> check_issuer(SSL_CTX& context, X509& own, const Certificate& facts) {
     const std::unique_ptr<X509_STORE_CTX, OpensslFree<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
     STACK_OF(X509)* chain = nullptr;
     SSL_CTX_get0_chain_certs(&context, &chain);
     X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(&context), &own, chain);
     X509_STORE_CTX_set_default(check.get(), "ssl_server");
     X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_PARTIAL_CHAIN);
-    if (X509_verify_cert(check.get()) == 1) return first_to_end_of(*check);
+    if (X509_verify_cert(check.get()) == 1)
+        return OwnChain{first_to_end_of(*check), signing_cas(X509_STORE_CTX_get0_chain(check.get()), context)};
     const int why = X509_STORE_CTX_get_error(check.get());
     ERR_clear_error();
     if (why == X509_V_ERR_INVALID_PURPOSE)
@@ -88,9 +94,10 @@ Result<std::shared_ptr<const TlsKeys>> TlsKeys::make(const KeyTexts& texts) {
     out->can_connect_ = X509_check_purpose(&own, X509_PURPOSE_SSL_CLIENT, 0) == 1;
     out->mark_ = kit::Hasher().add(texts.key).add(texts.certificates).add(texts.authority).value();
     if (auto used = read->use_in(*context); !used) return used.error();
-    auto first_to_end = check_issuer(*context, own, out->own_);
-    if (!first_to_end) return first_to_end.error();
-    out->first_to_end_ = std::move(*first_to_end);
+    auto chain = check_issuer(*context, own, out->own_);
+    if (!chain) return chain.error();
+    out->first_to_end_ = std::move(chain->first_to_end);
+    out->chain_ = std::move(chain->cas);
     return std::shared_ptr<const TlsKeys>(std::move(out));
 }
 

@@ -28,6 +28,8 @@ public:
     const Certificate& own() const { return own_; }
     /// The node's certificate, or that of an authority on its path: clients refuse the node once one of them has ended.
     const Certificate& first_to_end() const { return first_to_end_; }
+    /// The CAs above the node's certificate (signing_cas).
+    const std::vector<Certificate>& chain() const { return chain_; }
     /// Host names and IP addresses that the node's certificate is for.
     const std::vector<std::string>& addresses() const { return addresses_; }
     const std::vector<Certificate>& authorities() const { return authorities_; }
@@ -47,6 +49,7 @@ private:
     std::unique_ptr<ssl_ctx_st, Free> context_;
     Certificate own_;
     Certificate first_to_end_;
+    std::vector<Certificate> chain_;
     std::vector<std::string> addresses_;
     std::vector<Certificate> authorities_;
     std::uint64_t mark_ = 0;

@@ -143,6 +143,13 @@ void TlsSession::judge_peer() {
     shown_ = std::make_unique<Shown>(session_.get());
     peer_.certificate = read_certificate(*shown);
     const Certificate& it = peer_.certificate;
+    const STACK_OF(X509)* verified = SSL_get0_verified_chain(session_.get());
+    peer_.chain = signing_cas(verified, *keys_->context());
+    const Certificate* first = &it;
+    for (int i = 1; i < sk_X509_num(verified); ++i)
+        if (const Certificate& ca = peer_.chain[static_cast<std::size_t>(i - 1)]; ca.ends < first->ends) first = &ca;
+    peer_.expires = first->ends;
+    peer_.first_to_expire = first->name;
     // The command and the health check on the machine of this node have its key: they are let in also when its
     // certificate has ended or was made for servers alone.
     const bool is_own = SSL_is_server(session_.get()) == 1 && it.digest == keys_->own().digest;
@@ -179,6 +186,7 @@ void TlsSession::judge_peer() {
 
 bool TlsSession::is_issued_by(const TlsKeys& keys) const {
     if (!shown_) return false;
+    if (keys.mark() == keys_->mark() && (peer_.is_proven() || peer_.ended.us != 0)) return true;
     const std::unique_ptr<X509_STORE_CTX, OpensslFree<X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
     X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(keys.context()), shown_->certificate.get(), shown_->chain);
     X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);

@@ -10,6 +10,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "ashlar/types.h"
 #include "host/security/tls_keys.h"
@@ -21,8 +22,11 @@ namespace ashlar::host {
 /// What the other side of a connection has proven.
 struct ProvenPeer {
     Certificate certificate;
-    std::string why_not;  ///< why its certificate proves nothing; empty: it does
-    WallTime ended{0};    ///< when it ended, if that is its only fault
+    std::string why_not;               ///< why its certificate proves nothing; empty: it does
+    WallTime ended{0};                 ///< when it ended, if that is its only fault
+    std::vector<Certificate> chain{};  ///< the CAs above it (signing_cas)
+    WallTime expires{0};               ///< when the first certificate of the verified chain does
+    std::string first_to_expire{};     ///< the name of that certificate
     bool is_proven() const { return why_not.empty(); }
 };
 

@@ -121,7 +121,8 @@ bool ClientHandler::take_ring(Connection& from, View payload, const ReplyTo& to)
     KnownRing known;
     if (parse_ring(to.format, payload, known) != ReadOutcome::fine) return false;
     from.answer_now([&](Bytes& out) {
-        encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, info_.tables(), known, out);
+        encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, info_.tables(from.user()), known,
+                    out);
     });
     return true;
 }

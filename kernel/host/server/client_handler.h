@@ -21,7 +21,10 @@ struct ClientInfo {
     std::function<const Ring&()> ring;
     std::function<std::vector<std::string>()> addresses;
     std::function<UserFacts(const port::User&)> rights;
-    std::function<std::span<const port::Table>()> tables = [] { return std::span<const port::Table>(); };
+    /// The grouped and serial tables that this user may know of.
+    std::function<std::vector<const port::Table*>(const port::User&)> tables = [](const port::User&) {
+        return std::vector<const port::Table*>();
+    };
 };
 
 class ClientHandler final : public FrameHandler {

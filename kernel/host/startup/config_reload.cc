@@ -102,7 +102,10 @@ void ConfigReload::take(Read& again) {
     const std::string keys = handlers_.changed(std::move(again.keys));
     if (!keys.empty()) taken += kit::text(taken.empty() ? "" : "; ", keys);
     const std::string_view none = waiting.empty() ? "nothing has changed" : "no change applies without a restart";
-    log_.write(LogLevel::info, kit::text("the configuration was reloaded: ", taken.empty() ? none : taken));
+    if (taken.empty())
+        log_.write(LogLevel::info, kit::text("the configuration was reloaded: ", none));
+    else
+        log_.write_fields(LogLevel::info, "the configuration was reloaded: " + taken, {{"audit", "config"}});
     if (!waiting.empty()) log_.write(LogLevel::warn, "these changes need a restart: " + waiting);
 }
 

@@ -86,7 +86,7 @@ void encode_refusal(const ReplyTo& to, const port::Failure& failure, Bytes& out)
 void encode_hello(const ReplyTo& to, const HelloFacts& facts, Bytes& out);
 /// `addresses`: of the ring's members, in their order. Leaves out members and claims if the client knows them all.
 void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::string>& addresses, View partitioner,
-                 std::span<const port::Table> tables, const KnownRing& known, Bytes& out);
+                 std::span<const port::Table* const> tables, const KnownRing& known, Bytes& out);
 /// A TApplicationException UNKNOWN_METHOD with the method's name.
 void encode_unknown_method(WireFormat format, std::int32_t number, View method, Bytes& out);
 

@@ -79,27 +79,49 @@ Result<void> check_users(const RightsChange& change) {
                                 "--unnamed`, then close; or add --anyway"));
 }
 
+/// A member does not report its chain. This node knows the chain if the member has connected with that certificate, and
+/// otherwise assumes the chain of another node with the same issuer.
+kit::CertificateId certificate_of(const wire::RightsResponse& member, const access::OwnSecurity& own) {
+    kit::CertificateId out{member.name, member.serial, member.issuer};
+    if (own.certificate.issuer == member.issuer) out.chain = own.certificate.chain;
+    for (const auto& [name, shown] : own.nodes) {
+        if (shown.issuer != member.issuer) continue;
+        if (shown.serial == member.serial) return shown;
+        if (out.chain.empty()) out.chain = shown.chain;
+    }
+    return out;
+}
+
 Result<void> check_revoked_members(const RightsChange& change) {
     const kit::Revocations before(change.before.settings.revoked), next(change.next.settings.revoked);
     std::vector<std::string> leaving;
     std::size_t lost = 0;
+    std::string revoked_ca;
     for (const auto& [name, answer] : change.members.answers) {
-        const kit::CertificateId certificate{answer.name, answer.serial, answer.issuer};
+        const kit::CertificateId certificate = certificate_of(answer, change.own);
+        if (const kit::SigningCa* ca = next.revoked_ca(certificate)) revoked_ca = ca->name;
         if (next.has(certificate) && !before.has(certificate)) leaving.push_back(name);
         if (next.has(certificate)) ++lost;
     }
     for (const std::string& name : change.members.silent) {
-        const kit::CertificateId by_name{name, {}, {}};
-        if (next.has(by_name) && !before.has(by_name)) leaving.push_back(name);
+        const auto shown = change.own.nodes.find(name);
+        const kit::CertificateId last =
+            shown != change.own.nodes.end() ? shown->second : kit::CertificateId{name, {}, {}};
+        if (next.has(last) && !before.has(last)) leaving.push_back(name);
         ++lost;
     }
     if (leaving.empty()) return {};
     const bool has_majority = 2 * (change.members.members() - lost) > change.members.members();
     if (has_majority && change.anyway) return {};
+    const std::string remedy =
+        revoked_ca.empty()
+            ? kit::text("Only its file was stolen? First: ashlar keys renew ", leaving.front(),
+                        ", give it the new file")
+            : kit::text("The CA ", kit::quoted_name(revoked_ca),
+                        " is on the chain of node certificates. First give the nodes certificates from another CA");
     return would_harm(kit::text(some_of(leaving), " would leave the cluster",
-                                has_majority ? "" : ", and too few nodes would be left to agree on anything",
-                                ". Only its file was stolen? First: ashlar keys renew ", leaving.front(),
-                                ", give it the new file, and revoke again", has_majority ? ". Else add --anyway" : ""));
+                                has_majority ? "" : ", and too few nodes would be left to agree on anything", ". ",
+                                remedy, ", and revoke again", has_majority ? ". Else add --anyway" : ""));
 }
 
 std::vector<std::string> notes_on(const RightsChange& change) {
@@ -113,6 +135,13 @@ std::vector<std::string> notes_on(const RightsChange& change) {
     if (!newly_named_only(change).empty() && !change.next.settings.named_only)
         out.push_back(
             "everybody may still alter, drop and back up tables: `ashlar cluster alter --named-only` ends that");
+    for (const kit::SigningCa& ca : change.own.certificate.chain) {
+        const std::string entry = "serial:" + kit::plain_serial(ca.serial);
+        if (ca.needs_issuer && std::ranges::binary_search(change.next.settings.revoked, entry) &&
+            !std::ranges::binary_search(change.before.settings.revoked, entry))
+            out.push_back(kit::text("the CA ", kit::quoted_name(ca.name), " of this node also has the serial number ",
+                                    ca.serial, " and stays valid. To revoke a CA, use --certificate FILE"));
+    }
     const std::vector<std::string> open = open_members(change.members);
     if (!open.empty() && !std::ranges::includes(change.before.settings.revoked, change.next.settings.revoked))
         out.push_back(some_of(open) + " lets in everybody who comes without TLS: set security.mode to required there");

@@ -12,6 +12,7 @@ struct RightsChange {
     const ledger::Agreed& before;
     const ledger::Agreed& next;
     const Survey& members;  ///< asked in the state before
+    const access::OwnSecurity& own;
     const port::User& by;
     bool anyway;  ///< the operator takes what can be taken knowingly
 };

@@ -11,6 +11,8 @@ namespace {
 constexpr Duration survey_patience = seconds(2);
 /// Before a member is asked again; it doubles each time.
 constexpr Duration survey_pause = milliseconds(25);
+/// The references of unasked reports. Those of questions are larger.
+constexpr std::uint64_t report_ref = 1, report_of_failing_audit_ref = 2;
 
 }  // namespace
 
@@ -61,7 +63,7 @@ wire::RightsResponse RightsSurvey::own(Instant now, const wire::RightsRequest& a
 void RightsSurvey::ask(const port::Turn& turn, bool with_users, Instant deadline, Then then) {
     const Instant now = turn.now.steady;
     // Start with the time, so that no answer to a question from before a restart matches.
-    ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
+    ref_ = std::max({ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us), report_of_failing_audit_ref + 1});
     const ledger::State& state = changes_.state();
     // Half of the time is left for what follows.
     const Duration half{deadline.us == 0 ? survey_patience.us : (deadline - now).us / 2};
@@ -93,6 +95,8 @@ void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsR
 }
 
 void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsResponse& answer) {
+    if (answer.ref.value == report_ref || answer.ref.value == report_of_failing_audit_ref)
+        return hear_weakness(turn.now.steady, from, answer);
     for (Question& question : questions_) {
         if (question.request.ref.value != answer.ref.value || answer.epoch < question.request.epoch) continue;
         if (question.awaited.erase(from) == 0) return;
@@ -101,6 +105,33 @@ void RightsSurvey::hear(const port::Turn& turn, NodeId from, const wire::RightsR
             question.found.answers.emplace(kit::hex16(from.value), answer);
         return go_on(turn);
     }
+}
+
+void RightsSurvey::report_weakness(const port::Turn& turn) {
+    const access::Weakness weakness = guard_.weakness();
+    if (weakness.admits_plain && !reported_.admits_plain)
+        guard_.audit().configured(access::admits_plain_words("this node"));
+    reported_ = weakness;
+    report_at_ = weakness.any() ? turn.now.steady + access::SecurityWarnings::repeated_after : port::never;
+    const wire::RightsRequest unasked{wire::Ref{weakness.audit_fails ? report_of_failing_audit_ref : report_ref},
+                                      guard_.obeys(), false};
+    const wire::RightsResponse report = own(turn.now.steady, unasked);
+    const ledger::State& state = changes_.state();
+    for (const Member& member : state.agreed.members()) {
+        const wire::RosterEntry* entry = members_.entry(member.node);
+        if (member.node == state.node || entry == nullptr || members_.state(member.node) == PeerState::down) continue;
+        if (wire::is_known(unasked, entry->protocol_max))
+            (void)turn.effects.send(members_.peer(member.node, port::Channel::link), port::Channel::link, report);
+    }
+}
+
+void RightsSurvey::hear_weakness(Instant now, NodeId from, const wire::RightsResponse& report) {
+    if (changes_.state().agreed.member(from) == nullptr) return;
+    const std::string name = name_of(from);
+    const access::Weakness weakness{guard_.is_restricted() && !report.requires_tls,
+                                    report.ref.value == report_of_failing_audit_ref};
+    const access::Weakness before = guard_.warnings().report(now, name, weakness);
+    if (weakness.admits_plain && !before.admits_plain) guard_.audit().configured(access::admits_plain_words(name));
 }
 
 void RightsSurvey::go_on(const port::Turn& turn) {

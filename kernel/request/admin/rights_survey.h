@@ -1,9 +1,13 @@
 // Asks all members which rights they obey and who uses them, and answers when others ask.
 //
 // A member that is behind catches up, and is asked again. Who is down, runs an older version or does not answer in time
-// is named as silent. Loop only.
+// is named as silent.
+//
+// A member with a weakness (access/security_warnings.h) also tells the others unasked, by a response whose reference no
+// question has. Earlier releases ignore such a response. Loop only.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <list>
 #include <map>
@@ -33,7 +37,7 @@ public:
     static constexpr std::size_t surveys_max = 32;
 
     /// `states` is used only once messages come.
-    RightsSurvey(const ledger::Changes& changes, const access::Guard& guard, const member::Members& members,
+    RightsSurvey(const ledger::Changes& changes, access::Guard& guard, const member::Members& members,
                  tables::StateExchange& states)
         : changes_(changes), guard_(guard), members_(members), states_(states) {}
 
@@ -45,8 +49,9 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::RightsResponse& answer);
     void pump(const port::Turn& turn) {
         if (due_ <= turn.now.steady) go_on(turn);
+        if (report_at_ <= turn.now.steady || guard_.weakness() != reported_) report_weakness(turn);
     }
-    Instant due() const { return due_; }
+    Instant due() const { return std::min(due_, report_at_); }
     /// This node stops: who has not answered is silent.
     void close(const port::Turn& turn);
 
@@ -63,15 +68,19 @@ private:
     wire::RightsResponse own(Instant now, const wire::RightsRequest& asked) const;
     std::string name_of(NodeId node) const;
     void go_on(const port::Turn& turn);
+    void report_weakness(const port::Turn& turn);
+    void hear_weakness(Instant now, NodeId from, const wire::RightsResponse& report);
 
     const ledger::Changes& changes_;
-    const access::Guard& guard_;
+    access::Guard& guard_;
     const member::Members& members_;
     tables::StateExchange& states_;
     std::list<Question> questions_;
     std::uint64_t ref_ = 0;
     Instant due_ = port::never;
     bool is_closed_ = false;
+    access::Weakness reported_;
+    Instant report_at_ = port::never;
 };
 
 }  // namespace ashlar::request

@@ -273,6 +273,80 @@ TEST_F(Rights, AFloodOfRefusalsIsALineAMinute) {
     EXPECT_EQ(cluster_.at(1).node->guard().audit().due(), port::never) << "nothing is left to do";
 }
 
+TEST_F(Rights, ANewLimitForgetsTheDebtOfABatchAndOtherChangesDoNot) {
+    ASSERT_TRUE(alter({{"requests-a-second", "1"}}).ok());
+    const port::User job = user_of("job");
+    const std::vector<port::Item> items(100, item_);
+    port::Request batch = TestNode::order_of(port::Call::multi_get, "key");
+    batch.table = "carts";
+    batch.items = items;
+    batch.user = &job;
+    ASSERT_TRUE(cluster_.call(1, batch).ok());
+    ASSERT_TRUE(alter({{"readers", "+web"}}).ok());
+    EXPECT_EQ(ask(job, port::Call::get).failure.value().retry_after, seconds(3)) << "not the whole debt of 99 s";
+    ASSERT_TRUE(alter({{"requests-a-second", "1000"}}).ok());
+    EXPECT_TRUE(ask(job, port::Call::get).ok());
+}
+
+TEST_F(Rights, TheHistoryHasDifferencesAndNoEntryForAChangeWithoutEffect) {
+    ASSERT_TRUE(alter({{"readers", "old,web"}}).ok());
+    ASSERT_TRUE(alter({{"readers", "new,web"}, {"ttl", "1h"}, {"read-only", "false"}}).ok());
+    EXPECT_EQ(agreed().history.back().what, "alter table 'carts': ttl 1h (was 0s), readers +new,-old");
+    ASSERT_TRUE(alter_cluster({{"status", "+x'; drop table 'carts"}}).ok());
+    EXPECT_EQ(agreed().history.back().what, R"(alter the cluster: status +'x\'; drop table \'carts')");
+    const std::vector<ledger::NotedChange> before = agreed().history;
+    EXPECT_EQ(alter({{"readers", "+web"}}).confirmation.value().members, 3u);
+    EXPECT_EQ(agreed().history, before);
+    EXPECT_EQ(logged(1, "with nothing to change: alter table 'carts': readers +web"), 1u);
+}
+
+TEST_F(Rights, EveryNodeLogsAllOfAChangeThatIsTooLongForTheHistory) {
+    std::string readers = "first";
+    for (int i = 100; i < 300; ++i) readers += kit::text(",service-", i);
+    ASSERT_TRUE(administer(port::AlterTable{"carts", {{"readers", readers}}}, user_of("ann")).ok());
+    cluster_.run(seconds(1));
+    EXPECT_TRUE(agreed().history.back().what.ends_with(" (and 3 more lines in the audit log)"))
+        << agreed().history.back().what;
+    for (std::uint32_t node = 1; node <= 3; ++node) {
+        EXPECT_EQ(logged(node, "changed by 'ann' from 10.0.0.9"), 4u);
+        EXPECT_EQ(logged(node, ": alter table 'carts': readers +"), 4u);
+        for (int i = 100; i < 300; ++i) EXPECT_EQ(logged(node, kit::text("+service-", i)), 1u) << i;
+    }
+}
+
+TEST_F(Rights, OtherNodesLogTheChangeThatEndsTheHistory) {
+    ASSERT_TRUE(alter({{"readers", "web"}}).ok());
+    ASSERT_TRUE(alter({{"readers", "-web"}}).ok());
+    ASSERT_TRUE(agreed().history.empty());
+    for (std::uint32_t node = 1; node <= 3; ++node) EXPECT_EQ(logged(node, "alter table 'carts': readers -web"), 1u);
+}
+
+TEST_F(Rights, AllMembersWarnOfOneThatAdmitsPlainConnectionsWhileItDoes) {
+    const auto warned = [this] { return cluster_.at(1).node->guard().warnings().current(cluster_.at(1).now.steady); };
+    secure(3, false);
+    cluster_.run(seconds(6));
+    EXPECT_TRUE(warned().empty()) << "nothing is restricted";
+    secure(3, true);
+    ASSERT_TRUE(alter({{"named-only", "true"}}).ok());
+    secure(3, false);
+    cluster_.run(seconds(30));
+    ASSERT_EQ(warned().size(), 1u);
+    EXPECT_EQ(warned()[0].node, "node 3");
+    EXPECT_EQ(logged(1, "node 3 has security.mode both or off"), 1u);
+    EXPECT_EQ(logged(3, "this node has security.mode both or off"), 1u);
+    secure(3, true);
+    cluster_.run(seconds(2));
+    EXPECT_TRUE(warned().empty());
+}
+
+TEST(QuotedName, CannotEndItsQuotesOrReorderTheLineAndReadsBack) {
+    const std::string name = "a' from \\u202e\xe2\x80\xae\xc2\x9b\xc3\xa4";
+    EXPECT_EQ(kit::quoted_name(name), "'a\\' from \\\\u202e\\u202e\\u009b\xc3\xa4'");
+    EXPECT_EQ(kit::unquoted_name(access::user_words(user_of(name))), name);
+    EXPECT_EQ(kit::unquoted_name("'CORP\\ann O'Neil' from 10.0.0.9"), "CORP\\ann O'Neil") << "of an earlier release";
+    EXPECT_EQ(kit::unquoted_name("somebody without a name from 10.0.0.9"), "");
+}
+
 class RightsBesideAnOlderNode : public Rights {
 protected:
     RightsBesideAnOlderNode() : Rights(ClusterOptions{.older = {2}}) {}

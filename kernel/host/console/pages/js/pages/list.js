@@ -62,7 +62,7 @@ export function keyList(view, tables, look) {
     const name = state.asked.table;
     Object.assign(state, {entries: [], page: undefined});
     return walk(
-      {},
+      {removes: true},
       async page => {
         for (const {hex, context} of page.entries) await ask('remove', {table: name, hex, context});
         say(`Removed ${many((keys += page.count), 'key')} so far …`);

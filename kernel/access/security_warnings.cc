@@ -1,0 +1,33 @@
+#include "access/security_warnings.h"
+
+#include "kit/text.h"
+
+namespace ashlar::access {
+
+std::string admits_plain_words(View node) {
+    return kit::text(node,
+                     " has security.mode both or off although access is restricted, so anyone who connects without TLS "
+                     "could act as a node: set security.mode to required there, and reload");
+}
+
+Weakness SecurityWarnings::report(Instant now, const std::string& node, Weakness weakness) {
+    std::erase_if(reports_, [now](const auto& one) { return one.second.until <= now; });
+    Report& report = reports_[node];
+    const Weakness before = report.weakness;
+    report = {weakness, now + forgotten_after};
+    return before;
+}
+
+std::vector<SecurityWarnings::Warning> SecurityWarnings::current(Instant now) const {
+    std::vector<Warning> out;
+    for (const auto& [node, report] : reports_) {
+        if (report.until <= now) continue;
+        if (report.weakness.admits_plain) out.push_back({node, admits_plain_words(node)});
+        if (report.weakness.audit_fails)
+            out.push_back(
+                {node, kit::text("the audit file of ", node, " cannot be written: `ashlar status` there says why")});
+    }
+    return out;
+}
+
+}  // namespace ashlar::access

@@ -1,0 +1,44 @@
+// Remembers which members have reported a weakness of their own security, so that the status of every node can warn of
+// it. A member repeats its report while the weakness lasts (request/admin/rights_survey.h). Loop only.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "ashlar/types.h"
+
+namespace ashlar::access {
+
+struct Weakness {
+    bool admits_plain = false;  ///< security.mode is not `required`, although a table or the cluster is restricted
+    bool audit_fails = false;   ///< security.audit_file cannot be written
+    bool any() const { return admits_plain || audit_fails; }
+    bool operator==(const Weakness&) const = default;
+};
+
+/// `node`: its name, or "this node".
+std::string admits_plain_words(View node);
+
+class SecurityWarnings {
+public:
+    static constexpr Duration repeated_after = seconds(5);
+    static constexpr Duration forgotten_after = seconds(20);
+    struct Warning {
+        std::string node;
+        std::string text;
+    };
+
+    /// Returns what this member had reported before.
+    Weakness report(Instant now, const std::string& node, Weakness weakness);
+    std::vector<Warning> current(Instant now) const;
+
+private:
+    struct Report {
+        Weakness weakness;
+        Instant until;
+    };
+    std::map<std::string, Report> reports_;  ///< by the name of the member
+};
+
+}  // namespace ashlar::access
