@@ -19,15 +19,19 @@ def read(path):
         return text.read()
 
 
-class Authority:
-    """Of a cluster; its files are in a folder of its own. With an `issuer` it is an intermediate one."""
+def serial_of(certificate):
+    return openssl("x509", "-noout", "-serial", "-in", certificate).strip().split("=")[1]
 
-    def __init__(self, folder, cluster=CLUSTER, issuer=None):
+
+class Authority:
+    """Of a cluster; its files are in a folder of its own. With an `issuer` it is an intermediate one, and `more` goes to issue()."""
+
+    def __init__(self, folder, cluster=CLUSTER, issuer=None, **more):
         self.folder, self.cluster = folder, cluster
         os.makedirs(folder)
         self.key, self.certificate = self.at("authority.key"), self.at("authority.crt")
         if issuer:
-            made = issuer.issue("%s issuer" % cluster, "authority", "serverAuth,clientAuth\nbasicConstraints=critical,CA:TRUE")
+            made = issuer.issue("%s issuer" % cluster, "authority", "serverAuth,clientAuth\nbasicConstraints=critical,CA:TRUE", **more)
             os.rename(made[0], self.key)
             os.rename(made[1], self.certificate)
             return
@@ -37,19 +41,21 @@ class Authority:
     def at(self, name):
         return os.path.join(self.folder, name)
 
-    def issue(self, name, kind="client", usage="clientAuth", names="", begins=None, ends=None, cluster=None, curve="P-256"):
-        """Gives the paths of a private key and a certificate. Dates are written as 20270131000000Z."""
+    def issue(self, name, kind="client", usage="clientAuth", names="", begins=None, ends=None, cluster=None, curve="P-256",
+              subject=None, serial=None):
+        """Gives the paths of a private key and a certificate. Dates are written as 20270131000000Z. With dates, `subject` and `serial`
+        have no effect."""
         key, request, certificate = (self.at("%s-%s.%s" % (kind.replace("/", "-"), name, end)) for end in ("key", "csr", "crt"))
         extensions = self.at("extensions")
         with open(extensions, "w", encoding="ascii") as out:
             out.write("extendedKeyUsage=%s\n" % usage + ("subjectAltName=%s\n" % names if names else ""))
         openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:" + curve, "-nodes", "-keyout", key, "-out", request,
-                "-subj", "/O=%s/OU=%s/CN=%s" % (cluster or self.cluster, kind, name))
+                "-subj", subject or "/O=%s/OU=%s/CN=%s" % (cluster or self.cluster, kind, name))
         if begins or ends:
             self.issue_dated(request, certificate, extensions, begins or "20200101000000Z", ends or "20990101000000Z")
         else:
             openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-days", "365",
-                    "-extfile", extensions, "-out", certificate)
+                    "-extfile", extensions, "-out", certificate, *(["-set_serial", "0x" + serial] if serial else []))
         os.chmod(key, 0o600)
         return key, certificate
 
@@ -65,6 +71,26 @@ class Authority:
                       % (self.at("index"), self.folder))
         openssl("ca", "-batch", "-notext", "-config", config, "-in", request, "-out", certificate, "-cert",
                 self.certificate, "-keyfile", self.key, "-startdate", begins, "-enddate", ends, "-extfile", extensions)
+
+    def revocation_list(self, serials, issued, released=(), delta=False, part=None):
+        """Gives the path of a PEM file. `issued`: as 20260131000000Z. `part`: the name of its distribution point."""
+        with open(self.at("revoked"), "w", encoding="ascii") as out:
+            for serial in [*serials, *released]:
+                out.write("R\t20990101000000Z\t200101000000Z%s\t%s\tunknown\t/CN=%s\n"
+                          % (",removeFromCRL" if serial in released else "", serial, serial))
+        with open(self.at("crl.conf"), "w", encoding="ascii") as out:
+            out.write("[ca]\ndefault_ca=own\n[own]\ndatabase=%s\ndefault_md=sha256\ncrl_extensions=more\n[more]\n" % self.at("revoked"))
+            out.write("2.5.29.27=critical,ASN1:INTEGER:1\n" if delta else "")
+            out.write("issuingDistributionPoint=critical,@part\n[part]\nfullname=URI:urn:%s\n" % part if part else "")
+        openssl("ca", "-gencrl", "-config", self.at("crl.conf"), "-cert", self.certificate, "-keyfile", self.key,
+                "-crl_lastupdate", issued, "-crl_nextupdate", "20990101000000Z", "-out", self.at("list.pem"))
+        return self.at("list.pem")
+
+    def with_chain(self, files):
+        """Appends this authority to a certificate that it has issued, for those who trust only the root."""
+        with open(files[1], "a", encoding="ascii") as out:
+            out.write(read(self.certificate))
+        return files
 
     def bundle(self, node="node1", path=None, **more):
         """Of a node: key, certificate and authority in one file."""

@@ -84,6 +84,7 @@ Result<Done> Exporting::walk() {
     request.__set_table(wanted_.table);
     if (!wanted_.prefix.empty()) request.__set_prefix(wanted_.prefix);
     request.__set_options(wanted_.options);
+    request.__set_purpose("export");
     Result<Done> taken = Done{};
     auto walked = each_page(session_, request, [&](const thrift::ScanResponse& page) {
         taken = take(page);

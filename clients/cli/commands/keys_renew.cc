@@ -6,6 +6,7 @@
 #include "keys/authority_change.h"
 #include "keys/files_in_use.h"
 #include "keys/folder_options.h"
+#include "keys/revoked_files.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -31,13 +32,24 @@ std::vector<IssuedLine> still_needed(const std::vector<IssuedLine>& all) {
     return keys::current(all, keys::day_of(std::time(nullptr) - 30 * keys::day_s));
 }
 
-Result<std::vector<IssuedLine>> chosen(const KeysRenew& wanted, const std::vector<IssuedLine>& all) {
+/// New files would let a revoked holder back in, so only a renewal by name issues them.
+std::vector<IssuedLine> without_revoked(std::vector<IssuedLine> lines, const KeysRenew& wanted, Session& session) {
+    for (const IssuedLine& line : lines)
+        if (line.is_revoked)
+            session.out.remark(escape(std::string(word_of(line.role)) + " " + line.name +
+                                      " is revoked and gets no new files. To admit it again: " +
+                                      keys::command_for(wanted.directory, "renew " + quoted_word(line.name))));
+    std::erase_if(lines, [](const IssuedLine& line) { return line.is_revoked; });
+    return lines;
+}
+
+Result<std::vector<IssuedLine>> chosen(const KeysRenew& wanted, const std::vector<IssuedLine>& all, Session& session) {
     const std::int64_t now = std::time(nullptr);
     std::vector<IssuedLine> out;
     if (wanted.names.empty()) {
         for (const IssuedLine& line : still_needed(all))
             if (wanted.all || keys::ends_soon(line, now)) out.push_back(line);
-        return out;
+        return without_revoked(std::move(out), wanted, session);
     }
     for (const std::string& name : wanted.names) {
         const std::size_t before = out.size();
@@ -104,7 +116,7 @@ Exit tell(const std::vector<keys::Issued>& renewed, const std::string& before, c
 }
 
 Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vector<IssuedLine>& all, Session& session) {
-    const auto current = still_needed(all);
+    const auto current = without_revoked(still_needed(all), wanted, session);
     std::vector<IssuedLine> left;
     std::ranges::copy_if(current, std::back_inserter(left),
                          [&](const IssuedLine& line) { return !keys::is_ready(folder, line); });
@@ -135,10 +147,10 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
 Exit run(const KeysRenew& wanted, Session& session) {
     const auto folder = KeyFolder::open(wanted.directory);
     if (!folder) return session.fail(folder.failure());
-    const auto all = folder->issued();
+    const auto all = wanted.names.empty() ? keys::issued_with_revocations(*folder, session) : folder->issued();
     if (!all) return session.fail(all.failure());
     if (wanted.authority) return change_authority(wanted, *folder, *all, session);
-    const auto lines = chosen(wanted, *all);
+    const auto lines = chosen(wanted, *all, session);
     if (!lines) return session.fail(lines.failure());
     const auto renewed = renew(*folder, *lines, wanted.days);
     if (!renewed) return session.fail(renewed.failure());
@@ -155,7 +167,7 @@ void add_keys_renew(Verb& ashlar) {
     Verb& verb = ashlar.verb("keys").verb("renew", "Make new files for nodes and clients in place of the old ones");
     auto& wanted = verb.does<KeysRenew>(run);
     verb.option("names", &wanted.names, "Of nodes and clients (default: those whose certificates end soon)");
-    verb.option("--all", &wanted.all, "All nodes and clients");
+    verb.option("--all", &wanted.all, "All nodes and clients that are not revoked");
     verb.option("--authority", &wanted.authority, "Take the next step on the way to another authority");
     verb.option("--allow-missing", &wanted.allow_missing,
                 "With --authority: although not all nodes and clients were seen with the last files");

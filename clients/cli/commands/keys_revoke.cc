@@ -1,13 +1,18 @@
 // keys revoke: certificates are refused from now on, also on connections that are open.
-#include <openssl/bio.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
 #include <ctime>
+#include <set>
 
+#include "connection/admin_call.h"
+#include "connection/tls_keys.h"
+#include "host/security/certificate.h"
 #include "host/security/openssl_handle.h"
 #include "keys/folder_options.h"
 #include "keys/key_folder.h"
+#include "keys/revocation_list.h"
+#include "keys/revoked_files.h"
 #include "kit/joined.h"
 #include "kit/revocation.h"
 #include "kit/setting_text.h"
@@ -21,7 +26,7 @@ namespace {
 
 struct KeysRevoke {
     std::string directory = "ashlar-keys";
-    std::vector<std::string> issued, serials, names;
+    std::vector<std::string> issued, serials, names, certificates;
     std::string list;  ///< a file with a certificate revocation list
     bool older = false;
     bool anyway = false;
@@ -29,6 +34,9 @@ struct KeysRevoke {
 
 struct Revoked {
     std::vector<kit::Revocation> all;
+    /// What a revocation list changes besides: entries that it ends, and entries that it writes again in another form.
+    std::vector<std::string> removed, rewritten;
+    std::vector<std::string> lifted;  ///< serial numbers that the list no longer revokes
     std::vector<std::string> notes;
 };
 
@@ -68,41 +76,55 @@ Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revok
                             " lists what it has. --name revokes those of any authority"));
 }
 
-/// The name by which nodes know an issuer (host/security/certificate.h).
-std::string issuer_of(const X509_CRL& list) {
-    const X509_NAME* name = X509_CRL_get_issuer(&list);
-    int at = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
-    if (at < 0) at = X509_NAME_get_index_by_NID(name, NID_organizationName, -1);
-    unsigned char* text = nullptr;
-    const int size = at < 0 ? 0 : ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at)));
-    std::string out = size > 0 ? std::string(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size)) : "";
-    OPENSSL_free(text);
-    return out;
+Result<Done> add_certificate(const std::string& path, Revoked& into) {
+    const host::BioHandle file(BIO_new_file(path.c_str(), "rb"));
+    if (!file) return failed("cannot read " + path);
+    const host::CertificateHandle first(PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr));
+    if (!first) return failed(path + " has no certificate in PEM: " + host::openssl_reason());
+    const host::Certificate it = host::read_certificate(*first);
+    into.all.push_back(
+        {{}, kit::plain_serial(it.serial), it.ends.us / 1'000'000, kit::Revocation::hash_of(it.issuer_key)});
+    into.notes.push_back(kit::text(path, " is the certificate of '", it.name, "', issued by '", it.issuer, "'"));
+    return Done{};
 }
 
-/// One list as DER, or any number as PEM.
-Result<Done> add_listed(const std::string& path, Revoked& into) {
-    using List = std::unique_ptr<X509_CRL, host::OpensslFree<X509_CRL_free>>;
-    const std::unique_ptr<BIO, host::OpensslFree<BIO_free>> file(BIO_new_file(path.c_str(), "rb"));
-    if (!file) return failed("cannot read " + path);
-    std::vector<List> lists;
-    while (List one{PEM_read_bio_X509_CRL(file.get(), nullptr, nullptr, nullptr)}) lists.push_back(std::move(one));
-    if (lists.empty() && BIO_seek(file.get(), 0) == 0)
-        if (List one{d2i_X509_CRL_bio(file.get(), nullptr)}) lists.push_back(std::move(one));
-    if (lists.empty()) return failed(path + " is no certificate revocation list, as PEM or DER");
-    for (const List& list : lists) {
-        const auto* entries = X509_CRL_get_REVOKED(list.get());
-        for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
-            const ASN1_INTEGER* serial = X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i));
-            const View bytes(reinterpret_cast<const char*>(ASN1_STRING_get0_data(serial)),
-                             static_cast<std::size_t>(ASN1_STRING_length(serial)));
-            into.all.push_back({{}, kit::plain_serial(kit::hex(bytes)), 0, kit::Revocation::hash_of(issuer_of(*list))});
-        }
+Result<Done> add_listed(const std::string& path, Session& session, Revoked& into) {
+    const auto& own_keys = session.admin_route.keys;
+    const auto lists = keys::read_revocation_lists(path, own_keys ? own_keys->context() : nullptr);
+    if (!lists) return lists.failure();
+    const auto cluster = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster,
+                                   thrift::DescribeClusterRequest());
+    if (!cluster) return cluster.failure();
+    const kit::Names before = settings_of(*cluster).revoked;
+    std::set<std::string> next(before.begin(), before.end());
+    std::set<std::pair<std::string, std::string>> listed, kept;  // serial numbers, each with its issuer
+    for (const keys::RevocationList& list : *lists) {
+        if (const std::string why = keys::apply_list(list, next); !why.empty())
+            into.notes.push_back(kit::text("the list of '", list.issuer, "' only added revocations, because ", why));
+        for (const std::string& serial : list.revoked) listed.emplace(serial, list.issuer_hash);
+    }
+    if (const std::size_t most = kit::setting_named(kit::cluster_settings, "revoked")->most; next.size() > most)
+        return failed(kit::text("with ", path, " the cluster would have ", next.size(),
+                                " revocations, and the limit is ", most,
+                                ": use a CA of its own for the cluster, or revoke single certificates by --serial"));
+    for (const std::string& entry : next) {
+        const kit::Revocation one = kit::Revocation::read(entry).value_or(kit::Revocation{});
+        kept.emplace(one.serial, one.issuer_hash);
+        if (listed.erase({one.serial, one.issuer_hash}) != 0)
+            into.all.push_back(one);
+        else if (!std::ranges::binary_search(before, entry))
+            into.rewritten.push_back(entry);
+    }
+    for (const std::string& entry : before) {
+        if (next.contains(entry)) continue;
+        into.removed.push_back(entry);
+        const kit::Revocation one = kit::Revocation::read(entry).value_or(kit::Revocation{});
+        if (!kept.contains({one.serial, one.issuer_hash})) into.lifted.push_back(one.serial);
     }
     return Done{};
 }
 
-Result<Revoked> to_revoke(const KeysRevoke& wanted) {
+Result<Revoked> to_revoke(const KeysRevoke& wanted, Session& session) {
     Revoked out;
     for (const std::string& name : wanted.issued)
         if (auto added = add_issued(wanted, name, out); !added) return added.failure();
@@ -115,13 +137,15 @@ Result<Revoked> to_revoke(const KeysRevoke& wanted) {
         out.all.push_back({name, {}, 0, {}});
         if (!kit::is_name(name)) return misused("--name " + name + " is no user's name");
     }
+    for (const std::string& path : wanted.certificates)
+        if (auto added = add_certificate(path, out); !added) return added.failure();
     if (!wanted.list.empty())
-        if (auto added = add_listed(wanted.list, out); !added) return added.failure();
+        if (auto added = add_listed(wanted.list, session, out); !added) return added.failure();
     return out;
 }
 
 Exit run(const KeysRevoke& wanted, Session& session) {
-    const auto revoked = to_revoke(wanted);
+    const auto revoked = to_revoke(wanted, session);
     if (!revoked) return session.fail(revoked.failure());
     std::vector<std::string> entries;
     std::string added, for_a_node;
@@ -130,11 +154,18 @@ Exit run(const KeysRevoke& wanted, Session& session) {
         added += (added.empty() ? "+" : ",+") + entries.back();
         for_a_node += (for_a_node.empty() ? "" : ",") + entries.back();
     }
+    for (const std::string& entry : revoked->rewritten) added += (added.empty() ? "+" : ",+") + entry;
+    for (const std::string& entry : revoked->removed) added += (added.empty() ? "-" : ",-") + entry;
     thrift::SetClusterRequest request;
     if (!added.empty()) request.settings = facts_of({{"revoked", added}});
     request.anyway = wanted.anyway;
     auto answer = set_cluster(session, request);
     const std::string by_hand = "set security.revoked there" + (entries.size() <= 4 ? " to " + for_a_node : "");
+    // Without a majority the operator goes on by hand, and the certificates count as revoked.
+    if (answer || answer.failure().exit == Exit::few_replicas)
+        if (auto noted = keys::record_revoked(wanted.directory, kit::Revocations(entries)); !noted)
+            session.out.complain(escape(noted.failure().sentence) +
+                                 ". Name a node with --admin when you renew, so that the revocation is noticed");
     if (!answer) {
         Failure why = answer.failure();
         if (why.exit == Exit::few_replicas) why.sentence += ". Until then, for each node that runs: " + by_hand;
@@ -145,6 +176,7 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     if (session.json) {
         auto document = json_document();
         document["revoked"] = boost::json::value_from(entries);
+        if (!wanted.list.empty()) document["lifted"] = boost::json::value_from(revoked->lifted);
         add_confirmation(document, confirmation);
         session.document(document);
         return Exit::ok;
@@ -154,7 +186,9 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     if (certificates != 0 || wanted.names.empty())
         what.push_back(kit::text(certificates, certificates == 1 ? " certificate" : " certificates"));
     for (const std::string& name : wanted.names) what.push_back("all certificates of '" + escape(name) + "'");
-    session.out.line(kit::text(kit::joined(what), " revoked. ", confirmed_text(confirmation),
+    const std::string lifted =
+        revoked->lifted.empty() ? "" : kit::text(", ", revoked->lifted.size(), " no longer on the list");
+    session.out.line(kit::text(kit::joined(what), " revoked", lifted, ". ", confirmed_text(confirmation),
                                confirmation.unconfirmed.empty() ? "" : ": stop it, or " + escape(by_hand)));
     tell_notes(confirmation, session);
     return Exit::ok;
@@ -170,13 +204,19 @@ void add_keys_revoke(Verb& ashlar) {
     verb.option("--older", &wanted.older, "All of these but the newest");
     verb.option("--serial", &wanted.serials, "The certificate with this serial number, in hex (may repeat)");
     verb.option("--name", &wanted.names, "Every certificate of this name, whoever issues it (may repeat)");
-    verb.option("--crl", &wanted.list, "All in this revocation list of a company's authority").offers(Offers::files);
+    verb.option("--certificate", &wanted.certificates,
+                "The first certificate in this PEM file; of a CA, also all that it has issued (may repeat)")
+        .offers(Offers::files);
+    verb.option("--crl", &wanted.list, "All in this revocation list, which replaces its issuer's previous list")
+        .offers(Offers::files);
     verb.option("--anyway", &wanted.anyway, "Although a member of the cluster would be cut off");
     keys::folder_option(verb, wanted.directory);
     verb.check([&wanted](const Common&) -> std::optional<Failure> {
-        if (wanted.issued.size() + wanted.serials.size() + wanted.names.size() + wanted.list.size() != 0)
+        if (wanted.issued.size() + wanted.serials.size() + wanted.names.size() + wanted.certificates.size() +
+                wanted.list.size() !=
+            0)
             return std::nullopt;
-        return misused("keys revoke needs a name, --serial, --name or --crl");
+        return misused("keys revoke needs a name, --serial, --name, --certificate or --crl");
     });
 }
 

@@ -7,6 +7,7 @@
 #include "keys/authority_change.h"
 #include "keys/files_in_use.h"
 #include "keys/folder_options.h"
+#include "keys/revoked_files.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -96,6 +97,7 @@ Exit tell_json(const KeyFolder& folder, const std::vector<IssuedLine>& issued, c
         all.push_back({{"role", word_of(line.role)},
                        {"name", line.name},
                        {"until", line.until},
+                       {"revoked", line.is_revoked},
                        {"in_use", used.is_asked ? use_text(line, issued, used) : ""}});
     document["issued"] = std::move(all);
     session.document(document);
@@ -111,7 +113,7 @@ Exit run(const KeysStatus& wanted, Session& session) {
         return session.fail(
             failed(folder.failure().sentence + "\nNor could a node be asked what is in use:" + joined(used.silent)));
     if (!folder) return session.fail(folder.failure());
-    const auto issued = folder->issued();
+    const auto issued = used.is_asked ? keys::issued_with_revocations(*folder, session) : folder->issued();
     if (!issued) return session.fail(issued.failure());
     const auto left = used.is_asked ? without_last_files(*folder, *issued, used) : std::vector<std::string>();
     if (session.json) return tell_json(*folder, *issued, used, left, session);
@@ -123,7 +125,9 @@ Exit run(const KeysStatus& wanted, Session& session) {
     Grid grid({"KIND", "NAME", "UNTIL", "IN USE"});
     for (const IssuedLine& line : keys::current(*issued, {}))
         grid.add({word_of(line.role), escape(line.name),
-                  line.until + (ends_soon(line, std::time(nullptr)) ? ", renew it" : ""),
+                  line.until + (line.is_revoked                       ? ", revoked"
+                                : ends_soon(line, std::time(nullptr)) ? ", renew it"
+                                                                      : ""),
                   used.is_asked ? escape(use_text(line, *issued, used)) : "?"});
     grid.print(out);
     out.line("");

@@ -58,6 +58,7 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
     request.__set_table(removal.table);
     removal.keys.fill(request);
     request.__set_keys_only(true);
+    request.__set_purpose("remove");
     request.__set_options(removal.options);
     // A level for writes only.
     if (request.options.consistency.level == level_of("any")) request.options.__isset.consistency = false;

@@ -1,15 +1,15 @@
 // rights; table grant, revoke; cluster grant, revoke, alter, history: who may do what, and who did.
-#include <fstream>
-#include <iostream>
 #include <iterator>
 
 #include "arguments/duration.h"
 #include "connection/admin_call.h"
+#include "kit/quoted_name.h"
 #include "kit/rights.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 #include "setting_facts.h"
 #include "settings/all_rights.h"
+#include "settings/json_file.h"
 #include "settings/options.h"
 
 namespace ashlar::cli {
@@ -40,6 +40,16 @@ Exit run(const RightsChange& change, Session& session) {
     return answer ? tell_confirmed(answer->confirmation, session) : session.fail(answer.failure());
 }
 
+/// As escape(), for a text in which a node has already escaped the names.
+std::string escape_but_backslashes(View text) {
+    std::string out;
+    for (std::size_t end = text.find('\\'); end != View::npos; end = text.find('\\')) {
+        out += escape(text.substr(0, end)) + '\\';
+        text.remove_prefix(end + 1);
+    }
+    return out + escape(text);
+}
+
 Exit run(const HistoryShow&, Session& session) {
     const auto answer =
         ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::history, thrift::HistoryRequest());
@@ -47,8 +57,13 @@ Exit run(const HistoryShow&, Session& session) {
     json::array changes;
     Grid grid({"WHEN", "AT NODE", "WHO", "WHAT"});
     for (const thrift::NotedChange& one : answer->changes) {
-        changes.push_back({{"at", utc_time(one.at_us)}, {"node", one.node}, {"who", one.who}, {"what", one.what}});
-        grid.add({utc_time(one.at_us).substr(0, 19) + "Z", escape(one.node), escape(one.who), escape(one.what)});
+        changes.push_back({{"at", utc_time(one.at_us)},
+                           {"node", one.node},
+                           {"user", one.__isset.user ? one.user : kit::unquoted_name(one.who)},
+                           {"who", one.who},
+                           {"what", one.what}});
+        grid.add({utc_time(one.at_us).substr(0, 19) + "Z", escape(one.node), escape_but_backslashes(one.who),
+                  escape_but_backslashes(one.what)});
     }
     if (session.json) {
         auto document = json_document();
@@ -98,19 +113,11 @@ Exit show_unnamed(Session& session) {
 }
 
 Exit apply_file(const RightsShow& wanted, Session& session) {
-    std::ifstream file;
-    if (wanted.apply != "-") file.open(wanted.apply, std::ios::binary);
-    std::istream& in = wanted.apply == "-" ? std::cin : file;
-    constexpr std::size_t most = 8 << 20;
-    std::string text(most, '\0');
-    text.resize(static_cast<std::size_t>(in.read(text.data(), most).gcount()));
-    if (text.empty()) return session.fail(failed("cannot read " + wanted.apply + ", or it is empty"));
-    if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);  // as editors on Windows save it
-    json::error_code bad;
-    const json::value document = json::parse(text, bad);
-    if (bad || !document.is_object())
+    const auto document = read_json_file(wanted.apply);
+    if (!document) return session.fail(document.failure());
+    if (!document->is_object())
         return session.fail(failed(wanted.apply + " is not the JSON that `ashlar rights --json` prints"));
-    const auto confirmation = apply_rights(session, document.get_object(), wanted.anyway);
+    const auto confirmation = apply_rights(session, document->get_object(), wanted.anyway);
     return confirmation ? tell_confirmed(*confirmation, session) : session.fail(confirmation.failure());
 }
 

@@ -1,12 +1,13 @@
 #include "connection/session.h"
 
+#include "kit/quoted_name.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
 namespace ashlar::cli {
 
 Exit tell(const Failure& failure, bool json, Output& out) {
-    if (json) out.line(boost::json::serialize(json_failure(failure)));
+    if (json) out.line(kit::escape_invisible(boost::json::serialize(json_failure(failure))));
     // The sentence may quote a key or come from another machine: it must not steer the terminal. A log has lines.
     std::string text;
     for (std::size_t at = 0, end = 0; end != std::string::npos; at = end + 1) {
@@ -18,7 +19,7 @@ Exit tell(const Failure& failure, bool json, Output& out) {
 }
 
 void Session::document(const boost::json::object& object) {
-    out.line(boost::json::serialize(object));
+    out.line(kit::escape_invisible(boost::json::serialize(object)));
 }
 
 std::string Session::shown(std::string_view bytes) const {

@@ -15,6 +15,7 @@
 #include <openssl/x509v3.h>
 
 #include "connection/endpoint.h"
+#include "host/security/certificate.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::keys {
@@ -263,7 +264,7 @@ std::string Identity::cluster() const {
 }
 
 std::string Identity::name() const {
-    return name_part_of(certificate_.get(), NID_commonName);
+    return host::read_certificate(*certificate_).name;
 }
 
 std::string Identity::serial() const {

@@ -15,13 +15,6 @@ namespace {
 
 constexpr int patience_ms = 3000;
 
-Route route_of(const Session& session, const std::string& directory) {
-    Route out = session.admin_route;
-    if (out.keys || out.keyless) return out;
-    if (auto read = TlsKeys::read(directory)) out.keys = *read;
-    return out;
-}
-
 Result<thrift::StatusResponse> ask(Route route, const Endpoint& endpoint) {
     route.endpoints = {endpoint};
     Connection<thrift::AshlarAdminClient> link(route);
@@ -73,6 +66,13 @@ bool has_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issu
 
 }  // namespace
 
+Route operator_route(const Session& session, const std::string& directory) {
+    Route out = session.admin_route;
+    if (out.keys || out.keyless) return out;
+    if (auto read = TlsKeys::read(directory)) out.keys = *read;
+    return out;
+}
+
 std::string seen_text(const FileUser& client) {
     constexpr std::int64_t minute_s = 60, hour_s = 60 * minute_s;
     const std::int64_t ago = client.seen_s_ago;
@@ -84,7 +84,7 @@ std::string seen_text(const FileUser& client) {
 
 FilesInUse files_in_use(const Session& session, const std::string& directory) {
     FilesInUse out;
-    const Route route = route_of(session, directory);
+    const Route route = operator_route(session, directory);
     thrift::StatusResponse newest;
     std::map<std::string, bool> asked;  // by name: whether it tells its clients
     std::map<std::string, FileUser> clients;
@@ -128,7 +128,9 @@ std::vector<std::string> without_last_files(const KeyFolder& folder, const std::
     std::vector<std::string> out;
     for (const FileUser& user : used.users) {
         if (has_last_files(folder, issued, user) || is_past(user)) continue;
-        const bool is_ours = std::ranges::find(issued, user.serial, &IssuedLine::serial) != issued.end();
+        const auto line = std::ranges::find(issued, user.serial, &IssuedLine::serial);
+        const bool is_ours = line != issued.end();
+        if (is_ours && line->is_revoked) continue;
         std::string why = !user.trouble.empty() ? user.trouble
                           : is_ours             ? "uses an older file"
                                                 : "has a certificate that this folder has not issued";

@@ -32,11 +32,14 @@ struct FilesInUse {
     bool is_asked = false;             ///< at least one node has answered
 };
 
-/// Asks the admin ports of the session, with the certificate of --keys or that of the first operator in `directory`.
+/// To the admin ports of the session, with the certificate of --keys or that of the first operator in `directory`.
+Route operator_route(const Session& session, const std::string& directory);
+/// Asks the nodes of that route.
 FilesInUse files_in_use(const Session& session, const std::string& directory);
 
 /// Who lacks the files of the last step to another authority, each with the reason. A client that has come back with
-/// its new file has it, and one that has not been there for a day does not count.
+/// its new file has it, and one that has not been there for a day does not count,
+/// nor does a revoked certificate.
 std::vector<std::string> without_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issued,
                                             const FilesInUse& used);
 

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <set>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -31,11 +32,7 @@ std::vector<std::string> texts_in(const json::object& from, const char* name) {
     return out;
 }
 
-std::optional<IssuedLine> parsed(const std::string& text) {
-    std::error_code wrong;
-    const json::value read = json::parse(text, wrong);
-    if (wrong || !read.is_object()) return std::nullopt;
-    const json::object& from = read.get_object();
+std::optional<IssuedLine> parsed(const json::object& from) {
     IssuedLine out;
     const std::string role = text_in(from, "role");
     if (role != word_of(Role::node) && role != word_of(Role::client)) return std::nullopt;
@@ -62,8 +59,15 @@ Result<std::vector<IssuedLine>> IssuedList::read() const {
     if (::access(path_.c_str(), F_OK) != 0) return out;
     std::ifstream file(path_);
     if (!file) return failed("cannot read " + path_ + ": " + std::strerror(errno));
-    for (std::string line; std::getline(file, line);)
-        if (auto one = parsed(line)) out.push_back(std::move(*one));
+    std::set<std::string> revoked;
+    for (std::string line; std::getline(file, line);) {
+        std::error_code wrong;
+        const json::value value = json::parse(line, wrong);
+        if (wrong || !value.is_object()) continue;
+        if (text_in(value.get_object(), "role") == "revoked") revoked.insert(text_in(value.get_object(), "serial"));
+        if (auto one = parsed(value.get_object())) out.push_back(std::move(*one));
+    }
+    for (IssuedLine& line : out) line.is_revoked = revoked.contains(line.serial);
     return out;
 }
 
@@ -76,7 +80,14 @@ Result<Done> IssuedList::add(const IssuedLine& line) const {
                                  {"days", line.days},
                                  {"authority", line.authority},
                                  {"trusted", json::value_from(line.trusted)}};
-    std::string text = json::serialize(object) + "\n";
+    return append(json::serialize(object) + "\n");
+}
+
+Result<Done> IssuedList::add_revocation(const std::string& serial) const {
+    return append(json::serialize(json::object{{"serial", serial}, {"role", "revoked"}}) + "\n");
+}
+
+Result<Done> IssuedList::append(std::string text) const {
     const auto trouble = [this] { return failed("cannot write " + path_ + ": " + std::strerror(errno)); };
     const int file = ::open(path_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
     if (file < 0) return trouble();

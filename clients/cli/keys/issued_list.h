@@ -1,6 +1,7 @@
 // What an authority has issued: issued.jsonl, one line for each certificate, in the order in which they were made.
 //
-// Lines are only added. Those of earlier releases have no `days` and no authorities.
+// Lines are only added; one with the role `revoked` marks an earlier certificate. Those of earlier releases have no
+// `days` and no authorities.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,7 @@ struct IssuedLine {
     int days = 0;                      ///< for which it was made; 0: not known
     std::string authority;             ///< serial of the one that signed it; empty: of the first
     std::vector<std::string> trusted;  ///< serials of those that its files trust; empty: the first
+    bool is_revoked = false;
 };
 
 class IssuedList {
@@ -32,8 +34,11 @@ public:
     Result<std::vector<IssuedLine>> read() const;
     /// On disk when it returns.
     Result<Done> add(const IssuedLine& line) const;
+    Result<Done> add_revocation(const std::string& serial) const;
 
 private:
+    Result<Done> append(std::string text) const;
+
     std::string path_;
 };
 

@@ -5,6 +5,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "kit/quoted_name.h"
+
 namespace ashlar::cli {
 namespace {
 
@@ -39,10 +41,10 @@ std::size_t utf8_length(std::string_view rest) {
     return overlong || surrogate || point > 0x10FFFF ? 0 : length;
 }
 
-/// C1 control signs (U+0080 to U+009F) steer some terminals as escape sequences do.
+/// C1 controls steer some terminals as escape sequences do, and bidirectional controls reorder the rest of the line.
 bool steers_terminal(std::string_view sequence) {
     if (sequence.size() == 1) return byte_of(sequence[0]) < 0x20 || sequence[0] == 0x7F;
-    return sequence.size() == 2 && byte_of(sequence[0]) == 0xC2 && byte_of(sequence[1]) < 0xA0;
+    return kit::invisible_control(sequence).bytes != 0;
 }
 
 }  // namespace

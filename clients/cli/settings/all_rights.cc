@@ -12,10 +12,18 @@ namespace json = boost::json;
 
 constexpr View rights_of_tables[] = {"readers", "writers", "named-only"};
 
-/// A misspelt member would leave open what its author believes closed.
+/// A misspelt member would leave open what its author believes closed. An item such as null, "a,b" or "+a" would be
+/// taken for other names than it has.
 Result<Done> only_members_of(const json::object& known, const json::object& given) {
-    for (const auto& [name, value] : given)
+    for (const auto& [name, value] : given) {
         if (!known.contains(name)) return failed("this version has no right or setting " + escape(name));
+        if (!value.is_array()) continue;
+        for (const json::value& item : value.get_array())
+            if (!item.is_string() || !kit::is_name(std::string(item.get_string())))
+                return failed(kit::text(std::string(name), " has ", json::serialize(item).substr(0, 80),
+                                        ", which is no name: a name is a string of 1 to 256 bytes without a comma, "
+                                        "without blanks around it, and does not begin with + or -"));
+    }
     return Done{};
 }
 
@@ -70,7 +78,8 @@ Result<thrift::Confirmation> apply_rights(Session& session, const json::object& 
     if (!now) return now.failure();
     for (const auto& [name, value] : *tables) {
         if (!value.is_object()) return failed("table " + escape(name) + " in the file is no JSON object");
-        if (auto known = only_members_of(table_rights_json({}), value.get_object()); !known) return known.failure();
+        if (auto known = only_members_of(table_rights_json({}), value.get_object()); !known)
+            return failed("table " + escape(name) + ": " + known.failure().sentence);
         const auto of_table = texts_in(value.get_object(), kit::table_settings);
         if (!of_table) return failed("table " + escape(name) + ": " + of_table.failure().sentence);
         if (!now->tables.contains(name)) {

@@ -1,0 +1,16 @@
+// Reads a JSON file that a person may have edited.
+#pragma once
+
+#include <string>
+
+#include <boost/json.hpp>
+
+#include "connection/result.h"
+
+namespace ashlar::cli {
+
+/// `path`: "-" is standard input. Accepts UTF-8 and UTF-16, with any line endings. A syntax error, or a member that
+/// occurs twice in one object, fails with its line and column.
+Result<boost::json::value> read_json_file(const std::string& path);
+
+}  // namespace ashlar::cli

@@ -1,0 +1,291 @@
+"""Whom a certificate stands for, and until when: several common names, CA chains, expiry, revocation lists and renewals."""
+
+import contextlib
+import http.client
+import json
+import os
+import select
+import shutil
+import signal
+import time
+
+from cases_rights import WithUsers, refusal_of
+from cases_tls_nodes import SETTINGS, SecureCluster
+from certificates import Authority, read, serial_of
+from client import *  # noqa: F403
+from harness import PATIENCE_S, wait_until
+
+GET = GetRequest(table="default", key=b"k")
+
+
+def date_in(seconds):
+    return time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + seconds))
+
+
+def console_status(daemon, tls, ticket):
+    """Of a route that needs a ticket."""
+    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", daemon.http_port, timeout=PATIENCE_S, context=tls)) as web:
+        web.request("POST", "/api/v1/list", '{"table": "default"}',
+                    {"Content-Type": "application/json", "Authorization": "Bearer " + ticket})
+        return web.getresponse().status
+
+
+class WithCompanyCa(WithUsers):
+    def setUp(self):
+        super().setUp()
+        self.root = Authority(self.workspace.file("keys"))
+
+    def start(self, authority=None, mode="required"):
+        bundle = (authority or self.root).bundle(path=self.workspace.file("keys/node-node1.pem"))
+        self.daemon = self.workspace.daemon(security__mode=mode, security__bundle=bundle, listen__http="127.0.0.1:0").start()
+
+    def intermediate(self, name, issuer=None, **more):
+        return Authority(self.workspace.file(name), name, issuer or self.root, **more)
+
+    def revoke(self, words):
+        return self.does("node-node1.pem", "keys revoke " + words)
+
+    def refusal(self, files, trusting=None):
+        with Store(self.daemon.client_port, tls=(trusting or self.root).context(files)) as store:
+            return refusal_of(store.get, GET)
+
+    def entries(self):
+        return json.loads(self.does("node-node1.pem", "rights --json"))["cluster"]["revoked"]
+
+    @contextlib.contextmanager
+    def on_all_ports(self, files):
+        """Gives a function that asks on the same three connections each time, and says for each why it was refused."""
+        tls = self.root.context(files)
+        web = http.client.HTTPSConnection("127.0.0.1", self.daemon.http_port, timeout=PATIENCE_S, context=tls)
+        with Store(self.daemon.client_port, tls=tls) as store, Operator(self.daemon.admin_port, tls=tls) as operator, contextlib.closing(web):
+            def refusals():
+                web.request("GET", "/metrics")
+                page = web.getresponse()
+                text = page.read().decode()
+                return [refusal_of(store.get, GET), refusal_of(operator.status, admin.StatusRequest()), text if page.status == 403 else None]
+            yield refusals
+
+    def ticket(self, files):
+        with Operator(self.daemon.admin_port, tls=self.root.context(files)) as operator:
+            return operator.open_console(admin.OpenConsoleRequest()).ticket
+
+
+class SeveralCommonNames(WithCompanyCa):
+    def test_the_most_specific_one_is_the_user(self):
+        self.start()
+        for subject, user in [("/DC=example/CN=Users/CN=dba", "dba"), ("/DC=example/CN=Users/CN=Staff/CN=ann/emailAddress=a@example", "ann"),
+                              ("/CN=dba/CN=Users/DC=example", "dba"), ("/O=shop/CN=ann+CN=bob", "")]:
+            with Store(self.daemon.client_port, tls=self.root.context(self.root.issue("person", subject=subject))) as store:
+                self.assertEqual(store.hello(HelloRequest()).user, user, subject)
+
+    def test_a_revocation_of_the_person_stops_one_and_of_the_container_all(self):
+        self.start()
+        dba, intern = (self.root.issue(name, subject="/DC=example/CN=Users/CN=" + name) for name in ("dba", "intern"))
+        self.revoke("--name intern")
+        self.assertIn("all certificates of 'intern' were revoked", self.refusal(intern))
+        self.assertIsNone(self.refusal(dba))
+        self.revoke("--name Users")
+        self.assertIn("all certificates of 'Users' were revoked", self.refusal(dba))
+
+
+class Chains(WithCompanyCa):
+    def test_a_revoked_ca_stops_its_certificates_on_all_ports(self):
+        self.start()
+        honest = self.intermediate("honest")
+        other = honest.with_chain(honest.issue("ann"))
+        ways = {"listed": lambda ca: "--crl " + self.root.revocation_list([serial_of(ca.certificate)], date_in(0)),
+                "numbered": lambda ca: "--serial " + serial_of(ca.certificate), "named": lambda ca: "--name 'named issuer'",
+                "filed": lambda ca: "--certificate " + ca.certificate}
+        for name, words in ways.items():
+            stolen = self.intermediate(name)
+            below = self.intermediate(name + "-below", stolen)
+            files = stolen.with_chain(below.with_chain(below.issue("thief")))
+            ticket = self.ticket(files)
+            with self.on_all_ports(files) as refusals:
+                self.assertEqual(refusals(), [None] * 3)
+                self.assertEqual(console_status(self.daemon, self.root.context(other), ticket), 200)
+                self.revoke(words(stolen))
+                for why in refusals() + [self.refusal(files)]:
+                    self.assertIn("the CA '%s issuer' on the chain of this certificate of 'thief' was revoked" % name, why)
+            self.assertEqual(console_status(self.daemon, self.root.context(other), ticket), 403)
+            self.assertIsNone(self.refusal(other))
+
+    def test_a_ca_above_a_trusted_one_can_be_revoked(self):
+        upper = self.intermediate("upper")
+        lower = self.intermediate("lower", upper)
+        bundle = self.root.bundle()
+        with open(bundle, "a", encoding="ascii") as out:
+            out.write(read(upper.certificate) + read(lower.certificate))
+        self.daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle).start()
+        files = lower.issue("ann")
+        self.assertIsNone(self.refusal(files))
+        self.revoke("--certificate " + upper.certificate)
+        self.assertIn("the CA 'upper issuer'", self.refusal(files))
+
+    def test_the_ca_of_the_nodes_is_not_revoked_by_accident(self):
+        own = Authority(self.workspace.file("own"), issuer=self.root, serial="1000")
+        self.start(own)
+        first, second = own.issue("first", serial="1000"), own.issue("second", serial="1001")
+        self.assertIn("also has the serial number 1000 and stays valid", self.revoke("--serial 1000"))
+        self.assertIn("this certificate of 'first' was revoked", self.refusal(first))
+        self.cannot("node-node1.pem", "keys revoke --anyway --certificate " + own.certificate, "is on the chain of node certificates")
+        self.assertIsNone(self.refusal(second))
+
+    def test_a_node_below_a_revoked_ca_is_cut_off(self):
+        shutil.rmtree(self.root.folder)
+        cluster = SecureCluster(self.workspace, "required", **SETTINGS)
+        root = Authority(self.workspace.file("root"), cluster.name)
+        branch = Authority(self.workspace.file("branch"), cluster.name, root)
+        for daemon, authority in zip(cluster.daemons, (root, root, branch)):
+            with open(authority.bundle(daemon.name, self.workspace.file("keys/node-%s.pem" % daemon.name)), "a", encoding="ascii") as out:
+                out.write(read(root.certificate) if authority is branch else "")
+        cluster.tls = root.context(root.issue("admin"))
+        self.daemon = cluster.start().daemons[0]
+        self.cannot("node-n1.pem", "keys revoke --certificate " + branch.certificate, "n3 would leave the cluster")
+        self.does("node-n1.pem", "keys revoke --anyway --certificate " + branch.certificate)
+        wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
+
+
+class Expiry(WithCompanyCa):
+    def test_of_a_certificate_or_its_ca_ends_open_connections_and_console_links(self):
+        self.start()
+        other = self.root.issue("ann")
+        ends = date_in(8)
+        brief = self.intermediate("brief", ends=ends)
+        both = {"late": self.root.issue("late", ends=ends), "brief issuer": brief.with_chain(brief.issue("below"))}
+        with contextlib.ExitStack() as stack:
+            connections = {name: stack.enter_context(self.on_all_ports(files)) for name, files in both.items()}
+            tickets = [self.ticket(files) for files in both.values()]
+            for refusals in connections.values():
+                self.assertEqual(refusals(), [None] * 3)
+            wait_until("the end", lambda: date_in(-1) >= ends)
+            for name, refusals in connections.items():
+                for why in refusals():
+                    self.assertIn("the certificate '%s' ended on" % name, why)
+        self.assertEqual([console_status(self.daemon, self.root.context(other), ticket) for ticket in tickets], [403, 403])
+
+    def test_in_mode_both_leaves_a_connection_without_its_name(self):
+        self.start(mode="both")
+        with Store(self.daemon.client_port, tls=self.root.context(self.root.issue("late", ends=date_in(5)))) as store:
+            self.assertEqual(store.hello(HelloRequest()).user, "late")
+            wait_until("no name", lambda: store.hello(HelloRequest()).user == "")
+
+    def test_is_preceded_by_closing_an_idle_connection_so_that_renewed_files_are_read(self):
+        self.start()
+        ends = date_in(65)
+        files = self.root.issue("web", ends=ends)
+        with Store(self.daemon.client_port, tls=self.root.context(files)) as store:
+            store.get(GET)
+            wait_until("the end of the connection", lambda: select.select([store.socket.handle], [], [], 0)[0])
+            self.assertEqual(store.socket.handle.recv(1), b"")
+        self.assertIsNone(self.refusal(files))
+
+    def test_of_a_node_ends_its_open_connections_after_fourteen_days(self):
+        shutil.rmtree(self.root.folder)
+        cluster = SecureCluster(self.workspace, "required", **SETTINGS)
+        root = Authority(self.workspace.file("root"), cluster.name)
+        for daemon in cluster.daemons:
+            root.bundle(daemon.name, self.workspace.file("keys/node-%s.pem" % daemon.name))
+        cluster.tls = root.context(root.issue("admin"))
+        cluster.start()
+        cluster.kill(2)
+        wait_until("n3 to be down", lambda: cluster.standing(0, 2).state == "down")
+        root.bundle("n3", self.workspace.file("keys/node-n3.pem"), ends=date_in(10 - 14 * 86400))
+        cluster.daemons[2].start()
+        wait_until("n3 to be back", lambda: cluster.standing(0, 2).state == "alive")
+        wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
+
+    def test_of_trust_in_a_ca_ends_console_links(self):
+        old = Authority(self.workspace.file("old"), "old")
+        bundle = self.root.bundle()
+        without_old = read(bundle)
+        with open(bundle, "a", encoding="ascii") as out:
+            out.write(read(old.certificate))
+        self.daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle, listen__http="127.0.0.1:0").start()
+        ticket, other = self.ticket(old.issue("thief")), self.root.context(self.root.issue("ann"))
+        self.assertEqual(console_status(self.daemon, other, ticket), 200)
+        with open(bundle, "w", encoding="ascii") as out:
+            out.write(without_old)
+        self.daemon.process.send_signal(signal.SIGHUP)
+        self.daemon.wait_told("are not accepted any more")
+        self.assertEqual(console_status(self.daemon, other, ticket), 403)
+
+
+class RevocationLists(WithCompanyCa):
+    def apply(self, serials, day, authority=None, **more):
+        return self.revoke("--crl " + (authority or self.root).revocation_list(serials, "202001%02d000000Z" % day, **more))
+
+    def serials(self):
+        return sorted(entry.split(":")[1] for entry in self.entries())
+
+    def test_replace_the_previous_one_and_leave_other_revocations(self):
+        self.start()
+        thief, filed = self.root.issue("thief"), self.root.issue("filed")
+        self.revoke("--serial AB --certificate " + filed[1])
+        for day in 1, 2, 3:
+            listed = [serial_of(thief[1])] + ["%X%031X" % (day, number) for number in range(1499)]
+            said = self.apply(listed, day)
+            self.assertIn("1500 certificates revoked" + (", 1499 no longer on the list." if day > 1 else "."), said)
+            self.assertEqual(self.serials(), sorted(one.lstrip("0") for one in listed + ["AB", serial_of(filed[1])]))
+            self.assertIn("was revoked", self.refusal(thief))
+        self.apply([], 4)
+        self.assertIsNone(self.refusal(thief))
+        self.assertIn("was revoked", self.refusal(filed))
+        many = self.root.revocation_list(["1%07X" % number for number in range(4095)], date_in(0))
+        self.cannot("node-node1.pem", "keys revoke --crl " + many, "would have 4097 revocations, and the limit is 4096")
+
+    def test_lift_nothing_if_they_are_older_forged_or_of_another_source(self):
+        self.start()
+        self.apply(["A1", "A2"], 5)
+        self.assertIn("the cluster has a newer one, of 2020-01-05", self.apply(["A3"], 4))
+        self.assertIn("its signature does not match", self.apply([], 6, Authority(self.workspace.file("forger"))))
+        self.assertEqual(self.serials(), ["A1", "A2", "A3"])
+        self.apply(["B1", "B2"], 6, part="second")
+        self.apply(["C1"], 6, Authority(self.workspace.file("other"), "other"))
+        self.assertEqual(self.serials(), ["A1", "A2", "A3", "B1", "B2", "C1"])
+        self.apply(["B2", "B3"], 7, part="second")
+        self.apply(["A2"], 7)
+        self.assertEqual(self.serials(), ["A2", "B2", "B3", "C1"])
+
+    def test_a_delta_adds_to_its_base_and_releases_what_was_on_hold(self):
+        self.start()
+        held, never = self.root.issue("held", serial="A1"), self.root.issue("never", serial="A4")
+        self.apply(["A1", "A2"], 1)
+        self.assertIn("was revoked", self.refusal(held))
+        self.assertIn("1 certificate revoked, 1 no longer on the list", self.apply(["A3"], 2, released=["A1", "A4"], delta=True))
+        self.assertEqual(self.serials(), ["A2", "A3"])
+        self.assertEqual([self.refusal(held), self.refusal(never)], [None, None])
+
+    def test_of_a_ca_with_several_common_names_stop_its_certificates(self):
+        self.start()
+        issuing = self.intermediate("issuing", subject="/DC=example/CN=Services/CN=Issuing CA")
+        thief = issuing.with_chain(issuing.issue("thief"))
+        self.apply([serial_of(thief[1])], 1, issuing)
+        self.assertIn("was revoked", self.refusal(thief))
+
+
+class Renewals(WithUsers):
+    def renewed(self, *words, online=False):
+        environment = {} if online else {"ASHLAR_ADMIN": ""}
+        code, said = self.run_as("admin", "keys renew --json " + " ".join(words), **environment)
+        self.assertEqual(code, 0, said)
+        return sorted(os.path.basename(one["path"]) for one in json.loads(said.splitlines()[0])["renewed"]), said
+
+    def test_pass_over_a_revoked_client_until_it_is_named(self):
+        self.one_node("web", "thief", "named")
+        self.does("admin", "keys revoke thief")
+        self.does("admin", "keys revoke --name named")
+        files, said = self.renewed("--all")
+        self.assertEqual(files, ["client-admin", "client-web", "node-node1.pem"])
+        self.assertIn("client thief is revoked and gets no new files", said)
+        self.assertEqual(self.renewed("--authority")[0], files)
+        self.cannot("thief", "put k v", "was revoked")
+        self.assertRegex(self.does("admin", "keys status"), r"thief +[-0-9]+, revoked")
+        self.assertEqual(self.renewed("thief")[0], ["client-thief"])
+        self.does("thief", "put k v")
+        self.assertIn("client-thief", self.renewed("--all")[0])
+
+    def test_ask_the_cluster_for_revocations_that_were_made_without_the_folder(self):
+        self.one_node("thief")
+        self.does("admin", "cluster alter --revoked=+serial:" + serial_of(self.workspace.file("keys/client-thief/client.crt")))
+        self.assertEqual(self.renewed("--all", online=True)[0], ["client-admin", "node-node1.pem"])
