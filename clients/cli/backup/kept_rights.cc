@@ -56,7 +56,7 @@ Result<Done> look_at_access(Session& session, const Manifest& manifest, Destinat
         if (const X509* own = SSL_CTX_get0_certificate(keys->context())) {
             const host::Certificate certificate = host::read_certificate(*own);
             destination.user.serial = certificate.serial;
-            destination.user.issuer = certificate.issuer;
+            destination.user.issuer = certificate.issuer_key;
         }
     destination.user.name = hello->user;
     const auto cluster = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster,
