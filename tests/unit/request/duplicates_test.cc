@@ -1,6 +1,8 @@
 // A write that a client repeats at another node, while the first one is cut off from the others, is one write.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "kit/entry.h"
 #include "tables/request_records.h"
 #include "test_cluster.h"
@@ -52,6 +54,22 @@ TEST(RepeatedWrite, DoesNotComeBackAfterItWasRemovedOrReplaced) {
             for (const std::uint32_t node : {1u, 2u, 3u}) EXPECT_EQ(held(cluster, node, "key"), expected) << node;
             EXPECT_EQ(cluster.get(1, "key", all).value(), expected);
         }
+    }
+}
+
+TEST(RepeatedWrite, IsNotReplacedByAClientThatNeverSawIt) {
+    // Readers are shown one of the two versions. Whichever node coordinates, its own may be the hidden one.
+    for (const std::uint32_t node : {1u, 2u}) {
+        TestCluster cluster(3);
+        make_twice(cluster);
+        cluster.bring_back(1);
+        cluster.run(seconds(60));
+        const Answer blind = cluster.put(node, "key", "beside", all);
+        ASSERT_TRUE(blind.ok());
+        ASSERT_TRUE(cluster.call(node, TestNode::order_of(port::Call::put, "key", "next", blind.item.context)).ok());
+        std::vector<Bytes> values = cluster.get(3, "key", all).item.values;
+        std::ranges::sort(values);
+        EXPECT_EQ(values, (std::vector<Bytes>{"next", "twice"})) << node;
     }
 }
 
