@@ -37,6 +37,17 @@ void take(Hints::Account& account, std::uint64_t bytes) {
     account.bytes -= std::min(account.bytes, bytes);
 }
 
+/// Whether every owner that serves reads of the hint's key was force-removed. The hint may then be the only copy of an
+/// acknowledged write, and it stays here until a living node has taken the partition over. Future owners must not get
+/// it earlier, because a later plan may choose other nodes, and they would discard it.
+bool awaits_owner(tables::Catalogue& catalogue, const OpenHint& hint) {
+    tables::ServedTable* table = catalogue.find(hint.table);
+    if (table == nullptr || hint.entry.empty()) return false;
+    const Walk& walk = table->placement->walk(hint.token);
+    return walk.owners != 0 && std::none_of(walk.nodes.begin(), walk.nodes.begin() + walk.owners,
+                                            [&catalogue](NodeId owner) { return catalogue.may_own(owner); });
+}
+
 }  // namespace
 
 Hints::Hints(StorageEngine& engine, port::Works& works, member::Members& members, tables::Catalogue& catalogue,
@@ -308,6 +319,11 @@ void Hints::deliver(const port::Turn& turn, NodeId owner, Queue& queue) {
             if (!close_record(hint)) return postpone(turn, queue);
             continue;
         }
+        if (awaits_owner(catalogue_, hint)) {
+            take(queue.seen, hint.key.size() + hint.entry.size());
+            ++queue.held_up;
+            continue;
+        }
         // The partition has moved: its present owners are owed the write.
         if (!owns(owner, hint)) {
             if (!store_for_current_owners(hint) || !close_record(hint)) return postpone(turn, queue);
@@ -360,6 +376,11 @@ void Hints::reroute(const port::Turn& turn, Queue& queue) {
     while (!queue.ready.empty()) {
         const OpenHint hint = std::move(queue.ready.back());
         queue.ready.pop_back();
+        if (awaits_owner(catalogue_, hint)) {
+            take(queue.seen, hint.key.size() + hint.entry.size());
+            ++queue.held_up;
+            continue;
+        }
         const bool owed_instead = hint.entry.empty() || store_for_current_owners(hint);
         if (!owed_instead || !close_record(hint)) return postpone(turn, queue);
     }

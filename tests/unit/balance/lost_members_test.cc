@@ -1,6 +1,7 @@
 // Members that never come back, as operators meet them: after a restart of all, in a ring of two, with the only copies.
 #include <gtest/gtest.h>
 
+#include "kit/text.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -87,6 +88,32 @@ TEST_F(LostMembers, TheOnlyCopiesAreGivenUpKnowingly) {
     allowed.allow = {"data-loss"};
     begin(allowed);
     settle();
+}
+
+TEST_F(LostMembers, HintsForTheOnlyOwnerReachItsSuccessorEvenIfALaterPlanChoosesAnother) {
+    build(4, 1);
+    cluster_->lose({4});
+    constexpr int keys = 200;
+    for (int key = 0; key < keys; ++key) ASSERT_TRUE(cluster_->put(1, kit::text("key ", key), "value").ok());
+    ASSERT_GT(owed(*cluster_, 1, 4) + owed(*cluster_, 2, 4) + owed(*cluster_, 3, 4), 0u);
+
+    cluster_->hold_back_comparisons();
+    port::RingRequest removal = give_up("node 4");
+    removal.allow = {"data-loss"};
+    begin(removal);
+    cluster_->run(seconds(5));
+    port::RingRequest later = plan();
+    later.capacity = {{"node 1", 20}};
+    later.allow = {"data-loss"};
+    begin(later);
+    cluster_->run(seconds(10));
+    cluster_->let_go();
+    settle();
+    cluster_->run(seconds(30));
+
+    int found = 0;
+    for (int key = 0; key < keys; ++key) found += cluster_->get(1, kit::text("key ", key)).value() == "value" ? 1 : 0;
+    EXPECT_EQ(found, keys);
 }
 
 TEST_F(LostMembers, OneOfTwoIsGivenUpByTheOperatorsWordAlone) {
