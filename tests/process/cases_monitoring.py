@@ -16,6 +16,7 @@ from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from harness import ASHLAR, ROOT, Cli, Workspace, manual_section, wait_until
 from monitoring import DASHBOARD, RULES, ask, metrics, need_prometheus, samples_of
+from traffic import lost, value_of
 
 QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
 
@@ -228,6 +229,37 @@ class Pages(unittest.TestCase):
         cluster.kill(2)
         wait_until("the node to be cut off", lambda: ask(port, "/ready")[0] == 503)
         self.assertIn("this node reaches 1 of 3 nodes", ask(port, "/ready")[2])
+
+    def test_a_rolling_restart_that_waits_for_readiness_keeps_the_data_of_the_memory_engine(self):
+        cluster = Cluster(self.workspace, 3, storage_engine__use="memory", **QUICK).start()
+        keys = [b"%d" % number for number in range(2000)]
+        with cluster.store(0) as store:
+            for key in keys:
+                store.put(PutRequest(table="default", key=key, value=value_of(key), options=QUORUM))
+
+        # While another owner is unreachable the rebuild cannot finish, so the reason can be read without a race.
+        cluster.terminate(2)
+        cluster.pause(1)
+        cluster.restart(2)
+        status, _, text = ask(cluster.daemons[2].http_port, "/ready")
+        self.assertEqual(status, 503, text)
+        wait_until("the rebuild to be named", lambda: "this node is being rebuilt" in ask(cluster.daemons[2].http_port, "/ready")[2])
+        cluster.resume(1)
+        wait_until("n3 to be ready", lambda: ask(cluster.daemons[2].http_port, "/ready")[0] == 200)
+
+        for number in (1, 0):
+            cluster.terminate(number)
+            cluster.restart(number)
+            wait_until("the restarted node to be ready", lambda: ask(cluster.daemons[number].http_port, "/ready")[0] == 200)
+        cluster.wait_settled()
+        with cluster.store(0) as store:
+            self.assertEqual(lost(store, keys, QUORUM), [])
+
+    def test_a_single_node_with_the_memory_engine_is_ready_after_a_restart(self):
+        daemon = self.node(storage_engine__use="memory").start()
+        self.assertEqual(daemon.terminate(), 0)
+        daemon.start()
+        wait_until("the node to be ready", lambda: ask(daemon.http_port, "/ready")[0] == 200)
 
     def test_a_load_balancer_hears_of_a_stop_before_clients_do(self):
         daemon = self.node(node__stop_delay="1 h").start()

@@ -25,12 +25,17 @@ Readiness readiness_of(const StatusFacts& status, bool stopping) {
     if (!status.serves_requests) return {false, status.problem};
     std::size_t members = 0;
     std::size_t up = 0;
+    std::uint32_t missing_milli = 0;
     for (const NodeStatus& node : status.nodes) {
+        if (node.entry.node == status.node) missing_milli = node.entry.refilling_milli;
         members += node.member ? 1 : 0;
         up += node.member && node.state != PeerState::down ? 1 : 0;
     }
     if (2 * up < members && !status.refused_tables.empty())
         return {false, kit::text("this node reaches ", up, " of ", members, " nodes; ", status.verdict.sentence)};
+    if (missing_milli != 0)
+        return {false, kit::text("this node is being rebuilt from the other replicas, and ", (missing_milli + 9) / 10,
+                                 " % of the data is still to be compared. Keep the other nodes running")};
     return {true, "the node answers requests"};
 }
 

@@ -19,8 +19,8 @@ struct Readiness {
     std::string reason;
 };
 
-/// Not ready is only a node that others could do better than: one that stops, is no part of the ring yet or any more,
-/// or is cut off from most of it.
+/// A node is not ready while it stops, is outside the ring, cannot reach most members, or is being rebuilt. Load
+/// balancers ask in order to route requests, and rolling restarts ask before they stop the next replica.
 Readiness readiness_of(const StatusFacts& status, bool stopping);
 
 class NodePages {
