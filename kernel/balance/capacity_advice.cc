@@ -244,13 +244,14 @@ private:
     }
 
     bool is_slow() {
-        const auto slow = std::ranges::find_if(group_.nodes, [](const CapacityNode& node) {
+        const bool any_waits = std::ranges::any_of(group_.nodes, [](const CapacityNode& node) {
             return node.load_milli >= waits_long_milli && node.busy_milli != 0 && node.busy_milli < calm_milli;
         });
-        if (slow == group_.nodes.end()) return false;
+        if (!any_waits) return false;
+        // A node's load includes the time that it waits for other replicas, so it does not say which node is slow.
         return say(State::slow,
-                   kit::text(slow->name, " answers slowly and is ", slow->busy_milli / 10,
-                             " % busy: look at its disk and network (ashlar doctor). More nodes would not help"));
+                   "requests are slow although the nodes that coordinate them are not busy: any replica's disk or the "
+                   "network may be the cause, so run ashlar doctor on every node. More nodes would not help");
     }
 
     bool is_ample() {

@@ -242,14 +242,14 @@ TEST(CapacityAdvice, DisksFillUp) {
     EXPECT_EQ(west.advice().state, State::steady) << west.advice().sentence;
 }
 
-TEST(CapacityAdvice, ASlowNodeThatIsNotBusyAddsNothing) {
+TEST(CapacityAdvice, ACoordinatorThatWaitsForReplicasIsNotBlamedAndAddsNoNode) {
     Group east(4);
     east.all_busy(120);
     east.at(4).load_milli = 900;
     east.pass(seconds(600));
-    expect(
-        east, State::slow,
-        "n4 answers slowly and is 12 % busy: look at its disk and network (ashlar doctor). More nodes would not help");
+    expect(east, State::slow,
+           "requests are slow although the nodes that coordinate them are not busy: any replica's disk or the network "
+           "may be the cause, so run ashlar doctor on every node. More nodes would not help");
 }
 
 TEST(CapacityAdvice, LoadThatNoNodeRelievesAddsOneNodeOnly) {
