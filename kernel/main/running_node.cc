@@ -223,7 +223,7 @@ Result<void> RunningNode::find_identity() {
 
 Result<void> RunningNode::open_engine() {
     if (auto there = check_engine(ledger_, plugins_.engine_keeps(), *directory_.engine); !there) return there;
-    if (auto made = plugins_.make_engine(*directory_.engine); !made) return made;
+    if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made;
     return trees_.take(ledger_.state(), plugins_.engine_keeps() == node::EngineKeeps::all);
 }
 

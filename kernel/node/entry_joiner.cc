@@ -1,12 +1,20 @@
 #include "node/entry_joiner.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "kit/entry.h"
 #include "kit/text.h"
 #include "tables/hint_record.h"
 
 namespace ashlar::node {
 
-EntryJoiner::EntryJoiner(const std::map<std::string, ConflictResolver*>& resolvers) {
+bool DroppedTables::contains(TableId table) const {
+    return table.value != 0 && table.value <= last_created && std::ranges::find(remaining, table) == remaining.end();
+}
+
+EntryJoiner::EntryJoiner(const std::map<std::string, ConflictResolver*>& resolvers, DroppedTables dropped)
+    : dropped_(std::move(dropped)) {
     for (const auto& [name, resolver] : resolvers) by_tag_.try_emplace(kit::resolver_tag(name), *resolver);
 }
 
@@ -20,6 +28,7 @@ Result<const tables::DeduplicatingResolver*> EntryJoiner::resolver_of(TableId ta
 Result<Bytes> EntryJoiner::join(TableId table, View a, View b) const noexcept {
     if (table == tables::hint_table) return tables::join_hints(a, b);
     auto resolver = resolver_of(table, a);
+    if (!resolver && dropped_.contains(table)) return Bytes(std::max(a, b));
     if (!resolver) return resolver.error();
     if (kit::tag_of(a) != kit::tag_of(b)) {
         return fail(Code::corrupt,

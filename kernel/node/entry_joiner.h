@@ -2,10 +2,14 @@
 //
 // The host makes it before the engine. Immutable, any thread. Fails with corrupt if an entry has no known tag, or if
 // two entries of one key have different ones.
+//
+// A dropped table is the exception. Its entries stay in the engine's log and files for a while, and its resolver may
+// have been uninstalled by then. Nobody reads them, so joining them succeeds without the resolver.
 #pragma once
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "ashlar/conflict_resolver.h"
 #include "ashlar/host.h"
@@ -13,10 +17,18 @@
 
 namespace ashlar::node {
 
+/// The tables that had been dropped when the node started. Table IDs are never reused.
+struct DroppedTables {
+    std::uint32_t last_created = 0;  ///< The highest ID that any table has had.
+    std::vector<TableId> remaining;  ///< The tables that still exist.
+
+    bool contains(TableId table) const;
+};
+
 class EntryJoiner final : public Joiner {
 public:
     /// By plugin name. The resolvers must outlive the joiner.
-    explicit EntryJoiner(const std::map<std::string, ConflictResolver*>& resolvers);
+    explicit EntryJoiner(const std::map<std::string, ConflictResolver*>& resolvers, DroppedTables dropped = {});
 
     Result<Bytes> join(TableId table, View a, View b) const noexcept override;
     Result<Bytes> settle(TableId table, View entry, const Keep& keep) const noexcept override;
@@ -24,6 +36,7 @@ public:
 private:
     Result<const tables::DeduplicatingResolver*> resolver_of(TableId table, View entry) const;
     std::map<std::uint32_t, tables::DeduplicatingResolver> by_tag_;
+    DroppedTables dropped_;
 };
 
 }  // namespace ashlar::node

@@ -96,6 +96,25 @@ class NodeByNode(WholeCluster):
         self.roll(plugin_directory())
         self.assertEqual([self.version(number) for number in range(3)], [None] * 3)
 
+    def test_a_resolver_is_removed_while_the_commit_log_holds_writes_of_its_dropped_table(self):
+        self.roll(self.folder("to-be-removed"))
+        self.ok("table", "create", "auctions", "--resolver", "greatest")
+        self.cluster.wait_table("auctions")
+        everywhere = RequestOptions(consistency=Consistency(level=constants.LEVEL_ALL))
+        with self.cluster.store(0) as store:
+            store.put(PutRequest(table="default", key=b"kept", value=b"yes", options=everywhere))
+            for number in range(3):  # Writes of one key by several coordinators must be joined when the log is replayed.
+                with self.cluster.store(number) as other:
+                    other.put(PutRequest(table="auctions", key=b"lot-7", value=b"%04d" % number, options=everywhere))
+        self.ok("table", "drop", "auctions", "--yes")
+        self.cluster.wait_no_table("auctions")
+        for number in range(3):
+            self.cluster.kill(number)
+            self.restart_as_is(number, plugin_directory())
+        self.assertEqual([self.version(number) for number in range(3)], [None] * 3)
+        with self.cluster.store(2) as store:
+            self.assertEqual([one.value for one in store.get(GetRequest(table="default", key=b"kept", options=everywhere)).values], [b"yes"])
+
     def restart_as_is(self, number, folder):
         self.cluster.daemons[number].environment["ASHLAR_PLUGINS_DIRECTORY"] = folder
         self.cluster.restart(number)

@@ -55,17 +55,21 @@ Result<void> PluginSet::make_policies() {
     auto detector = make_one<FailureDetector>(PluginKind::failure_detector, used("failure_detector"), nullptr);
     if (!detector) return detector.error();
     detector_.emplace(std::move(*detector));
-    std::map<std::string, ConflictResolver*> resolvers;
     for (const std::string& name : setup_.resolvers) {
         auto resolver = make_one<ConflictResolver>(PluginKind::conflict_resolver, name, nullptr);
         if (!resolver) return resolver.error();
-        resolvers[name] = resolvers_.emplace(name, std::move(*resolver)).first->second.get();
+        resolvers_.emplace(name, std::move(*resolver));
     }
-    joiner_ = std::make_unique<node::EntryJoiner>(resolvers);
     return {};
 }
 
-Result<void> PluginSet::make_engine(Disk& disk) {
+Result<void> PluginSet::make_engine(Disk& disk, const ledger::Agreed& agreed) {
+    std::map<std::string, ConflictResolver*> resolvers;
+    for (const auto& [name, resolver] : resolvers_) resolvers[name] = resolver.get();
+    node::DroppedTables dropped{agreed.last_table, {}};
+    for (const port::Table& table : agreed.tables) dropped.remaining.push_back(table.id);
+    joiner_ = std::make_unique<node::EntryJoiner>(resolvers, std::move(dropped));
+
     // Facts that mean the same whichever engine reports them, and that the alerts use.
     meter_.describe("disk_free_bytes", "ashlar_disk_free_bytes", "Free space on the disk of the data.", {});
     meter_.describe("disk_reserve_bytes", "ashlar_disk_reserve_bytes",

@@ -27,8 +27,8 @@ namespace ashlar::host {
 class PluginSet {
 public:
     static Result<std::unique_ptr<PluginSet>> make(const Setup& setup, Log& log, Meter& meter, Random& seeds);
-    /// `disk` is for the engine alone and must outlive this object.
-    Result<void> make_engine(Disk& disk);
+    /// `disk` is for the engine alone and must outlive this object. `agreed` is the stored cluster metadata.
+    Result<void> make_engine(Disk& disk, const ledger::Agreed& agreed);
 
     /// Whether the engine's data survives a restart, as its capabilities say.
     node::EngineKeeps engine_keeps() const;
