@@ -2,6 +2,7 @@
 """The shares of what tools/test looks at beside the usual build, in the order in which they are due.
 
     tests/turns.py                a line for each: NAME, and the minutes that it takes on a machine that has compiled nothing yet
+    tests/turns.py --all          the same, followed by those that run only on request and before a release
     tests/turns.py --done NAME    remembers that it passed with these sources
 
 First what the latest changes touch, then by turns. A share that passed with the same sources, in this clone or another one of this
@@ -30,6 +31,8 @@ SHARES = {
     "packages": (6, ["packaging", "kernel/main", "tools/package", "tests/process/cases_packages.py"]),
     "lint": (4, ["kernel", "clients", "plugins", "interfaces"]),
 }
+# Their outcome does not depend on the sources alone, so they are always due, and CI never takes them in turn.
+ON_REQUEST = {"seeds": 20}
 
 
 def git(*words: str) -> str:
@@ -52,7 +55,7 @@ def touched() -> list[str]:
 
 def main() -> None:
     if sys.argv[1:2] == ["--done"]:
-        return passed.remember(key(sys.argv[2]))
+        return None if sys.argv[2] in ON_REQUEST else passed.remember(key(sys.argv[2]))
     changed = touched()
     names = list(SHARES)
     turn = int(git("rev-list", "--count", "HEAD") or 0) % len(names)
@@ -60,6 +63,9 @@ def main() -> None:
     for name in sorted(names, key=lambda one: (not hits[one], (names.index(one) - turn) % len(names))):
         if not passed.known(key(name)):
             print(name, SHARES[name][0])
+    if sys.argv[1:] == ["--all"]:
+        for name, minutes in ON_REQUEST.items():
+            print(name, minutes)
 
 
 main()
