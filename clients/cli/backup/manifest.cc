@@ -202,7 +202,7 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     if (end == std::string::npos) return damaged;
     const std::string_view body = std::string_view(text).substr(0, end + 1);
     if (text.substr(end + 1) != std::string(seal_begin) + kit::hex16(kit::hash64(body)) + "\"}\n") return damaged;
-    json::error_code error;
+    boost::system::error_code error;
     const json::value value = json::parse(body, error);
     if (error || !value.is_object()) return damaged;
     const json::object& from = value.get_object();

@@ -176,7 +176,7 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
 }  // namespace
 
 Found record_of(std::string_view text, const std::string& key_field, const std::string& ttl_field) {
-    json::error_code error;
+    boost::system::error_code error;
     // The nesting bound of Boost.JSON (32 deep) holds: hostile depth is an error, not a stack.
     const json::value value = json::parse(text, error);
     if (error && !is_utf8(text)) return refuse("not UTF-8: name the file's encoding, such as --encoding windows-1252");

@@ -115,7 +115,7 @@ std::optional<std::string_view> member_text(std::string_view object, std::string
         object = without_blanks(object.substr(spelled.size()));
         object = without_blanks(object.substr(1));  // the colon
         const std::string_view value = first_value(object);
-        boost::json::error_code bad;
+        boost::system::error_code bad;
         const auto read = boost::json::parse(spelled, bad);
         if (!bad && read.is_string() && std::string_view(read.get_string()) == name)
             out = value;  // the last one counts

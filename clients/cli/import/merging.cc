@@ -109,7 +109,7 @@ std::optional<std::vector<std::string>> operations_for(const std::string& kind, 
         out.add({}, [&](CrdtOperation& to) { to.assign(text); });
         return out.all();
     }
-    json::error_code bad;
+    boost::system::error_code bad;
     const json::value value = json::parse(text, bad);
     const auto add = kind == "counter" ? add_counter : kind == "set" ? add_set : kind == "map" ? add_map : nullptr;
     if (bad || add == nullptr || !add(value, {}, out)) return std::nullopt;

@@ -74,7 +74,7 @@ std::string state_text(const State& state) {
 }
 
 std::optional<State> state_from(std::string_view text) {
-    json::error_code error;
+    boost::system::error_code error;
     json::value value = json::parse(text, error);
     if (error || !value.is_object()) return std::nullopt;
     const json::object& object = value.get_object();

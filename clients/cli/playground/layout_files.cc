@@ -107,7 +107,7 @@ Result<std::optional<Layout>> read_layout(const std::string& directory) {
     if (!file) return std::optional<Layout>();
     std::ostringstream text;
     text << file.rdbuf();
-    boost::json::error_code bad;
+    boost::system::error_code bad;
     auto value = boost::json::parse(text.str(), bad);
     auto layout = bad ? std::nullopt : parse_layout(value);
     if (!layout) return failed(directory + layout_file + " is not what a playground leaves: take another directory");

@@ -67,7 +67,7 @@ HttpResponse no_ticket() {
 std::optional<json::object> parse_body(View body) {
     json::parse_options options;
     options.max_depth = json_depth_max;
-    json::error_code bad;
+    boost::system::error_code bad;
     json::value parsed = json::parse(json::string_view(body.data(), body.size()), bad, {}, options);
     if (bad || !parsed.is_object()) return std::nullopt;
     return std::move(parsed.get_object());

@@ -22,7 +22,7 @@ namespace {
 
 /// Parts of a line come from outside, and JSON is UTF-8.
 std::string as_unicode(View text) {
-    boost::json::error_code bad;
+    boost::system::error_code bad;
     std::string out(text);
     (void)boost::json::parse(boost::json::serialize(boost::json::string(out)), bad);
     for (char& c : out)
