@@ -42,6 +42,15 @@ std::set<std::string> Survey::users() const {
     return out;
 }
 
+WallTime RightsSurvey::slowest_clock(WallTime own) const {
+    WallTime slowest = own;
+    for (const Member& member : changes_.state().agreed.members()) {
+        const wire::RosterEntry* entry = members_.entry(member.node);
+        if (entry != nullptr && entry->wall.us != 0) slowest = std::min(slowest, entry->wall);
+    }
+    return slowest;
+}
+
 std::string RightsSurvey::name_of(NodeId node) const {
     if (const wire::RosterEntry* entry = members_.entry(node)) return entry->name;
     const std::vector<ledger::Address>& noted = changes_.state().addresses;

@@ -45,6 +45,8 @@ public:
     /// `deadline` ({0}: none).
     void ask(const port::Turn& turn, bool with_users, Instant deadline, Then then);
     bool is_full() const { return questions_.size() >= surveys_max; }
+    /// The earliest of `own` and the times that the members last reported, which one fast clock cannot advance.
+    WallTime slowest_clock(WallTime own) const;
     void hear(const port::Turn& turn, NodeId from, const wire::RightsRequest& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::RightsResponse& answer);
     void pump(const port::Turn& turn) {

@@ -57,7 +57,7 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
                                                             "and would let everybody in: upgrade it first"));
         const auto notes = std::make_shared<std::vector<std::string>>();
         // Judged on the state that it is made of, which another operator may have changed meanwhile.
-        Edit checked = [=, this, now = asked.now.wall](ledger::Agreed& state) -> Result<void> {
+        Edit checked = [=, this, now = survey_.slowest_clock(asked.now.wall)](ledger::Agreed& state) -> Result<void> {
             const ledger::Agreed before = state;
             if (auto edited = edit(state); !edited) return edited;
             if (auto tidy = access::tidy_names(state, now); !tidy) return tidy;

@@ -65,6 +65,16 @@ protected:
     const port::Item item_{"key", "value", {}};
 };
 
+TEST_F(Rights, AFastClockDoesNotDropTheRevocationOfACertificateThatIsStillValid) {
+    constexpr std::int64_t day_s = 86'400;
+    const std::string revocation = kit::text("serial:AB12:", cluster_.at(1).now.wall.us / 1'000'000 + 10 * day_s);
+    ASSERT_TRUE(alter_cluster({{"revoked", "+" + revocation}}).ok());
+    cluster_.at(1).now.wall = cluster_.at(1).now.wall + seconds(100 * day_s);
+    cluster_.run(seconds(2));
+    ASSERT_TRUE(alter({{"readers", "web"}}).ok());
+    EXPECT_EQ(agreed().settings.revoked, kit::Names{revocation});
+}
+
 TEST_F(Rights, EachRequestNeedsItsOwn) {
     ASSERT_TRUE(alter({{"readers", "both,reader"}, {"writers", "both,writer"}, {"named-only", "true"}}).ok());
     using enum port::Call;
