@@ -6,9 +6,11 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "ashlar/storage_engine.h"
+#include "key_watch.h"
 #include "kit/serial_entry.h"
 #include "request/serial/forgotten_ids.h"
 #include "swarm.h"
@@ -19,9 +21,14 @@ namespace ashlar::sim {
 class VeiledEngine final : public StorageEngine {
 public:
     /// `moves`: whether partitions are on their way.
-    VeiledEngine(StorageEngine& engine, std::uint64_t seed, std::uint64_t foggy, Sabotage sabotage,
+    VeiledEngine(std::string node, StorageEngine& engine, std::uint64_t seed, std::uint64_t foggy, Sabotage sabotage,
                  std::function<bool()> moves)
-        : engine_(engine), random_(seed), foggy_(foggy), sabotage_(sabotage), moves_(std::move(moves)) {}
+        : node_(std::move(node)),
+          engine_(engine),
+          random_(seed),
+          foggy_(foggy),
+          sabotage_(sabotage),
+          moves_(std::move(moves)) {}
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
         if (sabotage_ == Sabotage::drop_tombstones && only_tombstones(batch.front().entry)) return applied_;
@@ -43,12 +50,14 @@ public:
             for (Write& write : plain) write.entry = entries.emplace_back(without_spans(write.entry));
             batch = plain;
         }
+        for (const Write& write : batch) watch_write(node_, write);
         auto applied = engine_.apply(batch);
         if (applied) applied_ = *applied;
         return applied;
     }
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
         if (sabotage_ != Sabotage::none) return apply(std::span<const Write>(&write, 1));
+        watch_write(node_, write);
         auto applied = engine_.apply_update(write, seen);
         if (applied) applied_ = *applied;
         return applied;
@@ -80,7 +89,10 @@ public:
     bool may_hold(TableId table) const noexcept override { return engine_.may_hold(table); }
     std::vector<BadBlock> bad_blocks() const noexcept override { return engine_.bad_blocks(); }
     Result<void> give_up(const BadBlock& bad) noexcept override { return engine_.give_up(bad); }
-    Result<void> retire(const Retirement& retirement) noexcept override { return engine_.retire(retirement); }
+    Result<void> retire(const Retirement& retirement) noexcept override {
+        watch_retirement(node_, retirement);
+        return engine_.retire(retirement);
+    }
     std::optional<TableSizes> table_sizes() const noexcept override { return engine_.table_sizes(); }
     EngineStats stats() const noexcept override {
         EngineStats stats = engine_.stats();
@@ -123,6 +135,7 @@ private:
         return true;
     }
 
+    std::string node_;
     StorageEngine& engine_;
     Sequence applied_ = 0;
     std::set<TableId> tables_;  ///< whose tombstones are forgotten early
