@@ -57,6 +57,7 @@ Result<Done> look_at_access(Session& session, const Manifest& manifest, Destinat
             const host::Certificate certificate = host::read_certificate(*own);
             destination.user.serial = certificate.serial;
             destination.user.issuer = certificate.issuer_key;
+            destination.user.first_name = certificate.first_name;
         }
     destination.user.name = hello->user;
     const auto cluster = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster,
