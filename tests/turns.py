@@ -24,7 +24,7 @@ SHARES = {
     "asan-kernel": (5, [*KERNEL, "tests/unit"]),
     "asan-host": (6, ["kernel", "interfaces", "clients/cli", "tests/unit/host", "tests/unit/cli"]),
     "twin": (3, [*KERNEL, "tests/sim"]),
-    "mixed": (3, [*DAEMON, "clients/cli", "tests/released"]),
+    "mixed": (10, [*DAEMON, "clients/cli", "tests/released"]),
     "fuzz": (3, ["kernel", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),
     "tsan": (12, DAEMON),
@@ -32,7 +32,7 @@ SHARES = {
     "lint": (4, ["kernel", "clients", "plugins", "interfaces"]),
 }
 # Their outcome does not depend on the sources alone, so they are always due, and CI never takes them in turn.
-ON_REQUEST = {"seeds": 20}
+ON_REQUEST = {"seeds": 25, "frameworks": 8}
 
 
 def git(*words: str) -> str:
