@@ -55,8 +55,8 @@ void EngineMaintenance::purge_tombstones(const port::Turn& turn) {
     for (const port::Table& table : catalogue_.tables()) {
         const tables::LoadedResolver* resolver = catalogue_.resolver(table.resolver);
         if (resolver == nullptr) continue;
-        const auto before = forget_before(*catalogue_.ring(), catalogue_.self(), resolver->capabilities, *now,
-                                          limits_.tombstone_grace);
+        const auto before =
+            forget_before(*catalogue_.ring(), catalogue_.self(), resolver->capabilities, *now, limits_.tombstone_grace);
         if (!before) continue;
         if (engine_.may_hold(table.id)) catalogue_.want_purge(table.id, *before);
         Retirement retirement;

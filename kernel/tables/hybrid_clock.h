@@ -2,8 +2,8 @@
 //
 // Each stamp is later than all that this node issued, read, joined or saw in a client's context. So a write beats the
 // one it saw, even if this node's clock is behind. How far a stamp may advance the clock is bounded. A stamp beyond
-// the bound is accepted, since replicas must be able to agree and its key must stay writable. But only writes that build
-// on it get later stamps, and the operator is told that a clock is wrong. Loop only.
+// the bound is accepted, since replicas must be able to agree and its key must stay writable. But only writes that
+// build on it get later stamps, and the operator is told that a clock is wrong. Loop only.
 //
 // Paper: Kulkarni et al., "Logical Physical Clocks", OPODIS 2014.
 #pragma once
