@@ -25,7 +25,7 @@ struct TableSettings {
     bool operator==(const TableSettings&) const = default;
 };
 
-/// The bytes of 100 and 300 are in the order of the rows (docs/disk.md).
+/// The bytes of 100 and 300 are in the order of the rows (docs/internals/disk.md).
 inline constexpr Setting<TableSettings> table_settings[] = {
     {"replicas", &TableSettings::replication, 100, "Number, or per data centre: east=3,west=2. A change moves data"},
     {"resolver", &TableSettings::resolver, 100, "Conflict resolver (default: the node's)", 0, Use::fixed},

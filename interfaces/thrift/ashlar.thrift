@@ -123,7 +123,7 @@ struct Consistency {
   /** true: as owners_only, for nodes before 0.3.0, which know no other name; false says nothing */
   3: optional bool strict
   /**
-   * only owners count, no stand-ins that take their place while they are down (docs/guarantees.md). Absent: as the table
+   * only owners count, no stand-ins that take their place while they are down (docs/consistency.md). Absent: as the table
    * says, which by default lets stand-ins count. No meaning with LEVEL_ANY
    */
   4: optional bool owners_only
@@ -138,7 +138,7 @@ struct RequestOptions {
   3: optional i32 sync
   /**
    * 16 bytes chosen by the client for one write of a key, or one multi_put. A write that comes again with them is not made
-   * anew (docs/guarantees.md says for how long, and in which tables). Another write of the key with the same id is refused
+   * anew (docs/consistency.md says for how long, and in which tables). Another write of the key with the same id is refused
    * where the first is known. For a serial table the first six bytes are the time at which the id was made: milliseconds
    * since 1970 UTC, big-endian. The next two are the letters "ms", by which the time is believed however old it is.
    */

@@ -791,7 +791,7 @@ struct CheckpointResponse {
   1: i32 status
   2: i64 checkpoint
   3: bool ready
-  /** "engine": files of the storage engine; "entries": docs/disk.md, Backups */
+  /** "engine": files of the storage engine; "entries": docs/internals/disk.md, Backups */
   4: string form
   /** by name; none until it is ready */
   5: list<CheckpointFile> files
@@ -817,7 +817,7 @@ struct ReadCheckpointResponse {
   3: string checksum
 }
 
-/** A link to the console (docs/run.md), which a browser opens. */
+/** A link to the console (docs/operations.md), which a browser opens. */
 struct OpenConsoleRequest {
 }
 struct OpenConsoleResponse {

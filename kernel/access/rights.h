@@ -1,4 +1,4 @@
-// Who may do what by the agreed state (docs/rights.md). Pure.
+// Who may do what by the agreed state (docs/access_control.md). Pure.
 //
 // A right that a user was not granted is refused only where the table or the cluster is closed: `named-only`.
 #pragma once

@@ -51,7 +51,7 @@ std::string unit_word(const CapacityNode& node) {
     return node.machine.empty() ? node.name : kit::machine_word(node.machine);
 }
 
-/// Judges one group. What it says first counts (docs/grow.md lists it in this order).
+/// Judges one group. What it says first counts (docs/scaling.md lists it in this order).
 class Judge {
 public:
     Judge(const CapacityGroup& group, const CapacityHistory& history, const CapacityRules& rules)

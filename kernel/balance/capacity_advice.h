@@ -2,7 +2,7 @@
 //
 // The need is the highest of what load, disks and requests ask for. It must stand for some minutes before a node is
 // asked for, and longer before one may go: a step has to be worth the data that it moves. What is not known counts as
-// nothing for growing, and forbids shrinking (docs/decisions/033-capacity-by-load.md).
+// nothing for growing, and forbids shrinking (docs/internals/decisions/033-capacity-by-load.md).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// The agreed state while partitions move, formats 200 and 300. docs/disk.md, section "Ledger", has the table.
+// The agreed state while partitions move, formats 200 and 300. docs/internals/disk.md, section "Ledger", has the table.
 #include <algorithm>
 #include <bit>
 #include <functional>

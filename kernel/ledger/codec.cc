@@ -1,4 +1,4 @@
-// The ledger file. docs/disk.md, section "Ledger", has the table. What an older format can say is written in that, so
+// The ledger file. docs/internals/disk.md, section "Ledger", has the table. What an older format can say is written in that, so
 // that a node may go back to the build before.
 #include <algorithm>
 #include <utility>

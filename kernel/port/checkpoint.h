@@ -28,7 +28,7 @@ struct CheckpointCount {
 struct Checkpoint {
     std::uint64_t number = 0;
     bool ready = false;  ///< all its files are there
-    View form;           ///< who can read the files: "engine", or "entries" (docs/disk.md, Backups)
+    View form;           ///< who can read the files: "engine", or "entries" (docs/internals/disk.md, Backups)
     std::span<const CheckpointFile> files;
     bool more = false;  ///< there are files after these
     View engine = {};

@@ -1,5 +1,5 @@
 // Which actors are over for good, so that contexts need not name them
-// (docs/decisions/039-contexts-forget-past-actors.md).
+// (docs/internals/decisions/039-contexts-forget-past-actors.md).
 //
 // Each node that comes or goes, and each crash, leaves actors that name no version any more. A context that names many
 // has to lose them:

@@ -1,4 +1,4 @@
-// Messages as bytes. docs/wire.md has the tables.
+// Messages as bytes. docs/internals/wire.md has the tables.
 //
 // Each message has one description (message_fields.h) that serves both directions, so writing and reading cannot drift
 // apart. Decoding refuses what is not canonical, what is too long and what is unknown; it takes memory in

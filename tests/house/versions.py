@@ -85,10 +85,10 @@ def protocol_problems(root: pathlib.Path, build: Version) -> Iterator[str]:
     newest = int(re.findall(r"\bprotocol_max = (\d+);", (root / "kernel/wire/roster_entry.h").read_text(encoding="utf-8"))[0])
     if RELEASED_PROTOCOLS.get(build, newest) != newest:
         yield f"kernel/wire/roster_entry.h: {text_of(build)} was released with protocol {RELEASED_PROTOCOLS[build]}, so {newest} needs a later version"
-    table = (root / "docs/wire.md").read_text(encoding="utf-8").partition("| protocol | newest of |")[2].partition("\n\n")[0]
+    table = (root / "docs/internals/wire.md").read_text(encoding="utf-8").partition("| protocol | newest of |")[2].partition("\n\n")[0]
     rows = {int(number): release for number, release in re.findall(r"^\| (\d+) \| ?([\d.]*) \|", table, re.M)}
     if max(rows, default=0) != newest or not rows[newest]:
-        yield f"docs/wire.md: the table of protocols must end with protocol {newest} and name its release"
+        yield f"docs/internals/wire.md: the table of protocols must end with protocol {newest} and name its release"
 
 
 def problems(root: pathlib.Path) -> Iterator[str]:

@@ -214,7 +214,7 @@ class TheManualsShop(OneNode):
     def test_its_commands_print_what_the_page_says(self):
         """A comment at the end of a line is the first word that the command prints."""
         lines = [line.strip() for title in ("Model a shop", "List a group", "Keep what is used")
-                 for line in manual_section("keys", title).splitlines() if line.startswith("    ashlar ")]
+                 for line in manual_section("data_model", title).splitlines() if line.startswith("    ashlar ")]
         self.assertGreater(len(lines), 12)
         for line in lines:
             command, _, said = line.partition("  # ")

@@ -143,7 +143,7 @@ class Setup(unittest.TestCase):
         wait_until("a ring of three", lambda: len(box.members()) == 3)
         before = box.ashlar.json("status")[1]["node"]
         self.assertEqual(first.terminate(), 0)
-        for step in re.findall(r"^ +sudo ((?!systemctl).*)$", manual_section("trouble", "Replace a dead node"), re.MULTILINE):
+        for step in re.findall(r"^ +sudo ((?!systemctl).*)$", manual_section("troubleshooting", "Replace a dead node"), re.MULTILINE):
             subprocess.run(step.replace("/var/lib/ashlar", str(box.folder / "data")), shell=True, check=True)
         self.assertEqual(sorted(os.listdir(box.folder / "data")), ["node-2", "node-3"])
         box.start(1)

@@ -13,7 +13,7 @@ from harness import (ASHLAR, ASHLARD, PATIENCE_S, ROOT, SANITIZER, SLOWEST_ANSWE
                      manual_section, plugin_directory, wait_until)
 
 README = os.path.join(ROOT, "README.md")
-PAGES = [README, *sorted(glob.glob(os.path.join(ROOT, "docs", "*.md")))]
+PAGES = [README, *sorted(glob.glob(os.path.join(ROOT, "docs", "*.md")) + glob.glob(os.path.join(ROOT, "docs", "internals", "*.md")))]
 
 
 @unittest.skipIf(SANITIZER != "none", "what the manual says is judged by the release build")
@@ -98,7 +98,7 @@ class Configurations(unittest.TestCase):
         said = subprocess.run([ASHLAR, "table", "create", "--help"], capture_output=True, text=True, check=True).stdout
         options = re.findall(r"^  (--[a-z-]+)", said, re.MULTILINE)
         self.assertIn("--replicas", options)
-        with open(os.path.join(ROOT, "docs", "run.md"), encoding="utf-8") as text:
+        with open(os.path.join(ROOT, "docs", "operations.md"), encoding="utf-8") as text:
             section = text.read().split("## Change a table")[1].split("\n## ")[0]
         self.assertEqual(re.findall(r"^\| `(--[a-z-]+)` \|", section, re.MULTILINE), options)
 

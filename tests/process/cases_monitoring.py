@@ -393,7 +393,7 @@ class LoadBalancer(unittest.TestCase):
             subprocess.run([ASHLAR, "keys", *words, "--dir", keys], check=True, capture_output=True)
         nodes = [workspace.daemon(name, listen__http="127.0.0.1:0", security__mode="required", security__bundle="%s/node-%s.pem" % (keys, name)).start()
                  for name in ("node1", "node2")]
-        lines = re.search(r"^ +listen ashlar\n(.*?)^$", manual_section("run", "Monitor a cluster"), re.M | re.S).group(0)
+        lines = re.search(r"^ +listen ashlar\n(.*?)^$", manual_section("operations", "Monitor a cluster"), re.M | re.S).group(0)
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))
             port = free.getsockname()[1]

@@ -133,7 +133,7 @@ class EachCall(WithUsers):
 class Teams(WithUsers):
     def test_two_teams_and_an_auditor_share_a_cluster_by_the_manual(self):
         cluster = self.three_nodes("shop", "stats", "auditor")
-        for line in re.findall(r"^    ashlar (.*?)(?: +#.*)?$", manual_section("rights", "Share a cluster"), re.M):
+        for line in re.findall(r"^    ashlar (.*?)(?: +#.*)?$", manual_section("access_control", "Share a cluster"), re.M):
             if not line.startswith("keys"):
                 self.does("admin", line)
         self.does("shop", "put -t carts ann cup")

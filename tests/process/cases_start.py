@@ -357,7 +357,7 @@ class Plugins(unittest.TestCase):
                 got = store.get(GetRequest(table="default", key=b"k"))
                 values = {version.value: version.dot.rsplit(":", 1)[0] for version in got.values}
                 # Pruning loses nothing. What was replaced long ago may stand beside it once a clock is truncated, if a
-                # table file still holds it: docs/decisions/004.
+                # table file still holds it: docs/internals/decisions/004.
                 self.assertIn(b"%d" % life, values)
                 if life < 3:
                     self.assertEqual(len(values), 1, values)

@@ -11,7 +11,7 @@
 namespace ashlar::cli::backup {
 namespace {
 
-/// A context that has seen no write is shorter than any that has: it names no actor (docs/disk.md, Context).
+/// A context that has seen no write is shorter than any that has: it names no actor (docs/internals/disk.md, Context).
 constexpr std::size_t empty_context_max = 36;
 
 std::vector<std::string> sorted_values(const import::Record& record) {
@@ -48,7 +48,7 @@ Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
     return out;
 }
 
-/// The causal context in what a client gets (docs/disk.md, Context). Nothing where the latest write wins (forms 2 and
+/// The causal context in what a client gets (docs/internals/disk.md, Context). Nothing where the latest write wins (forms 2 and
 /// 4): there the times of both writes have decided.
 std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     constexpr std::size_t checksum_bytes = 8;

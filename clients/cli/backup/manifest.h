@@ -1,4 +1,4 @@
-// The list of a backup: its nodes, tables and files (docs/disk.md, Backups). Written last, so a backup without one is
+// The list of a backup: its nodes, tables and files (docs/internals/disk.md, Backups). Written last, so a backup without one is
 // incomplete. Pure.
 #pragma once
 

@@ -2,7 +2,7 @@
 //
 // A list replaces the previous list of the same source: its issuer's name and key, and its distribution point. The
 // entries (kit/revocation.h) have no field for that, so it is written into their expiry, as a time that never comes.
-// See docs/decisions/098-revocation-lists.md.
+// See docs/internals/decisions/098-revocation-lists.md.
 #pragma once
 
 #include <cstdint>

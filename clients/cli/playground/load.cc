@@ -35,7 +35,7 @@ Load::~Load() {
 }
 
 void Load::run() {
-    // Only then is a read sure to find the last write (docs/guarantees.md).
+    // Only then is a read sure to find the last write (docs/consistency.md).
     thrift::Consistency quorum;
     quorum.level = thrift::g_ashlar_constants.LEVEL_QUORUM;
     quorum.__set_strict(true);

@@ -22,7 +22,7 @@ constexpr double tell_every_s = 5, count_every_s = 1;
 constexpr double check_patience_s = 10;
 /// So that the cluster does not jump to its full size at once.
 constexpr double rise_each_s = 12;
-/// So many join and leave again within three minutes (docs/decisions/040-autoscale-keeps-no-state.md).
+/// So many join and leave again within three minutes (docs/internals/decisions/040-autoscale-keeps-no-state.md).
 constexpr int soon_shown_nodes = 3;
 
 std::string text_of(const char* form, double number) {

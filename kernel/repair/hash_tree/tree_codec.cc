@@ -1,4 +1,4 @@
-// Version 1 of the saved hash trees. docs/disk.md, section "Trees", has the table.
+// Version 1 of the saved hash trees. docs/internals/disk.md, section "Trees", has the table.
 #include "repair/hash_tree/tree_codec.h"
 
 #include <bit>

@@ -1,4 +1,4 @@
-// Encodes the hash trees at a clean stop, for the next start. docs/disk.md describes the format.
+// Encodes the hash trees at a clean stop, for the next start. docs/internals/disk.md describes the format.
 //
 // A tree that wrongly calls a bucket known would prove different replicas equal. So a record names the conditions under
 // which it is true (ValidityStamp). It is refused as a whole unless all of them still hold and every byte is intact.

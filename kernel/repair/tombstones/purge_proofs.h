@@ -5,7 +5,7 @@
 // the tombstone, or is dead. The permit of a range is the lowest floor in it. Proofs of another epoch do not count.
 // Loop only; bounded by the ranges of the partitions whose rounds this node starts.
 //
-// See docs/protocols.md, "Safe deletes".
+// See docs/internals/protocols.md, "Safe deletes".
 #pragma once
 
 #include <map>

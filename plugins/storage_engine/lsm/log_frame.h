@@ -5,7 +5,7 @@
 // highest sequence known to be durable when it was written (the synced mark), and the length the file was known
 // to have for good (its extent), so that a file cut short is told from one whose end was never written. Its checksum is
 // seeded with the file's salt, drawn at chance, and covers the file's number: bytes of another file, or a frame-shaped
-// value of a client, are never taken for a frame. Pure functions, any thread. docs/disk.md, "Frames".
+// value of a client, are never taken for a frame. Pure functions, any thread. docs/internals/disk.md, "Frames".
 #pragma once
 
 #include <cstdint>

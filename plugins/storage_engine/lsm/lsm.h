@@ -1,7 +1,7 @@
 // The engine: commit log, memtable, table files, compaction, as one StorageEngine.
 //
-// This class only routes; each part lives in a file of its own (see docs/disk.md for the formats and
-// docs/decisions/ for the choices). Loop only, as the contract says: what may block leaves as Work.
+// This class only routes; each part lives in a file of its own (see docs/internals/disk.md for the formats and
+// docs/internals/decisions/ for the choices). Loop only, as the contract says: what may block leaves as Work.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// The bytes of an edit. docs/disk.md, "Manifest".
+// The bytes of an edit. docs/internals/disk.md, "Manifest".
 #include "kit/bytes.h"
 #include "manifest.h"
 

@@ -1,4 +1,4 @@
-// What a table file is made of, beside blocks: facts, index, footer. docs/disk.md, "Table files".
+// What a table file is made of, beside blocks: facts, index, footer. docs/internals/disk.md, "Table files".
 //
 // [sealed data blocks] [sealed filter] [sealed index] [sealed facts] [footer]. The facts stand also in the
 // manifest, so a file whose end is damaged is still known by what it may hold. Any thread.

@@ -1,4 +1,4 @@
-// How many nodes a load needs: each scenario of docs/grow.md, "Know how many nodes the traffic needs", under its name.
+// How many nodes a load needs: each scenario of docs/scaling.md, "Know how many nodes the traffic needs", under its name.
 #include <gtest/gtest.h>
 
 #include <functional>

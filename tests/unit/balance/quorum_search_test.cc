@@ -1,5 +1,5 @@
 // Tries every order of events of one write and one read while the owners A, B, C of a key become A, B, D: a read that
-// starts after the write was acknowledged must find it. docs/protocols.md, "Moving partitions", has the rule.
+// starts after the write was acknowledged must find it. docs/internals/protocols.md, "Moving partitions", has the rule.
 #include <gtest/gtest.h>
 
 #include <algorithm>

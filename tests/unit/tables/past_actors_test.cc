@@ -87,7 +87,7 @@ TEST(PastActors, AContextMayNotHaveSeenTheEndOfAnEpochToCome) {
     TestCluster cluster(impatient(3));
     ASSERT_TRUE(cluster.put(1, "key", "value").ok());
     Bytes context = cluster.get(1, "key").item.context;
-    // docs/disk.md, Context: the causal context stands between 17 bytes and a checksum of 8.
+    // docs/internals/disk.md, Context: the causal context stands between 17 bytes and a checksum of 8.
     auto causal = kit::CausalContext::parse(View(context).substr(17, context.size() - 25));
     ASSERT_TRUE(causal);
     causal->see_past(1'000'000);
