@@ -310,6 +310,14 @@ void Hints::hold_up(NodeId owner, Queue& queue, std::uint64_t entries, View why)
                       {{"peer_id", id}});
 }
 
+/// Leaves a hint in storage for a later pass if no living node owns its key yet.
+bool Hints::hold_for_next_owner(Queue& queue, const OpenHint& hint) {
+    if (!awaits_owner(catalogue_, hint)) return false;
+    take(queue.seen, hint.key.size() + hint.entry.size());
+    ++queue.held_up;
+    return true;
+}
+
 void Hints::deliver(const port::Turn& turn, NodeId owner, Queue& queue) {
     if (queue.in_flight.empty()) note_state(owner, queue);
     while (!queue.ready.empty() && queue.has_room()) {
@@ -319,11 +327,7 @@ void Hints::deliver(const port::Turn& turn, NodeId owner, Queue& queue) {
             if (!close_record(hint)) return postpone(turn, queue);
             continue;
         }
-        if (awaits_owner(catalogue_, hint)) {
-            take(queue.seen, hint.key.size() + hint.entry.size());
-            ++queue.held_up;
-            continue;
-        }
+        if (hold_for_next_owner(queue, hint)) continue;
         // The partition has moved: its present owners are owed the write.
         if (!owns(owner, hint)) {
             if (!store_for_current_owners(hint) || !close_record(hint)) return postpone(turn, queue);
@@ -376,11 +380,7 @@ void Hints::reroute(const port::Turn& turn, Queue& queue) {
     while (!queue.ready.empty()) {
         const OpenHint hint = std::move(queue.ready.back());
         queue.ready.pop_back();
-        if (awaits_owner(catalogue_, hint)) {
-            take(queue.seen, hint.key.size() + hint.entry.size());
-            ++queue.held_up;
-            continue;
-        }
+        if (hold_for_next_owner(queue, hint)) continue;
         const bool owed_instead = hint.entry.empty() || store_for_current_owners(hint);
         if (!owed_instead || !close_record(hint)) return postpone(turn, queue);
     }

@@ -99,6 +99,7 @@ private:
     bool replaced(NodeId owner) const { return !catalogue_.may_own(owner); }
     void forget_replaced();
     bool owns(NodeId owner, const OpenHint& hint);
+    bool hold_for_next_owner(Queue& queue, const OpenHint& hint);
     void reroute(const port::Turn& turn, Queue& queue);
     void mark_missed(NodeId owner, const EntryKey& key);
     tables::HintWrite mark_of(NodeId owner, const std::pair<TableId, Token>& where) const;
