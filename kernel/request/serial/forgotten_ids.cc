@@ -10,7 +10,10 @@
 namespace ashlar::request {
 namespace {
 
-constexpr std::size_t past_spans_max = 3, current_spans_max = 64;
+constexpr std::size_t past_spans_usual = 3, past_spans_max = 8, current_spans_max = 64;
+/// Each episode of a wrong clock leaves a span that is far from the others, and a leader cannot tell in which of the
+/// gaps the true time lies. Gaps of this length are therefore closed only when there are more than `past_spans_max`.
+constexpr Duration long_span_gap = seconds(3'600);
 /// About ten IDs, at which a filter wrongly claims 1.6% of the other IDs in its span.
 constexpr int filter_bits_max = 30;
 /// Spans that are closer than this are merged. It is also how long a span stays current after its time has come.
@@ -183,6 +186,11 @@ void ForgottenIds::enforce_limits(std::vector<Span>& spans) const {
         if (!is_current(a) && !is_current(b)) return std::nullopt;
         return static_cast<double>(b.last.us - a.first.us);
     };
+    const auto short_gap_for_its_age = [&](const Span& a, const Span& b) -> std::optional<double> {
+        return b.first < a.last + long_span_gap ? gap_for_its_age(a, b) : std::nullopt;
+    };
+    while (count(false) > past_spans_usual)
+        if (!merge_cheapest_pair(spans, short_gap_for_its_age)) break;
     while (count(false) > past_spans_max)
         if (!merge_cheapest_pair(spans, gap_for_its_age)) break;
     while (count(true) > current_spans_max)

@@ -273,6 +273,16 @@ TEST_F(OneKey, RetriesWorkAgainOnceTheClockOfLeaderAndClientsIsCorrected) {
     EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
 }
 
+TEST_F(OneKey, RetriesWorkAgainAfterSeveralEpisodesOfWrongClocks) {
+    const WallTime right = now_;
+    for (const std::int64_t error_s : {0, -900'000, -30'000, 10'000, 500'000, 1'500'000}) {
+        now_ = right + seconds(error_s);
+        others_write(2 * KeyChanges::records_max, milliseconds(1));
+    }
+    now_ = right + seconds(1'200);
+    EXPECT_EQ(apply(settling(put_at(now_))).outcome, Outcome::refused);
+}
+
 TEST_F(OneKey, OnceAnOlderLeaderHasDroppedASpanOnlyTheHighWaterMarkCounts) {
     for (std::size_t i = 0; i <= KeyChanges::records_max; ++i) apply(put_at(now_ + seconds(60)));
     const Bytes whole = entry_;
