@@ -75,9 +75,13 @@ Result<void> AgreementCheck::all_can_read(const RingEdit& edit) const {
     std::vector<NodeId> older = below(protocol_of_moves, edit), unheard;
     // While partitions move, every member reads that.
     const ledger::Agreed& agreed = changes_.state().agreed;
+    // Protocols are noted only once every member was heard. A member without a note has therefore joined since then,
+    // and it could read the move that added it.
+    const bool has_notes = std::ranges::any_of(changes_.state().addresses,
+                                               [](const ledger::Address& noted) { return noted.protocol != 0; });
     std::erase_if(older, [&](NodeId node) {
         if (protocol_of(node) != 0) return false;
-        if (!agreed.move.any()) unheard.push_back(node);
+        if (!agreed.move.any() && !has_notes) unheard.push_back(node);
         return true;
     });
     if (!older.empty())

@@ -78,6 +78,20 @@ TEST_F(LostMembers, AfterARestartOfAllPlansBeginWithAndWithoutThem) {
     EXPECT_EQ(cluster_->at(1).node->ring().member(NodeId{2})->rack, "r7");
 }
 
+TEST_F(LostMembers, APlanBeginsAtANodeThatNeverHeardAMemberWhichJoinedAndWasLost) {
+    build(4);
+    cluster_->lose({4});
+    ledger::State state = cluster_->at(1).ledger->state();
+    ASSERT_EQ(std::erase_if(state.addresses, [](const ledger::Address& noted) { return noted.node == NodeId{4}; }), 1u);
+    ASSERT_TRUE(cluster_->at(1).ledger->store_now(state));
+    for (std::uint32_t node = 1; node <= 3; ++node) cluster_->at(node).restart();
+    cluster_->run(seconds(5));
+    port::RingRequest other = plan();
+    other.rack = {{"node 2", "r7"}};
+    begin(other);
+    EXPECT_FALSE(cluster_->is_settled(1));
+}
+
 TEST_F(LostMembers, TheOnlyCopiesAreGivenUpKnowingly) {
     build(4, 1);
     cluster_->lose({4});
