@@ -76,6 +76,9 @@ void Cluster::change_table() {
         tables_[watch_.name] = TableFate::asked;
         watch_.terms = Terms{storm_.owners(), {Level::quorum, 0}, {Level::quorum, 0}};
         if (storm_.own_terms) watch_.terms = draw_terms(storm_, more_);
+        // A CRDT table cannot have a default TTL.
+        if ((capabilities_of(PluginKind::conflict_resolver, plan_.recipe.resolver) & applies_operations) != 0)
+            watch_.terms.ttl = Duration{0};
     }
     watch_.state = TableWatch::State::changing;
     port::AdminRequest order = order_for(watch_.name, make);

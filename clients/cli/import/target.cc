@@ -66,6 +66,13 @@ void Target::compare(const json::object& settings) {
 Result<Done> Target::make(const json::object& settings) {
     auto request = request_from(settings, wanted_.table);
     if (!request) return request.failure();
+    // Earlier releases let a CRDT table have a default TTL. Its values are stored again with their own expiry times.
+    const json::value *resolver = settings.if_contains("resolver"), *ttl_s = settings.if_contains("ttl_s");
+    if (resolver != nullptr && *resolver == json::value("crdt") && ttl_s != nullptr && *ttl_s != json::value(0)) {
+        request->settings.erase("ttl");
+        session_.out.remark("(table " + escape(wanted_.table) +
+                            " is created without its default TTL, which CRDT tables do not support)");
+    }
     auto made = set_table(session_, *request);
     if (!made) {
         Failure why = made.failure();

@@ -50,6 +50,16 @@ void fill_unsaid(kit::TableSettings& table, const kit::TableSettings& model) {
     if (table.write.level == Level::table_default) table.write = model.write;
 }
 
+/// CRDTs never expire, so a default TTL would promise what the table does not do.
+Result<void> check_ttl(const tables::Catalogue& catalogue, const port::Table& table) {
+    const tables::LoadedResolver* resolver = catalogue.resolver(table.resolver);
+    if (table.ttl.us == 0 || resolver == nullptr || !resolver->has_operations()) return {};
+    return fail(Code::invalid_request,
+                kit::text("a table with the resolver ", table.resolver,
+                          " cannot have a TTL, because CRDTs never expire. For counters that expire, create a table "
+                          "with --resolver serial"));
+}
+
 /// Where one failure takes the majority of a serial table's owners, and so stops it.
 void note_what_stops(const port::Table& table, const Ring& ring, std::vector<std::string>& notes) {
     std::set<View> datacentres;
@@ -102,6 +112,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
         return fail(Code::invalid_request,
                     kit::text("conflict resolver '", table.resolver, "' is not loaded; add it to the plugins"));
     }
+    if (auto good = check_ttl(catalogue_, table); !good) return good.error();
     if (table.engine != defaults_.engine) {
         return fail(Code::invalid_request, kit::text("storage engine '", table.engine,
                                                      "' is not what this node runs ('", defaults_.engine, "')"));
@@ -164,6 +175,9 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
     if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
     fill_unsaid(altered, *table);
     if (auto good = ring::check_table(altered); !good) return good;
+    // A CRDT table that an earlier release created with a TTL can still be altered in other ways.
+    if (altered.ttl != table->ttl)
+        if (auto good = check_ttl(catalogue_, altered); !good) return good;
     const Replicator& replicator = catalogue_.replicators().of(state.replicator);
     if (auto good = replicator.check(altered.replication); !good) return good;
     for (const Consistency& level : {altered.read, altered.write})
