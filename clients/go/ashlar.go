@@ -15,7 +15,7 @@ import (
 )
 
 // Version is that of the server it came with.
-const Version = "0.8.0"
+const Version = "0.9.0"
 
 const defaultPort = "7311"
 

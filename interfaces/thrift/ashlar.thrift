@@ -26,7 +26,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 7
+const i32 API_VERSION = 8
 
 /** Response status: the answer is real. */
 const i32 STATUS_OK = 1
@@ -447,6 +447,8 @@ struct SettleResponse {
   3: binary context
   4: Achieved achieved
   5: optional i64 written_us
+  /** If an increment was applied and the caller may read the table: its result. `context` is then empty. */
+  6: optional i64 value
 }
 
 /**
@@ -504,6 +506,45 @@ struct RingResponse {
   7: optional list<RingTable> tables
 }
 
+/** The increment was applied, and `value` is the new value. After any other outcome the key is unchanged. */
+const i32 INCREMENT_APPLIED = 1
+/** The result would be below `min` or above `max`. `value` is the current value. */
+const i32 INCREMENT_OUT_OF_BOUNDS = 2
+/** The result would not fit into a signed 64-bit integer. `value` is the current value. */
+const i32 INCREMENT_OVERFLOW = 3
+/** The key holds something other than a signed 64-bit integer in canonical decimal form. */
+const i32 INCREMENT_NOT_A_NUMBER = 4
+/** The key does not exist, and `only_existing` was set. */
+const i32 INCREMENT_MISSING = 5
+
+/**
+ * Atomically adds to the integer that a key of a serial table holds. The value is stored as decimal text, such as "-42",
+ * without a plus sign, leading zeros or spaces. A missing key counts as 0. The call needs the read and write permissions.
+ * A retry with the same request_id counts once and returns the first result. It fails with ERROR_CONFLICT if `settle` has
+ * ruled the request out. Other tables, and keys with a replica on an older release, answer with ERROR_UNSUPPORTED.
+ */
+struct IncrementRequest {
+  1: string table
+  2: binary key
+  /** The amount to add, which may be negative or zero. It must be set. */
+  3: i64 amount
+  /** Inclusive bounds on the result. */
+  4: optional i64 min
+  5: optional i64 max
+  /** The TTL in seconds if this call creates the key, as in PutRequest. An existing key keeps its expiry time. */
+  6: optional i64 ttl_s
+  /** Do not create a missing key. */
+  7: optional bool only_existing
+  8: optional RequestOptions options
+}
+struct IncrementResponse {
+  1: i32 status
+  /** One of INCREMENT_*. */
+  2: i32 outcome
+  3: i64 value
+  4: Achieved achieved
+}
+
 service Ashlar {
   HelloResponse hello(1: HelloRequest request) throws (1: StoreError failure)
   GetResponse get(1: GetRequest request) throws (1: StoreError failure)
@@ -516,4 +557,5 @@ service Ashlar {
   PutIfResponse put_if(1: PutIfRequest request) throws (1: StoreError failure)
   RingResponse ring(1: RingRequest request) throws (1: StoreError failure)
   SettleResponse settle(1: SettleRequest request) throws (1: StoreError failure)
+  IncrementResponse increment(1: IncrementRequest request) throws (1: StoreError failure)
 }

@@ -70,8 +70,9 @@ private:
     /// Set for every user and table: a request that needs it always goes to judge(), which logs it.
     static constexpr kit::Rights audited = 0x40;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
-    /// By port::Call. put_if tells what is stored.
-    static constexpr kit::Rights needs[] = {reads, writes, writes, reads, reads, writes, reads, reads | writes, writes};
+    /// By port::Call. put_if and increment reveal what is stored.
+    static constexpr kit::Rights needs[] = {reads,  writes, writes,         reads,  reads,
+                                            writes, reads,  reads | writes, writes, reads | writes};
 
     /// The first page of an export, of a removal by prefix, or of a scan that is open-ended.
     static bool is_audited(const port::Request& scan) {

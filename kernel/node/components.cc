@@ -95,7 +95,8 @@ Node::Components::Components(Parts given)
 }
 
 request::SerialParts Node::Components::serial_parts() {
-    return {catalogue, fence, promises, silent_nodes, engine, works, commits, hints, members, health, parts.limits};
+    return {catalogue, fence,   promises, silent_nodes, record_history, engine,
+            works,     commits, hints,    members,      health,         parts.limits};
 }
 
 kit::TableSettings Node::Components::table_defaults() const {

@@ -9,9 +9,9 @@ kernel_sources += files(
   'coordinator/scan_coordinator.cc', 'coordinator/scan_segment.cc', 'coordinator/write.cc', 'replica/local_replica.cc',
   'replica/replica_server.cc', 'scan/merged_cursor.cc', 'scan/page_token.cc', 'scan/range_read.cc',
   'scan/scan_plan.cc', 'scan/scan_work.cc', 'scan/key_window.cc', 'scan/scanned_entries.cc',
-  'coordinator/touch.cc', 'versions/touch_gate.cc',
+  'coordinator/touch.cc', 'versions/common_protocol.cc',
   'serial/key_changes.cc', 'serial/promises.cc', 'serial/serial_leader.cc', 'serial/serial_owner.cc',
   'serial/serial_round.cc', 'serial/serial_router.cc',
   'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
-  'serial/forgotten_ids.cc',
+  'serial/forgotten_ids.cc', 'serial/counter.cc', 'serial/record_history.cc',
 )

@@ -39,6 +39,8 @@ bool is_known_kind(std::size_t kind, std::uint8_t protocol) {
 }
 
 bool is_known(const Message& message, std::uint8_t protocol) {
+    const auto* serial = std::get_if<SerialRequest>(&message);
+    if (serial != nullptr && serial->kind == SerialRequest::Kind::increment) return protocol >= protocol_of_increments;
     return is_known_kind(message.index(), protocol);
 }
 

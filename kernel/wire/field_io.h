@@ -33,6 +33,7 @@ public:
     void u32(const std::uint32_t& v) { out_.varint(v); }
     void number(const std::uint64_t& v) { out_.varint(v); }
     void word(const std::uint64_t& v) { out_.u64(v); }
+    void signed_word(const std::int64_t& v) { out_.i64(v); }
     void bytes(const View& v) { out_.blob(v); }
     void text(const std::string& v) { out_.blob(v); }
     void span(const Duration& v) { out_.varint(v.us < 0 ? 0 : static_cast<std::uint64_t>(v.us)); }
@@ -67,6 +68,7 @@ public:
     void u32(const std::uint32_t& v) { number(v); }
     void number(const std::uint64_t& v) { size_ += (static_cast<std::size_t>(std::bit_width(v | 1)) + 6) / 7; }
     void word(const std::uint64_t&) { size_ += sizeof(std::uint64_t); }
+    void signed_word(const std::int64_t&) { size_ += sizeof(std::int64_t); }
     void bytes(const View& v) {
         number(v.size());
         size_ += v.size();
@@ -116,6 +118,7 @@ public:
     }
     void number(std::uint64_t& v) { v = in_.varint(); }
     void word(std::uint64_t& v) { v = in_.u64(); }
+    void signed_word(std::int64_t& v) { v = in_.i64(); }
     void bytes(View& v) { v = in_.blob(); }
     void text(std::string& v) {
         View blob = in_.blob();

@@ -9,7 +9,7 @@ template <class Io, class M>
 void fields(Io& io, M& m, const SerialRequest*) {
     io.number(m.ref.value);
     io.number(m.term.value);
-    io.choice(m.kind, SerialRequest::Kind::settle);
+    io.choice(m.kind, io.speaks(protocol_of_increments) ? SerialRequest::Kind::increment : SerialRequest::Kind::settle);
     key_fields(io, m.key);
     io.bytes(m.value);
     io.choice(m.expects, SerialRequest::Expects::gap);
@@ -22,6 +22,9 @@ void fields(Io& io, M& m, const SerialRequest*) {
     io.moment(m.expires);
     io.moment(m.written);
     io.span(m.left);
+    if (m.kind != SerialRequest::Kind::increment) return io.lacks(m.increment);
+    for (auto* number : {&m.increment.amount, &m.increment.min, &m.increment.max}) io.signed_word(*number);
+    io.flag(m.increment.only_existing);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const SerialResponse*) {
@@ -35,6 +38,10 @@ void fields(Io& io, M& m, const SerialResponse*) {
     io.moment(m.time);
     io.moment(m.expires);
     for (auto* count : {&m.answered, &m.synced, &m.replicas}) io.u32(*count);
+    if (!io.speaks(protocol_of_increments)) return io.lacks(m.result);
+    io.choice(m.result.outcome, IncrementResult::Outcome::missing);
+    if (m.result.outcome == IncrementResult::Outcome::none) return io.lacks(m.result);
+    io.signed_word(m.result.value);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const SerialRead*) {

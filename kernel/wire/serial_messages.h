@@ -4,13 +4,14 @@
 #include <cstdint>
 
 #include "ashlar/types.h"
+#include "wire/increment.h"
 #include "wire/ref.h"
 
 namespace ashlar::wire {
 
 /// A client's request, for the leader of its key.
 struct SerialRequest {
-    enum class Kind : std::uint8_t { get, put, remove, settle };
+    enum class Kind : std::uint8_t { get, put, remove, settle, increment };
     /// What must be there for a write to be made.
     enum class Expects : std::uint8_t {
         anything,
@@ -33,6 +34,7 @@ struct SerialRequest {
     WallTime expires{0};  ///< given: exactly then, whatever `ttl` says
     WallTime written{0};  ///< given: the value is stored again, and its time is at least that
     Duration left{0};
+    Increment increment = {};  ///< only sent with Kind::increment
 };
 struct SerialResponse {
     enum class Outcome : std::uint8_t {
@@ -54,6 +56,7 @@ struct SerialResponse {
     WallTime time{0};
     WallTime expires{0};
     std::uint32_t answered = 0, synced = 0, replicas = 0;
+    IncrementResult result = {};  ///< of an increment, or of the increment that a settle has found
 };
 
 /// A leader asks an owner for its promise, and for what it holds. The sender is the node of the ballot.

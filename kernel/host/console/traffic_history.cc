@@ -6,7 +6,8 @@ namespace {
 using Buckets = LatencyCounts;
 
 constexpr std::array read_calls{port::Call::get, port::Call::exists, port::Call::multi_get, port::Call::scan};
-constexpr std::array write_calls{port::Call::put, port::Call::remove, port::Call::multi_put, port::Call::put_if};
+constexpr std::array write_calls{port::Call::put, port::Call::remove, port::Call::multi_put, port::Call::put_if,
+                                 port::Call::increment};
 
 void add(Buckets& to, const Buckets& more) {
     for (std::size_t i = 0; i < to.size(); ++i) to[i] += more[i];

@@ -15,7 +15,7 @@ namespace {
 
 /// In the order of port::Call.
 constexpr std::array<View, RequestMetrics::calls> call_names{"get",       "put",  "remove", "exists", "multi_get",
-                                                             "multi_put", "scan", "put_if", "settle"};
+                                                             "multi_put", "scan", "put_if", "settle", "increment"};
 /// In the order of RequestResult.
 constexpr std::array<View, RequestMetrics::results> result_names{
     "ok",       "invalid_request", "unavailable", "timed_out",   "overloaded", "not_authorized", "no_space",

@@ -28,6 +28,7 @@ enum class ClientMethod : std::uint8_t {
     scan,
     put_if,
     settle,
+    increment,
     ring
 };
 

@@ -96,6 +96,13 @@ void fill(const port::Reply& reply, Response& out) {
     out.context = reply.item.context;
     out.achieved = achieved_of(reply.item.achieved);
     if (reply.written.us != 0) out.__set_written_us(reply.written.us);
+    if constexpr (std::same_as<Response, thrift::SettleResponse>)
+        if (reply.increment.outcome == wire::IncrementResult::Outcome::applied) out.__set_value(reply.increment.value);
+}
+void fill(const port::Reply& reply, thrift::IncrementResponse& out) {
+    out.outcome = static_cast<std::int32_t>(reply.increment.outcome);
+    out.value = reply.increment.value;
+    out.achieved = achieved_of(reply.item.achieved);
 }
 void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {
     out.items.resize(reply.items.size());
@@ -154,6 +161,8 @@ void encode_reply(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
             return encode<thrift::Ashlar_put_if_result>(to, reply, out);
         case port::Call::settle:
             return encode<thrift::Ashlar_settle_result>(to, reply, out);
+        case port::Call::increment:
+            return encode<thrift::Ashlar_increment_result>(to, reply, out);
     }
 }
 

@@ -5,8 +5,8 @@
 namespace ashlar::host {
 namespace {
 
-constexpr View client_names[] = {"",          "hello",     "get",  "put",    "remove", "exists",
-                                 "multi_get", "multi_put", "scan", "put_if", "settle", "ring"};
+constexpr View client_names[] = {"",          "hello", "get",    "put",    "remove",    "exists", "multi_get",
+                                 "multi_put", "scan",  "put_if", "settle", "increment", "ring"};
 
 void take_options(const thrift::RequestOptions& given, RequestOptions& options) {
     if (given.__isset.consistency) {
@@ -71,6 +71,17 @@ void fill(const thrift::SettleRequest& from, ParsedRequest& out) {
     out.node_request.only_serial = true;
     out.options.request_id = from.request_id;
     out.options.repeated = true;
+}
+
+void fill(const thrift::IncrementRequest& from, ParsedRequest& out) {
+    out.node_request.item.key = from.key;
+    wire::Increment& increment = out.node_request.increment;
+    increment.amount = from.amount;
+    if (from.__isset.min) increment.min = from.min;
+    if (from.__isset.max) increment.max = from.max;
+    increment.only_existing = from.__isset.only_existing && from.only_existing;
+    if (from.__isset.ttl_s) out.options.ttl_s = from.ttl_s;
+    if (!from.__isset.amount) out.verdict = fail(Code::invalid_request, "the field `amount` is not set");
 }
 
 void fill(const thrift::MultiGetRequest& from, ParsedRequest& out) {
@@ -157,6 +168,8 @@ ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, 
             return parse<thrift::Ashlar_put_if_args>(Call::put_if, format, payload, out);
         case ClientMethod::settle:
             return parse<thrift::Ashlar_settle_args>(Call::settle, format, payload, out);
+        case ClientMethod::increment:
+            return parse<thrift::Ashlar_increment_args>(Call::increment, format, payload, out);
         case ClientMethod::unknown:
         case ClientMethod::hello:
         case ClientMethod::ring:

@@ -120,7 +120,7 @@ Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const p
         return fail(Code::not_found, kit::text("there is no table '", request.table.substr(0, 64),
                                                "'; `ashlar table create` makes one"));
     }
-    if (table->resolver.is_serial || request.only_serial)
+    if (table->resolver.is_serial || request.only_serial || request.call == port::Call::increment)
         if (auto fits = admit_serial(*table, request); !fits) return fits.error();
     if (request.consistency.level == Level::any && !writes(call_of_item(request.call))) {
         return fail(Code::invalid_request,
@@ -214,7 +214,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
         op.value.assign(item.value);
         // The sum of a counter is for those who may read it.
-        if (table.resolver.has_operations() && request.user != nullptr)
+        if ((table.resolver.has_operations() || op.call == port::Call::settle) && request.user != nullptr)
             op.without_values = !access::allows(gate.guard.agreed(), *request.user, kit::right::read, table.table);
         op.ttl = item.has_ttl ? item.ttl : table.table->ttl;
         op.expires = item.expires.value_or(WallTime{0});
@@ -233,6 +233,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
         if (!given) return given.error();
         op.serial.repeated = request.repeated;
+        op.serial.increment = request.increment;
         auto doubted = doubts_counters(gate, op.serial.is ? View() : given->causal);
         if (!doubted) return doubted.error();
         op.doubted = *doubted;

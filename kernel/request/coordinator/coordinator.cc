@@ -20,6 +20,14 @@ bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
     });
 }
 
+Error increments_not_spoken(std::uint8_t common_protocol) {
+    if (common_protocol == 0)
+        return fail(Code::unavailable,
+                    "this node has not yet heard from every member, so it cannot tell whether they all support "
+                    "increments; try again in a moment");
+    return fail(Code::unsupported, "increments require Ashlar 0.9.0 or later on every node; finish the upgrade first");
+}
+
 }  // namespace
 
 Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works,
@@ -45,7 +53,7 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
                        "Gets that could not: too few replicas, a read-only table, or a member before 0.8.0.")},
       ops_(context_, members, meter, life),
       records_(changes, members, context_.limits),
-      touch_gate_(changes, members),
+      common_protocol_(changes, members),
       reads_(context_, ops_, replica_, meter),
       writes_(context_, ops_, replica_, syncs, hints, recent_, meter),
       scans_(context_, engine, works, ops_, *this),
@@ -86,6 +94,8 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (!context_.guard.lets(request, (*table)->position))
         if (const auto refusal = context_.guard.judge(turn.now, request, (*table)->position))
             return turn.effects.refuse(request.ticket, *refusal);
+    if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
+        return replies_.refuse(turn, request.ticket, increments_not_spoken(common_protocol_.get()));
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
     if (auto room = ops_.check_room(batch ? request.items.size() : 1); !room) {
         return replies_.refuse(turn, request.ticket, room.error());

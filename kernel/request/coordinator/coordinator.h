@@ -28,9 +28,9 @@
 #include "request/coordinator/scan_coordinator.h"
 #include "request/replica/local_replica.h"
 #include "request/serial/serial_router.h"
+#include "request/versions/common_protocol.h"
 #include "request/versions/recent_requests.h"
 #include "request/versions/record_keeping.h"
-#include "request/versions/touch_gate.h"
 #include "tables/hint_store.h"
 
 namespace ashlar::request {
@@ -167,7 +167,7 @@ private:
     Operations ops_;
     RecentRequests recent_;
     RecordKeeping records_;
-    TouchGate touch_gate_;
+    CommonProtocol common_protocol_;
     QuorumRead reads_;
     QuorumWrite writes_;
     ScanCoordinator scans_;

@@ -12,6 +12,9 @@
 namespace ashlar::request {
 namespace {
 
+/// An older node lets an expired form of a version win over a later expiry, so it would lose a value that was touched.
+constexpr std::uint8_t protocol_of_touches = 11;
+
 /// Whether a value expires before this time.
 bool expires_before(const Reading& reading, WallTime until) {
     const auto values = std::span(reading.versions).first(reading.values);
@@ -36,7 +39,7 @@ bool Coordinator::begin_touch(const port::Turn& turn, base::SlotId id, View entr
     const bool is_unsure = !is_held_by_all(op) && expires_before(reading_, WallTime{INT64_MAX});
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
-    if (!needs || table.table->read_only || !touch_gate_.is_open()) {
+    if (!needs || table.table->read_only || common_protocol_.get() < protocol_of_touches) {
         if (is_due) counters_.touches_missed.add();
         return false;
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kit/hash.h"
+#include "request/serial/counter.h"
 #include "request/serial/steady_expiry.h"
 
 namespace ashlar::request {
@@ -13,6 +14,10 @@ namespace {
 constexpr Duration id_time_span = seconds(86'400);
 /// Up to so far ahead, the time of an unmarked id is remembered, since another leader's clock may take it for a time.
 constexpr Duration id_lead_remembered = seconds(366 * 86'400);
+/// An entry that is further ahead of the clock than this was written under a wrong clock.
+constexpr Duration wrong_clock_lead = seconds(60);
+/// How many records of retries an entry keeps in order to hold on to the anchor before them.
+constexpr std::size_t anchor_distance_max = 4 * KeyChanges::records_max;
 
 bool is_marked_as_timed(const RequestId& id) {
     RequestId marked = id;
@@ -26,8 +31,14 @@ std::uint64_t serial_writer(const RequestId& id) {
 
 std::uint32_t serial_fingerprint(const wire::SerialRequest& asked) {
     if (asked.kind == wire::SerialRequest::Kind::settle) return 0;
+    if (asked.kind == wire::SerialRequest::Kind::increment) return fingerprint_of(asked.increment);
     return asked.kind == wire::SerialRequest::Kind::remove ? 2u
                                                            : static_cast<std::uint32_t>(kit::hash64(asked.value)) | 1;
+}
+
+/// The time of the version that a request wrote. The records of removes and increments do not have it.
+WallTime written_time(const kit::SerialRecord& record) {
+    return stored_result(record).outcome == wire::IncrementResult::Outcome::none ? record.time : WallTime{0};
 }
 
 wire::SerialResponse serial_failure(Code code, View detail, bool may_have_landed) {
@@ -40,8 +51,9 @@ wire::SerialResponse serial_failure(Code code, View detail, bool may_have_landed
 
 }  // namespace
 
-KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch)
-    : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch) {
+KeyChanges::KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
+                       const RecordHistory::Log* history)
+    : entry_(latest), times_(times), forgotten_(entry_, times.now), records_(scratch), history_(history) {
     // Other owners may have purged such a value already, even if it has not expired by this leader's clock.
     if (entry_.is_over(times_.purged_before) && entry_.last_time() < times_.purged_before) expire_now();
     expire();
@@ -61,8 +73,7 @@ wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
     using Outcome = wire::SerialResponse::Outcome;
     using Noted = kit::SerialRecord::Outcome;
     if (asked.kind == Kind::get) return shown(Outcome::done, !asked.without_value);
-    if (const auto record = record_of(asked.request)) return as_recorded(asked, *record);
-    if (auto refusal = check_age(asked)) return *refusal;
+    if (auto earlier = recall(asked)) return *earlier;
     if (asked.kind == Kind::settle || !holds(asked)) {
         if (asked.repeated) note(asked, Noted::refused);
         return shown(Outcome::refused, false);
@@ -72,13 +83,41 @@ wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
         if (asked.repeated) note(asked, Noted::made);
         return {};
     }
-    write(asked);
+    write(asked, asked.value, expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made);
     wire::SerialResponse out = shown(Outcome::done, false);
     out.found = had_value;
     out.may_have_landed = true;
     expire();
     return out;
+}
+
+wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Bytes& digits) {
+    using Noted = kit::SerialRecord::Outcome;
+    if (auto earlier = recall(asked)) return *earlier;
+    correct_expiry(asked);
+    const bool had_value = entry_.has_value;
+    wire::SerialResponse out;
+    out.result = add_to_counter(had_value ? std::optional(entry_.value) : std::nullopt, asked.increment);
+    if (out.result.outcome != wire::IncrementResult::Outcome::applied) {
+        if (asked.repeated) note(asked, Noted::refused, out.result);
+        out.outcome = wire::SerialResponse::Outcome::refused;
+        return out;
+    }
+    digits = std::to_string(out.result.value);
+    write(asked, digits, had_value ? entry_.expires : expiry_of(asked));
+    note(asked, had_value ? Noted::replaced : Noted::made, out.result);
+    out.may_have_landed = true;
+    return out;
+}
+
+/// A counter keeps the expiry time that it was created with. If a fast clock set that time, a rate limiter would stay
+/// closed long after the clock was corrected, so the TTL of the request then starts again.
+void KeyChanges::correct_expiry(const wire::SerialRequest& asked) {
+    const bool is_from_fast_clock = entry_.time > times_.now + wrong_clock_lead && entry_.expires > entry_.time;
+    if (!entry_.has_value || !is_from_fast_clock || asked.ttl.us == 0 || entry_.expires <= expiry_of(asked)) return;
+    write(asked, entry_.value, expiry_of(asked));
+    changed_ = true;
 }
 
 wire::SerialResponse KeyChanges::shown(wire::SerialResponse::Outcome outcome, bool with_value) const {
@@ -93,25 +132,38 @@ wire::SerialResponse KeyChanges::shown(wire::SerialResponse::Outcome outcome, bo
     return out;
 }
 
-std::optional<kit::SerialRecord> KeyChanges::record_of(const RequestId& id) const {
-    for (std::size_t i = 0; i < entry_.record_count(); ++i)
-        if (std::memcmp(entry_.records.data() + i * kit::SerialRecord::bytes, id.bytes.data(), id.bytes.size()) == 0)
-            return kit::serial_record(entry_.records, i);
-    return {};
+/// The answer to a request that has come before, or may have. Nothing if the request is new.
+std::optional<wire::SerialResponse> KeyChanges::recall(const wire::SerialRequest& asked) const {
+    if (const auto record = find_record(entry_.records, asked.request)) return as_recorded(asked, *record);
+    bool may_be_forgotten = may_have_dropped(asked);
+    if (may_be_forgotten && history_ != nullptr) {
+        if (const auto record = find_record(history_->records, asked.request)) return as_recorded(asked, *record);
+        may_be_forgotten =
+            !is_marked_as_timed(asked.request) || kit::time_of(asked.request) <= history_->complete_after;
+    }
+    return check_age(asked, may_be_forgotten);
+}
+
+/// A retry may have had any record. A first attempt can only have been overtaken by its own retry, which is rare, so
+/// clients that queue for a busy key are not refused.
+bool KeyChanges::may_have_dropped(const wire::SerialRequest& asked) const {
+    return asked.repeated ? forgotten_.may_hold(asked.request) : forgotten_.may_hold_retry(asked.request);
 }
 
 wire::SerialResponse KeyChanges::as_recorded(const wire::SerialRequest& asked, const kit::SerialRecord& record) const {
     const std::uint32_t fingerprint = serial_fingerprint(asked);
-    if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != record.fingerprint)
+    if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != fingerprint_of(record))
         return serial_failure(Code::invalid_request,
                               "the request_id was used for another write of this key: use a new one for each write",
                               false);
-    if (record.outcome == kit::SerialRecord::Outcome::refused)
-        return shown(wire::SerialResponse::Outcome::refused, false);
-    wire::SerialResponse out;
+    const bool was_refused = record.outcome == kit::SerialRecord::Outcome::refused;
+    wire::SerialResponse out =
+        was_refused ? shown(wire::SerialResponse::Outcome::refused, false) : wire::SerialResponse{};
+    out.result = stored_result(record);
+    if (was_refused) return out;
     out.found = record.outcome == kit::SerialRecord::Outcome::replaced;
     out.writer = serial_writer(record.id);
-    out.time = record.time;
+    out.time = written_time(record);
     out.may_have_landed = true;
     return out;
 }
@@ -120,13 +172,13 @@ bool KeyChanges::may_be_timed(const RequestId& id) const {
     return is_marked_as_timed(id) || kit::time_of(id) <= std::max(times_.now, entry_.time) + id_lead_remembered;
 }
 
-/// A request without a record may be one whose record is gone. For a repeat that is any record. A first try need only
-/// fear that of its own repeat, which is rare: so clients that queue for a busy key are not refused.
-std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequest& asked) const {
+/// Refuses a request without a record if its record may have been dropped or purged.
+std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequest& asked,
+                                                          bool may_be_forgotten) const {
     const WallTime made = kit::time_of(asked.request);
     const bool is_marked = is_marked_as_timed(asked.request);
     if (!asked.repeated) {
-        if (!times_.may_be_purged(made) && !forgotten_.may_hold_retry(asked.request)) return {};
+        if (!times_.may_be_purged(made) && !may_be_forgotten) return {};
         const WallTime limit = std::min(std::max(entry_.forgotten_repeat, times_.purged_before), times_.now);
         if (!is_marked && made + id_time_span <= limit) return {};
         return serial_failure(Code::invalid_request,
@@ -145,7 +197,7 @@ std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequ
                               "the key has no record of this request_id, and no room for another one whose time is "
                               "ahead of the leader's clock: read the key to know what became of the write",
                               true);
-    if (!times_.may_be_purged(made) && !forgotten_.may_hold(asked.request)) return {};
+    if (!times_.may_be_purged(made) && !may_be_forgotten) return {};
     return serial_failure(Code::invalid_request,
                           "the key has forgotten requests as old as this one: read it to know what became of the write",
                           true);
@@ -170,37 +222,53 @@ WallTime KeyChanges::next_time() const {
         {entry_.time.us + 1, times_.purged_before.us + 1, times_.writes_from.us, times_.now.us, std::int64_t{2}})};
 }
 
-void KeyChanges::write(const wire::SerialRequest& asked) {
+WallTime KeyChanges::expiry_of(const wire::SerialRequest& asked) const {
+    return asked.expires.us != 0 || asked.ttl.us == 0 ? asked.expires : times_.now + asked.ttl;
+}
+
+void KeyChanges::write(const wire::SerialRequest& asked, View value, WallTime expires) {
     entry_.time = std::max(next_time(), asked.written);
     entry_.writer = serial_writer(asked.request);
-    entry_.has_value = asked.kind == wire::SerialRequest::Kind::put;
-    entry_.value = asked.value;
-    entry_.expires = asked.expires.us != 0 || asked.ttl.us == 0 ? asked.expires : times_.now + asked.ttl;
+    entry_.has_value = asked.kind != wire::SerialRequest::Kind::remove;
+    entry_.value = value;
+    entry_.expires = expires;
     if (entry_.time != times_.now && written_ttl(entry_)) ++entry_.time.us;
 }
 
-void KeyChanges::note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome) {
-    if (!std::exchange(owns_records_, true)) records_.assign(entry_.records);
+void KeyChanges::note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome,
+                      const wire::IncrementResult& result) {
+    if (noted_++ == 0) records_.assign(entry_.records);
     const bool stores = asked.kind == wire::SerialRequest::Kind::put && outcome != kit::SerialRecord::Outcome::refused;
-    kit::append_serial_record(records_, {asked.request, stores ? entry_.time : WallTime{0}, serial_fingerprint(asked),
-                                         outcome, asked.repeated, may_be_timed(asked.request)});
+    kit::SerialRecord record{asked.request,  stores ? entry_.time : WallTime{0}, serial_fingerprint(asked), outcome,
+                             asked.repeated, may_be_timed(asked.request)};
+    if (asked.kind == wire::SerialRequest::Kind::increment) store_result(result, record);
+    kit::append_serial_record(records_, record);
     entry_.records = records_;
     changed_ = true;
 }
 
+/// How many of the latest records a replica needs to continue its RecordHistory: those of this round, and those back
+/// to the anchor of the previous entry.
+std::size_t KeyChanges::records_needed() const {
+    const std::size_t earlier = entry_.record_count() - noted_;
+    const auto anchor = find_anchor(entry_.records.substr(0, earlier * kit::SerialRecord::bytes));
+    return noted_ + (anchor && earlier - *anchor <= anchor_distance_max ? earlier - *anchor : 0);
+}
+
 /// The oldest go first. Of young ones those of repeats go last, since to forget one keeps out first tries.
 void KeyChanges::forget_records() {
-    if (!owns_records_) return;
+    if (noted_ == 0) return;
+    const std::size_t needed = records_needed();
     const WallTime old{times_.now.us - young.us};
     std::size_t at = 0;
     while (entry_.record_count() > records_least) {
-        const bool are_too_many = entry_.record_count() > records_max;
-        const bool must = are_too_many && at == entry_.record_count();
+        const bool are_too_many = entry_.record_count() > std::max(records_max, needed);
+        const bool must = are_too_many && at >= entry_.record_count() - needed;
         if (must) at = 0;
         if (at == entry_.record_count()) return;
         const kit::SerialRecord record = kit::serial_record(records_, at);
-        // An id without a time is as old as its write; a remove does not say when that was.
-        const bool is_old = record.timed ? kit::time_of(record.id) < old : record.time < old;
+        // An id without a time is as old as its write; a remove or an increment does not say when that was.
+        const bool is_old = record.timed ? kit::time_of(record.id) < old : written_time(record) < old;
         if (!is_old && !are_too_many) return;
         if (!is_old && record.repeated && !must) {
             ++at;

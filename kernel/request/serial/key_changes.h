@@ -9,6 +9,7 @@
 #include "kit/serial_entry.h"
 #include "request/serial/forgotten_ids.h"
 #include "request/serial/leader_times.h"
+#include "request/serial/record_history.h"
 #include "wire/serial_messages.h"
 
 namespace ashlar::request {
@@ -22,30 +23,40 @@ inline void mark_as_timed(RequestId& id) {
 class KeyChanges {
 public:
     /// Records stay while there are no more than these, and up to `records_max` while they are younger than `young`.
-    static constexpr std::size_t records_least = 8, records_max = 64;
+    /// The records of the latest round always stay.
+    static constexpr std::size_t records_least = 8, records_max = RecordHistory::busy_from;
     static constexpr Duration young = seconds(10);
 
     /// `latest` and all requests must outlive this and its answers. `scratch` is memory for the records.
-    KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch);
+    /// `history`, if given, is the log of `latest`.
+    KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
+               const RecordHistory::Log* history = nullptr);
 
     /// Ends the value, whatever the clock shows.
     void expire_now();
     /// Without its ref, and the counts of replicas. may_have_landed: it has changed the value.
     wire::SerialResponse apply(const wire::SerialRequest& asked);
+    /// The same for an increment. `digits` receives the new value, and must outlive this object and its answers.
+    wire::SerialResponse increment(const wire::SerialRequest& asked, Bytes& digits);
     /// Whether the entry must be stored before any of them is answered.
     bool changed() const { return changed_; }
     /// The entry to store, also where nothing has changed.
     Bytes finish(const kit::SerialBallot& ballot);
 
 private:
-    std::optional<kit::SerialRecord> record_of(const RequestId& id) const;
+    std::optional<wire::SerialResponse> recall(const wire::SerialRequest& asked) const;
+    bool may_have_dropped(const wire::SerialRequest& asked) const;
     wire::SerialResponse as_recorded(const wire::SerialRequest& asked, const kit::SerialRecord& record) const;
-    std::optional<wire::SerialResponse> check_age(const wire::SerialRequest& asked) const;
+    std::optional<wire::SerialResponse> check_age(const wire::SerialRequest& asked, bool may_be_forgotten) const;
     bool holds(const wire::SerialRequest& asked) const;
     wire::SerialResponse shown(wire::SerialResponse::Outcome outcome, bool with_value) const;
-    void write(const wire::SerialRequest& asked);
-    void note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome);
+    WallTime expiry_of(const wire::SerialRequest& asked) const;
+    void write(const wire::SerialRequest& asked, View value, WallTime expires);
+    void note(const wire::SerialRequest& asked, kit::SerialRecord::Outcome outcome,
+              const wire::IncrementResult& result = {});
+    void correct_expiry(const wire::SerialRequest& asked);
     void expire();
+    std::size_t records_needed() const;
     void forget_records();
     bool may_be_timed(const RequestId& id) const;
     WallTime next_time() const;
@@ -54,7 +65,8 @@ private:
     const LeaderTimes times_;
     ForgottenIds forgotten_;
     Bytes& records_;
-    bool owns_records_ = false;
+    const RecordHistory::Log* history_;
+    std::size_t noted_ = 0;  ///< records added in this round; if there are any, `records_` holds those of the entry
     bool changed_ = false;
 };
 

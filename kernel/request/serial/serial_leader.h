@@ -47,7 +47,7 @@ public:
 private:
     using Outcome = wire::SerialResponse::Outcome;
     using Voter = SerialVotes::Voter;
-    /// Only `value` holds its bytes.
+    /// Only `value` holds its bytes. For an increment it receives the new value.
     struct Asked {
         wire::SerialRequest request;
         Bytes value;

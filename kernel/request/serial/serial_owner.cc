@@ -77,6 +77,7 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWr
         return refuse(turn, from, write.ref, fail(Code::corrupt, "a leader has sent no entry of its ballot"));
     if (admit(turn, write.ref, ballot, write.key) == nullptr) return;
     parts_.catalogue.loads().write(write.key, write.entry.size());
+    parts_.history.follow(write.key, *entry, turn.now.steady);
     const base::SlotId id = remember(from, write.ref);
     if (auto answer = replica_.write(turn, LocalWrite{id, write.key, write.entry, Sync::always, {}}))
         write_done(turn, id, *answer);

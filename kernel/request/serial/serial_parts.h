@@ -4,6 +4,7 @@
 #include "member/members.h"
 #include "port/works.h"
 #include "request/serial/promises.h"
+#include "request/serial/record_history.h"
 #include "request/serial/silent_nodes.h"
 #include "tables/epoch_fence.h"
 #include "tables/group_commit.h"
@@ -17,6 +18,7 @@ struct SerialParts {
     const tables::EpochFence& fence;
     SerialPromises& promises;
     SilentNodes& silent;
+    RecordHistory& history;
     StorageEngine& engine;
     port::Works& works;
     tables::GroupCommit& syncs;

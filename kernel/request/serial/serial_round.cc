@@ -228,11 +228,14 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
 
 void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) {
     const kit::SerialEntry latest = *open_or_none(round.latest);
-    KeyChanges changes(latest, parts_.promises.times(turn.now, round.purged_before), records_);
+    KeyChanges changes(latest, parts_.promises.times(turn.now, round.purged_before), records_,
+                       parts_.history.follow(round.entry_key(), latest, turn.now.steady));
     if (steady_expiry_.has_run_out(round.key, latest, turn.now, parts_.limits.clock_skew)) changes.expire_now();
     for (Asked& asked : round.served) {
         asked.request.value = asked.value;
-        asked.answer = changes.apply(asked.request);
+        asked.answer = asked.request.kind == wire::SerialRequest::Kind::increment
+                           ? changes.increment(asked.request, asked.value)
+                           : changes.apply(asked.request);
     }
     if (!changes.changed() && is_stored)
         return round.step == Step::reading ? answer(turn, round) : confirm(turn, round);

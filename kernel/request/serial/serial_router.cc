@@ -17,6 +17,7 @@ wire::SerialRequest::Kind serial_kind(port::Call call) {
     using Kind = wire::SerialRequest::Kind;
     if (call == port::Call::settle) return Kind::settle;
     if (call == port::Call::remove) return Kind::remove;
+    if (call == port::Call::increment) return Kind::increment;
     return writes(call) ? Kind::put : Kind::get;
 }
 
@@ -35,12 +36,19 @@ void write_causal(const wire::SerialResponse& response, Bytes& out) {
 
 Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request) {
     const std::string& name = table.table->name;
+    if (!table.resolver.is_serial && request.call == port::Call::increment)
+        return fail(Code::unsupported,
+                    kit::text("an atomic increment requires a serial table, but table '", name, "' uses the resolver ",
+                              table.table->resolver, "; create one with `ashlar table create NAME --resolver serial`"));
     if (!table.resolver.is_serial)
         return fail(Code::unsupported,
                     kit::text("table '", name, "' (resolver ", table.table->resolver,
                               ") lets two clients both win, and does not know what became of a write: `ashlar table "
                               "create NAME --resolver serial` makes one that does"));
     if (request.call == port::Call::scan) return {};
+    if (request.increment.min > request.increment.max)
+        return fail(Code::invalid_request, kit::text("the minimum, ", request.increment.min,
+                                                     ", is greater than the maximum, ", request.increment.max));
     if (request.consistency.level != Level::table_default && request.consistency.level != Level::quorum)
         return fail(Code::invalid_request, kit::text("table '", name,
                                                      "' is serial: every request needs a majority of all owners. Leave "
@@ -89,6 +97,7 @@ Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, con
     out.ttl = op.ttl;
     out.expires = op.expires;
     out.written = op.written_at;
+    out.increment = op.serial.increment;
     if (saw_nothing(op.seen)) {
         if (op.written_at.us != 0 && !op.overwrite) out.expects = Expects::gap;
         if (op.has_context || op.call == port::Call::put_if) out.expects = Expects::nothing;
@@ -192,7 +201,10 @@ void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::Se
     const bool is_done = response.outcome == wire::SerialResponse::Outcome::done;
     // A value that is stored again leaves what is there, as in every table.
     const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context;
-    if (!is_done && !fills_gap && (op.call == port::Call::put || op.call == port::Call::remove)) {
+    const bool has_result = response.result.outcome != wire::IncrementResult::Outcome::none;
+    const bool must_apply = op.call == port::Call::put || op.call == port::Call::remove ||
+                            (op.call == port::Call::increment && !has_result);
+    if (!is_done && !fills_gap && must_apply) {
         op.writing.applied = false;
         return lifecycle_.refuse(
             turn, id,
@@ -212,6 +224,8 @@ void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::Se
     // To settle needs only the right to write, so it says nothing of what others wrote.
     if (reply.stored || op.call != port::Call::settle) reply.item.context = context_bytes_;
     if (reply.stored) reply.written = response.time;
+    if (has_result) reply.item.context = {};
+    if (!op.without_values) reply.increment = response.result;
     if (!op.writes() && response.found) reply.item.values = std::span(&version, 1);
     lifecycle_.deliver(turn, id, reply);
 }

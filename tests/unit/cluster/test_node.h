@@ -41,6 +41,7 @@ struct Answer {
     std::vector<One> items;
     bool found = false;
     bool stored = false;
+    wire::IncrementResult increment;
     Bytes page;
     bool has_page = false;
     std::optional<port::Failure> failure;

@@ -214,6 +214,29 @@ TEST(WireCodec, ListsAndSlicesAreSaidFromProtocol11On) {
     }
 }
 
+TEST(Wire, IncrementsAreSentOnlyFromProtocol12On) {
+    SerialRequest request;
+    request.kind = SerialRequest::Kind::increment;
+    request.key = EntryKey{4, TableId{3}, "key"};
+    request.increment = {-5, -9, 7, true};
+    SerialResponse response;
+    response.result = {IncrementResult::Outcome::out_of_bounds, -6};
+    Bytes asked, answered, older;
+    Message heard;
+    encode(request, asked, 12);
+    ASSERT_TRUE(decode(asked, heard, 12));
+    const Increment got = std::get<SerialRequest>(heard).increment;
+    EXPECT_EQ(std::tuple(got.amount, got.min, got.max, got.only_existing), std::tuple(-5, -9, 7, true));
+    EXPECT_FALSE(is_known(request, 11));
+    EXPECT_FALSE(decode(asked, heard, 11));
+    encode(response, answered, 12);
+    ASSERT_TRUE(decode(answered, heard, 12));
+    EXPECT_EQ(std::get<SerialResponse>(heard).result, response.result);
+    encode(response, older, 11);
+    ASSERT_TRUE(decode(older, heard, 11));
+    EXPECT_EQ(std::get<SerialResponse>(heard).result, IncrementResult{});
+}
+
 /// Releases up to 0.6.0 begin in protocol 1, whichever they go on in.
 TEST(WireFrame, OfAProtocolBeforeTheOldestIsReadIfItHasOnlyGreetingsAndGossip) {
     for (const Message& message : one_of_each()) {

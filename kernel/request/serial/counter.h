@@ -1,0 +1,28 @@
+// The arithmetic of an increment, and how a request record stores its result. Pure.
+//
+// A record has no field for a result, so the record of an increment uses two others. Its `time` holds the value. Its
+// fingerprint holds the outcome in bits 2 to 4, and has bits 0 and 1 clear, unlike that of a put or a remove.
+#pragma once
+
+#include <optional>
+
+#include "kit/serial_entry.h"
+#include "wire/increment.h"
+
+namespace ashlar::request {
+
+/// `stored` is the key's value, if it has one. Only canonical decimal text is a number, so that an increment by zero
+/// never changes the bytes.
+wire::IncrementResult add_to_counter(std::optional<View> stored, const wire::Increment& increment);
+
+/// Identifies the arguments of an increment. It is never 0, and its outcome bits are clear.
+std::uint32_t fingerprint_of(const wire::Increment& increment);
+/// The record's fingerprint without the outcome of an increment.
+std::uint32_t fingerprint_of(const kit::SerialRecord& record);
+
+/// `record` must have the fingerprint of an increment.
+void store_result(const wire::IncrementResult& result, kit::SerialRecord& record);
+/// The outcome is `none` for the record of any other request.
+wire::IncrementResult stored_result(const kit::SerialRecord& record);
+
+}  // namespace ashlar::request

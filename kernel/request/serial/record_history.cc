@@ -1,0 +1,75 @@
+#include "request/serial/record_history.h"
+
+#include "kit/hash.h"
+#include "request/serial/forgotten_ids.h"
+
+namespace ashlar::request {
+namespace {
+
+constexpr std::size_t record_bytes = kit::SerialRecord::bytes;
+
+/// Replaces what follows the log's anchor with what follows it in `records`. False if they do not share that anchor.
+bool extend_log(Bytes& log, View records) {
+    const std::optional<std::size_t> anchor = find_anchor(log);
+    if (!anchor) return false;
+    const View wanted = View(log).substr(*anchor * record_bytes, record_bytes);
+    for (std::size_t end = records.size(); end >= record_bytes; end -= record_bytes) {
+        if (records.substr(end - record_bytes, record_bytes) != wanted) continue;
+        log.resize((*anchor + 1) * record_bytes);
+        log.append(records.substr(end));
+        return true;
+    }
+    return false;
+}
+
+}  // namespace
+
+std::optional<kit::SerialRecord> find_record(View records, const RequestId& id) {
+    for (std::size_t i = records.size() / record_bytes; i-- > 0;)
+        if (std::memcmp(records.data() + i * record_bytes, id.bytes.data(), id.bytes.size()) == 0)
+            return kit::serial_record(records, i);
+    return std::nullopt;
+}
+
+std::optional<std::size_t> find_anchor(View records) {
+    for (std::size_t i = records.size() / record_bytes; i-- > 0;)
+        if (!kit::serial_record(records, i).repeated) return i;
+    return std::nullopt;
+}
+
+const RecordHistory::Log* RecordHistory::follow(const EntryKey& key, const kit::SerialEntry& entry, Instant now) {
+    if (next_sweep_ <= now) {
+        std::erase_if(logs_, [now](const auto& one) { return one.second.followed + idle_limit < now; });
+        next_sweep_ = now + seconds(1);
+    }
+    const View records = entry.records.substr(ForgottenIds::bytes_in(entry.records));
+    const bool is_busy = records.size() / record_bytes >= busy_from;
+    if (!is_busy && logs_.empty()) return nullptr;
+    const std::uint64_t name = kit::hash64(key.key, key.table.value);
+    auto at = logs_.find(name);
+    if (at == logs_.end()) {
+        if (!is_busy || logs_.size() >= keys_max) return nullptr;
+        at = logs_.try_emplace(name).first;
+    }
+    Log& log = at->second;
+    log.followed = now;
+    if (!extend_log(log.records, records)) {
+        log.records.assign(records);
+        log.complete_after = entry.forgotten;
+    }
+    trim(log);
+    return &log;
+}
+
+/// Drops a quarter of the key's share at once, so that the cost of moving the rest is spread over many requests.
+void RecordHistory::trim(Log& log) const {
+    const std::size_t share = records_shared / logs_.size(), count = log.records.size() / record_bytes;
+    if (count <= share) return;
+    const std::size_t dropped = count - share * 3 / 4;
+    for (std::size_t i = 0; i < dropped; ++i)
+        if (const kit::SerialRecord record = kit::serial_record(log.records, i); record.timed)
+            log.complete_after = std::max(log.complete_after, kit::time_of(record.id));
+    log.records = log.records.substr(dropped * record_bytes);
+}
+
+}  // namespace ashlar::request

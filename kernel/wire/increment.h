@@ -1,0 +1,26 @@
+// An atomic increment of a key in a serial table, and its result. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+
+namespace ashlar::wire {
+
+inline constexpr std::uint8_t protocol_of_increments = 12;
+
+struct Increment {
+    std::int64_t amount = 0;
+    /// Inclusive bounds on the result.
+    std::int64_t min = std::numeric_limits<std::int64_t>::min(), max = std::numeric_limits<std::int64_t>::max();
+    bool only_existing = false;
+};
+
+struct IncrementResult {
+    /// The numbers are those of the Thrift API, and request records store them. `none`: the request was no increment.
+    enum class Outcome : std::uint8_t { none, applied, out_of_bounds, overflow, not_a_number, missing };
+    Outcome outcome = Outcome::none;
+    std::int64_t value = 0;  ///< the key's value after the request; 0 if it holds no number
+    bool operator==(const IncrementResult&) const = default;
+};
+
+}  // namespace ashlar::wire

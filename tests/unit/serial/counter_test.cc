@@ -1,0 +1,247 @@
+// Atomic increments: their arithmetic, expiry and retries, and the history that answers retries on a busy key.
+#include "request/serial/counter.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "request/serial/key_changes.h"
+#include "test_cluster.h"
+
+namespace ashlar::request {
+namespace {
+
+using Added = wire::IncrementResult;
+using Ending = wire::IncrementResult::Outcome;
+
+Added applied(std::int64_t value) {
+    return {Ending::applied, value};
+}
+
+TEST(CounterArithmetic, OnlyCanonicalDecimalTextIsANumber) {
+    for (const View text : {"", "-", "+1", " 1", "1 ", "1\n", "01", "00", "-0", "-01", "1.0", "1e3", "0x1", "\"1\"",
+                            "9223372036854775808", "-9223372036854775809"})
+        EXPECT_EQ(add_to_counter(text, {1}), (Added{Ending::not_a_number, 0})) << text;
+    EXPECT_EQ(add_to_counter("0", {0}), applied(0));
+    EXPECT_EQ(add_to_counter("-42", {2}), applied(-40));
+    EXPECT_EQ(add_to_counter("-9223372036854775808", {INT64_MAX}), applied(-1));
+    EXPECT_EQ(add_to_counter(std::nullopt, {INT64_MIN}), applied(INT64_MIN));
+}
+
+TEST(CounterArithmetic, BoundsAreInclusiveAndNothingWraps) {
+    EXPECT_EQ(add_to_counter("9", {1, 0, 10}), applied(10));
+    EXPECT_EQ(add_to_counter("10", {1, 0, 10}), (Added{Ending::out_of_bounds, 10}));
+    EXPECT_EQ(add_to_counter("1", {-1, 0, 10}), applied(0));
+    EXPECT_EQ(add_to_counter(std::nullopt, {-1, 0, 10}), (Added{Ending::out_of_bounds, 0}));
+    EXPECT_EQ(add_to_counter("9223372036854775807", {1}), (Added{Ending::overflow, INT64_MAX}));
+    EXPECT_EQ(add_to_counter("-1", {INT64_MIN}), (Added{Ending::overflow, -1}));
+    EXPECT_EQ(add_to_counter(std::nullopt, {1, 0, 10, true}), (Added{Ending::missing, 0}));
+}
+
+/// One counter with a leader, and a second replica that may take over.
+class OneCounter : public testing::Test {
+protected:
+    wire::SerialRequest add(std::int64_t amount = 1, std::int64_t max = INT64_MAX, Duration ttl = {}) {
+        wire::SerialRequest out;
+        out.kind = wire::SerialRequest::Kind::increment;
+        out.increment = {amount, INT64_MIN, max};
+        out.ttl = ttl;
+        for (std::size_t i = 0; i < 6; ++i)
+            out.request.bytes[i] = static_cast<std::uint8_t>(now_.us / 1000 >> (40 - 8 * i));
+        mark_as_timed(out.request);
+        ++ids_;
+        std::memcpy(out.request.bytes.data() + 8, &ids_, sizeof ids_);
+        return out;
+    }
+    static wire::SerialRequest retry(wire::SerialRequest request) {
+        request.repeated = true;
+        return request;
+    }
+    static wire::SerialRequest settle(wire::SerialRequest request) {
+        request.kind = wire::SerialRequest::Kind::settle;
+        return retry(request);
+    }
+    kit::SerialEntry stored() const { return kit::open_serial(entry_).value_or(kit::SerialEntry{}); }
+
+    std::vector<wire::SerialResponse> round(const std::vector<wire::SerialRequest>& requests) {
+        Bytes scratch;
+        std::deque<Bytes> digits;
+        KeyChanges changes(stored(), {now_}, scratch, leader_.follow(key_, stored(), steady_));
+        std::vector<wire::SerialResponse> out;
+        for (const wire::SerialRequest& request : requests)
+            out.push_back(request.kind == wire::SerialRequest::Kind::increment
+                              ? changes.increment(request, digits.emplace_back())
+                              : changes.apply(request));
+        if (changes.changed()) entry_ = changes.finish({Epoch{1}, 1, NodeId{1}});
+        if (replica_listens_) replica_.follow(key_, stored(), steady_);
+        now_ = now_ + milliseconds(1);
+        return out;
+    }
+    Added result_of(const wire::SerialRequest& request) { return round({request}).front().result; }
+    bool is_unknown(const wire::SerialRequest& request) {
+        const wire::SerialResponse answer = round({request}).front();
+        return answer.outcome == wire::SerialResponse::Outcome::failed && answer.may_have_landed;
+    }
+    void others_add(std::size_t rounds, std::size_t each, bool as_retries = false) {
+        for (std::size_t i = 0; i < rounds; ++i) {
+            std::vector<wire::SerialRequest> requests;
+            while (requests.size() < each) requests.push_back(as_retries ? retry(add()) : add());
+            for (const wire::SerialResponse& answer : round(requests))
+                ASSERT_EQ(answer.result.outcome, Ending::applied);
+        }
+    }
+    void replica_takes_over() { leader_ = replica_; }
+
+    WallTime now_{1'700'000'000'000'000};
+    Instant steady_{1};
+    Bytes entry_;
+    const EntryKey key_{1, TableId{1}, "hits"};
+    RecordHistory leader_, replica_;
+    bool replica_listens_ = true;
+    std::uint64_t ids_ = 0;
+};
+
+TEST_F(OneCounter, IncrementsOfOneRoundEachGetTheirOwnValueUpToTheBound) {
+    const auto answers = round({add(1, 2), add(1, 2), add(1, 2), add(-2)});
+    EXPECT_EQ(answers[0].result, applied(1));
+    EXPECT_EQ(answers[1].result, applied(2));
+    EXPECT_EQ(answers[2].result, (Added{Ending::out_of_bounds, 2}));
+    EXPECT_EQ(answers[3].result, applied(0));
+    EXPECT_EQ(stored().value, "0");
+    const Bytes before = entry_;
+    EXPECT_EQ(result_of(add(3, 2)).outcome, Ending::out_of_bounds);
+    EXPECT_EQ(entry_, before) << "a refused first attempt must not be written";
+}
+
+TEST_F(OneCounter, TheTtlIsSetOnlyWhenTheKeyIsCreated) {
+    const WallTime ends = now_ + seconds(10);
+    result_of(add(1, 5, seconds(10)));
+    now_ = ends + microseconds(-1);
+    EXPECT_EQ(result_of(add(1, 5, seconds(3))), applied(2));
+    EXPECT_EQ(stored().expires, ends);
+    EXPECT_EQ(result_of(add()), applied(1));
+    EXPECT_EQ(result_of(add(1, 5, seconds(10))), applied(2));
+    EXPECT_EQ(stored().expires, WallTime{0});
+}
+
+TEST_F(OneCounter, AWindowThatAFastClockOpenedEndsOneTtlAfterTheCorrection) {
+    const WallTime right = now_;
+    now_ = now_ + seconds(2 * 86'400);
+    for (int i = 0; i < 2; ++i) result_of(add(1, 2, seconds(60)));
+    now_ = right;
+    EXPECT_EQ(result_of(add(1, 2, seconds(60))).outcome, Ending::out_of_bounds);
+    now_ = right + seconds(59);
+    EXPECT_EQ(result_of(add(1, 2, seconds(60))).outcome, Ending::out_of_bounds);
+    now_ = right + seconds(60);
+    EXPECT_EQ(result_of(add(1, 2, seconds(60))), applied(1));
+}
+
+TEST_F(OneCounter, ARetryReturnsTheFirstResult) {
+    const auto mine = add(-7), refused = retry(add(20, 5)), settled = add();
+    EXPECT_EQ(result_of(mine), applied(-7));
+    EXPECT_EQ(result_of(refused), (Added{Ending::out_of_bounds, -7}));
+    EXPECT_EQ(round({settle(settled)}).front().outcome, wire::SerialResponse::Outcome::refused);
+    result_of(add(-100));
+    for (const auto& again : {mine, retry(mine), settle(mine)}) EXPECT_EQ(result_of(again), applied(-7));
+    EXPECT_EQ(result_of(refused), (Added{Ending::out_of_bounds, -7}));
+    EXPECT_EQ(round({settled}).front().outcome, wire::SerialResponse::Outcome::refused);
+    auto another = mine;
+    another.increment.amount = 7;
+    EXPECT_EQ(round({another}).front().fault.code, static_cast<std::uint8_t>(Code::invalid_request));
+    EXPECT_EQ(stored().value, "-107");
+}
+
+TEST_F(OneCounter, ANewLeaderOfABusyKeyKnowsWhichRetriesWereApplied) {
+    others_add(3, 50);
+    const auto arrived = add(), lost = add();
+    EXPECT_EQ(result_of(arrived), applied(151));
+    others_add(20, 200);
+    replica_takes_over();
+    others_add(2, 100, true);
+    others_add(100, 1);
+    EXPECT_EQ(result_of(retry(arrived)), applied(151));
+    EXPECT_EQ(result_of(retry(lost)), applied(4452));
+    others_add(20, 200);
+    EXPECT_EQ(result_of(lost), applied(4452)) << "the first attempt arrives after all";
+    EXPECT_EQ(stored().value, "8452");
+    others_add(2, 1);
+    EXPECT_LE(stored().record_count(), KeyChanges::records_max + 6) << "the entry shrinks again with the load";
+}
+
+TEST_F(OneCounter, AReplicaThatMissedRoundsDoesNotClaimToKnowThem) {
+    others_add(3, 50);
+    replica_listens_ = false;
+    const auto mine = add();
+    result_of(mine);
+    others_add(3, 50);
+    replica_listens_ = true;
+    others_add(3, 50);
+    replica_takes_over();
+    EXPECT_TRUE(is_unknown(retry(mine)));
+    EXPECT_EQ(stored().value, "451");
+}
+
+TEST_F(OneCounter, ARoundThatTheNextLeaderDidNotBuildOnIsForgotten) {
+    others_add(3, 50);
+    const Bytes committed = entry_;
+    const auto mine = add();
+    EXPECT_EQ(result_of(mine), applied(151));
+    entry_ = committed;
+    others_add(3, 50);
+    replica_takes_over();
+    EXPECT_EQ(result_of(retry(mine)), applied(301));
+}
+
+TEST_F(OneCounter, TheHistoryIsBoundedAndEndsWhenTheKeyIsIdle) {
+    others_add(3, 50);
+    const auto first = add();
+    result_of(first);
+    others_add(RecordHistory::records_shared / 200 + 2, 200);
+    EXPECT_LE(leader_.follow(key_, stored(), steady_)->records.size(),
+              RecordHistory::records_shared * kit::SerialRecord::bytes);
+    EXPECT_TRUE(is_unknown(retry(first)));
+    const auto second = add();
+    result_of(second);
+    others_add(3, 50);
+    EXPECT_FALSE(is_unknown(retry(second)));
+    steady_ = steady_ + RecordHistory::idle_limit + seconds(1);
+    EXPECT_TRUE(is_unknown(retry(second)));
+}
+
+port::Request incrementing() {
+    port::Request out = test::TestNode::order_of(port::Call::increment, "hits");
+    out.increment.amount = 1;
+    return out;
+}
+
+TEST(SerialCounter, IncrementsThroughAllNodesShareRounds) {
+    test::TestCluster cluster(test::ClusterOptions{5, 3, "serial"});
+    EXPECT_EQ(cluster.get(1, "hits").value(), "(none)");
+    std::vector<port::Ticket> tickets;
+    for (std::uint32_t i = 0; i < 150; ++i) {
+        port::Request request = incrementing();
+        request.request.bytes.fill(static_cast<std::uint8_t>(i + 1));
+        tickets.push_back(cluster.at(1 + i % 5).send(request));
+    }
+    cluster.run(milliseconds(100));
+    std::set<std::int64_t> values;
+    for (std::uint32_t i = 0; i < 150; ++i)
+        values.insert(cluster.at(1 + i % 5).take(tickets[i]).value().increment.value);
+    EXPECT_EQ(values.size(), 150u);
+    EXPECT_EQ(*values.begin(), 1);
+    EXPECT_EQ(cluster.get(4, "hits").value(), "150");
+    EXPECT_LE(cluster.said("serial_write"), 6u) << "three rounds to two other replicas";
+}
+
+TEST(SerialCounter, OtherTablesAndImpossibleBoundsAreRefused) {
+    test::TestCluster usual(3);
+    EXPECT_EQ(usual.call(1, incrementing()).failure.value().error.code, Code::unsupported);
+    EXPECT_EQ(usual.get(1, "hits").value(), "(none)");
+    test::TestCluster serial(test::ClusterOptions{3, 3, "serial"});
+    port::Request request = incrementing();
+    request.increment = {1, 2, 1};
+    EXPECT_EQ(serial.call(1, request).failure.value().error.code, Code::invalid_request);
+}
+
+}  // namespace
+}  // namespace ashlar::request
