@@ -45,6 +45,8 @@ Cluster::Cluster(const Plan& plan)
     if (plan_.serial)
         serial_ = std::make_unique<SerialClients>(*town_, random_.next(),
                                                   [this] { strike_after_answer(); });
+    if (plan_.counters)
+        counters_ = std::make_unique<CounterClients>(*town_, random_.next(), [this] { strike_after_answer(); });
     trace_.note(agenda_.now(), verdict_.swarm);
 }
 
@@ -226,6 +228,7 @@ Verdict Cluster::run() {
     verdict_.trace_hash = trace_.hash();
     verdict_.orders = town_->acted;
     verdict_.acked = serial_ ? serial_->acked() : model_->acked();
+    if (counters_) verdict_.acked += counters_->acked();
     verdict_.checks = serial_ ? serial_->keys() : model_->checks();
     verdict_.frames = network_->carried();
     verdict_.lasted = agenda_.now() - Instant{0};

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client.h"
+#include "counter_clients.h"
 #include "serial_clients.h"
 #include "users.h"
 #include "verdict.h"
@@ -235,6 +236,7 @@ private:
     std::unique_ptr<Town> town_;
     std::vector<std::unique_ptr<Client>> clients_;
     std::unique_ptr<SerialClients> serial_;
+    std::unique_ptr<CounterClients> counters_;
     struct {
         std::uint32_t replicas = 3;
         Duration duel_every{0};

@@ -40,6 +40,7 @@ void Cluster::make_serial_table() {
         if (answer.kind != OwnedAnswer::Kind::reply && !answer.failure.error.detail.ends_with("already"))
             return later();
         serial_->live();
+        if (counters_) counters_->live();
         schedule(serial_faults_.duel_every, &Cluster::duel);
     });
 }
@@ -77,10 +78,12 @@ void Cluster::strike_after_answer() {
 }
 
 void Cluster::judge_serial() {
-    serial_->judge([this](const OwnedOrder& order) {
+    const auto ask_any = [this](const OwnedOrder& order) {
         const std::vector<Post*> posts = serving();
         return ask(*posts[random_.below(posts.size())]->machine, order);
-    });
+    };
+    serial_->judge(ask_any);
+    if (counters_) counters_->judge(ask_any);
 }
 
 }  // namespace ashlar::sim

@@ -21,6 +21,7 @@ CLUSTER = "--engine lsm --nodes any"
 MODES = {
     "cluster": (CLUSTER, 100),
     "serial": ("--engine lsm --serial", 25),
+    "counters": ("--engine lsm --counters", 10),
     "rights": ("--engine lsm --rights", 25),
     "groups": ("--engine lsm --groups --partitioner any", 10),
     "machines": ("--engine lsm --machines", 2),

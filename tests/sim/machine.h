@@ -64,6 +64,7 @@ struct OwnedOrder {
     bool reverse = false;
     bool keys_only = false;
     Bytes prefix, from_key, to_key;
+    wire::Increment increment;
 };
 
 struct OwnedAnswer {
@@ -88,6 +89,7 @@ struct OwnedAnswer {
     std::vector<One> items;
     bool found = false;
     bool stored = false;
+    wire::IncrementResult increment;
     WallTime written{0};  ///< of what was stored, or of the first value that is shown
     Bytes page;
     bool has_page = false;

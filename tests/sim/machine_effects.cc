@@ -79,6 +79,7 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered) {
     order.prefix = owned.prefix;
     order.from_key = owned.from_key;
     order.to_key = owned.to_key;
+    order.increment = owned.increment;
     if (!owned.user.empty())
         order.user = &connections_.try_emplace(owned.user, port::User{{owned.user, {}, {}}}).first->second;
     bend(order);
@@ -131,6 +132,7 @@ void Machine::reply(port::Ticket ticket, const port::Reply& reply) {
     for (const port::ReplyItem& item : reply.items) out.items.push_back(own(item));
     out.found = reply.found;
     out.stored = reply.stored;
+    out.increment = reply.increment;
     out.written = reply.item.values.empty() ? reply.written : reply.item.values.front().wall;
     out.page = Bytes(reply.page);
     out.has_page = reply.has_page;

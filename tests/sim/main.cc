@@ -38,6 +38,7 @@ const char* usage =
     "--scales: of a cluster whose size follows a load that rises and falls; --days: so often.\n"
     "--rights: of a cluster with users whose rights change.\n"
     "--serial: of a cluster with a serial table, whose histories must be linearizable.\n"
+    "--counters: like --serial, and crowds of clients also increment counters.\n"
     "--machines: of a cluster whose machines run two nodes each, which fail together.\n"
     "--groups: of a cluster whose keys are in groups, with lists and touches.\n"
     "ASHLAR_SIM_HALF=1 or 2 takes only that half of them.\n"

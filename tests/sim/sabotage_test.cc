@@ -243,7 +243,7 @@ TEST_P(PlantedInSerial, IsCaughtByASeedThatIsCleanWithoutIt) {
 
 INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
                          testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 2},
-                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 10},
+                                         Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 7},
                                          Planted{Sabotage::forget_promises, "forget_promises", 1},
                                          Planted{Sabotage::read_without_promise, "read_without_promise", 17},
                                          Planted{Sabotage::answer_alone, "answer_alone", 5},
@@ -254,6 +254,16 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
                                          Planted{Sabotage::skip_expiry, "skip_expiry", 57},
                                          Planted{Sabotage::not_yet_is_no, "not_yet_is_no", 23}),
                          [](const auto& param) { return std::string(param.param.name); });
+
+TEST(Simulator, AnIncrementThatIsAppliedTwiceIsNoticed) {
+    Plan plan;
+    plan.recipe.engine = "lsm";
+    plan.recipe.sabotage = Sabotage::forget_ids;
+    plan.cluster = plan.serial = plan.counters = true;
+    for (plan.seed = 1; plan.seed <= 20; ++plan.seed)
+        if (run(plan).complaint.value_or("").find("counter-") != std::string::npos) return;
+    FAIL() << "20 seeds did not notice";
+}
 
 class PlantedWithWrongClocks : public testing::TestWithParam<Planted> {};
 

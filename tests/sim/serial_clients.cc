@@ -125,11 +125,11 @@ void SerialClients::draw_write(Effort& effort) {
     order.request = id_made(town_.machines[effort.home]->wall() + (effort.home == 0 ? clock_error_ : Duration{0}));
 }
 
-RequestId SerialClients::id_made(WallTime when) {
+RequestId timed_request_id(WallTime when, SeededRandom& random) {
     const auto ms = static_cast<std::uint64_t>(when.us / 1000);
     RequestId out;
     for (std::size_t i = 0; i < out.bytes.size(); ++i)
-        out.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random_.next());
+        out.bytes[i] = static_cast<std::uint8_t>(i < 6 ? ms >> (40 - 8 * i) : random.next());
     request::mark_as_timed(out);
     return out;
 }

@@ -11,6 +11,9 @@
 
 namespace ashlar::sim {
 
+/// A request ID as the client libraries make it at this time.
+RequestId timed_request_id(WallTime when, SeededRandom& random);
+
 class SerialClients {
 public:
     static constexpr const char* table = "seats";
@@ -66,7 +69,7 @@ private:
     void take_stored(Effort& effort, const OwnedAnswer& answer);
     void end(const Shared& effort, bool counts);
     Duration up_to(Duration most);
-    RequestId id_made(WallTime when);
+    RequestId id_made(WallTime when) { return timed_request_id(when, random_); }
 
     Town& town_;
     SeededRandom random_;

@@ -20,6 +20,7 @@ struct Plan {
     bool scales = false;                ///< its size follows a load
     bool rights = false;                ///< users come, whose rights change
     bool serial = false;                ///< its clients use a serial table
+    bool counters = false;              ///< with `serial`: crowds of clients also increment counters
     bool machines = false;              ///< two nodes share each machine, and fail together
     bool groups = false;                ///< keys are in groups, which are listed, and values are touched
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`

@@ -1,0 +1,60 @@
+// Crowds of clients that add 1 to a counter in a serial table, retry or settle what has no answer, and sometimes ask
+// again about an increment that has long finished. The crowds are large enough to push request records out of the
+// counter's entry, which the clients of serial_clients.h never do.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <set>
+
+#include "client.h"
+
+namespace ashlar::sim {
+
+class CounterClients {
+public:
+    /// `after_answer` is called at the worst moment for a fault.
+    CounterClients(Town& town, std::uint64_t seed, std::function<void()> after_answer);
+    /// Starts the clients, once the table exists.
+    void live();
+    /// Reads each counter through `ask`, and compares it with what the clients were told.
+    void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
+    std::uint64_t acked() const;
+
+private:
+    struct Counter {
+        std::string name;
+        std::int64_t max = 0;
+        std::set<std::int64_t> results;  ///< that were acknowledged
+        std::int64_t undecided = 0;      ///< increments that are under way, or whose outcome nobody learned
+        std::int64_t to_begin = 0;
+    };
+    /// One increment, through all its attempts.
+    struct Call {
+        Counter* counter = nullptr;
+        OwnedOrder order;
+        std::int64_t highest_before = 0;  ///< the highest result that was acknowledged when the call began
+        std::uint32_t attempts = 0;
+        bool is_in_doubt = false;
+        bool is_over = false;
+    };
+    using Shared = std::shared_ptr<Call>;
+
+    void begin_crowd();
+    void begin(Counter& counter);
+    void attempt(const Shared& call);
+    void take(const Shared& call, const OwnedAnswer& answer);
+    void retry(const Shared& call);
+    void take_applied(const Call& call, std::int64_t result);
+    void end(Call& call, bool is_decided);
+    Machine& any_machine();
+    Duration up_to(Duration most);
+
+    Town& town_;
+    SeededRandom random_;
+    std::function<void()> after_answer_;
+    std::deque<Counter> counters_;
+};
+
+}  // namespace ashlar::sim
