@@ -31,7 +31,7 @@ class LossyProxy(socketserver.ThreadingTCPServer):
                     while call := read_frame(self.rfile):
                         node.sendall(call)
                         answer = read_frame(answers)
-                        if call[12:].startswith((b"put", b"remove")):
+                        if call[12:].startswith((b"put", b"remove", b"increment")):
                             proxy.writes.append(call)
                             if len(proxy.writes) <= losses:
                                 return after_loss()
@@ -67,6 +67,8 @@ class LostAnswers(OneNode):
         self.assertEqual((code, sent, self.value("seats", "1A")), (0, 2, b"cat"))
         code, answer, sent = self.lossy("remove", "-t", "seats", "1A")
         self.assertEqual((code, answer["found"], sent), (0, True, 2))
+        code, answer, sent = self.lossy("update", "-t", "seats", "sold", "--increment", "5")
+        self.assertEqual((code, answer["value"], sent, self.value("seats", "sold")), (0, 5, 2, b"5"))
 
     def test_in_other_tables_only_a_write_that_cannot_undo_another_is_retried(self):
         code, _, sent = self.lossy("put", "blind", "once", "--blind")

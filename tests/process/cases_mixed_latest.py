@@ -44,6 +44,27 @@ class SerialTables(BesideTheLastRelease):
                     self.assertTrue(resting[key].stored, "a context of one release holds in the other")
         rivals.judge()
 
+    def test_increments_wait_for_the_upgrade_and_counters_survive_a_downgrade(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        table = seats.create(cluster, "seats")
+
+        def increment(at):
+            done = seats.command(cluster.daemons[at])("update", "-t", "seats", "sold", "--increment", "1")
+            return done.returncode, (done.stdout + done.stderr).decode()
+
+        for at, why in (0, "finish the upgrade"), (2, "older server"):
+            code, said = increment(at)
+            self.assertEqual(code, 1)
+            self.assertIn(why, said)
+        self.switch(cluster, 2, NEW)
+        for at in range(3):
+            wait_until("n%d to accept increments" % (at + 1), lambda: increment(at) == (0, "%d\n" % (at + 1)))
+        for number in range(3):
+            self.switch(cluster, number, LATEST)
+        found = table.get(b"sold")
+        self.assertEqual(found.values[0].value, b"3")
+        self.assertTrue(table.put_if(b"sold", b"4", found.context).stored)
+
     def test_an_old_node_and_a_new_one_form_a_majority(self):
         cluster = self.cluster(OLD, NEW, OLD)
         table = seats.create(cluster, "seats")

@@ -89,6 +89,7 @@ class EachCall(WithUsers):
             "scan": (ScanRequest(table="default"), ["read"]), "put": (PutRequest(value=b"v", **key), ["write"]),
             "remove": (RemoveRequest(**key), ["write"]), "multi_put": (MultiPutRequest(table="default", items=[]), ["write"]),
             "put_if": (PutIfRequest(value=b"v", expected=b"", **key), []),
+            "increment": (IncrementRequest(table="seats", key=b"n", amount=1), []),
             "settle": (SettleRequest(table="seats", key=b"k", request_id=b"r" * 16), ["write"])}
         status = ["status", "operate", "backup"]
         of_operators = {

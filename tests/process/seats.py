@@ -26,7 +26,7 @@ class Seats:
 
     def ask(self, at, call, request):
         request.table, request.options = self.table, request.options or RequestOptions()
-        is_write = call in ("put", "put_if", "remove", "multi_put")
+        is_write = call in ("put", "put_if", "remove", "multi_put", "increment")
         if is_write:
             request.options.request_id = request.options.request_id or new_id()
         failures = []

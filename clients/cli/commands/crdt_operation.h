@@ -22,6 +22,7 @@ public:
     /// Changes nothing: the refusal names the kinds of the values that are there.
     void tell() { begin(6); }
 
+    bool is_at_field() const { return !names_.empty(); }
     bool empty() const { return count_ == 0; }
     std::uint64_t steps() const { return count_; }
     std::size_t size() const { return steps_.size(); }

@@ -2,6 +2,7 @@
 #include "arguments/argument_values.h"
 #include "arguments/verb.h"
 #include "commands/crdt_operation.h"
+#include "commands/increment.h"
 #include "commands/remove_prefix.h"
 #include "commands/settle.h"
 #include "commands/value_source.h"
@@ -21,11 +22,14 @@ struct Put {
     std::optional<std::int64_t> ttl_s;
     thrift::RequestOptions options;
 };
-/// An operation on a value that merges.
+/// An operation on a CRDT, or an increment in a serial table.
 struct Update {
     std::string table, key;
     std::string operation;
     std::optional<std::string> context;
+    std::optional<std::int64_t> amount;  ///< set if the operation is a single increment of the key itself
+    std::optional<std::int64_t> min, max, ttl_s;
+    bool needs_serial_table() const { return min || max || ttl_s; }
     thrift::RequestOptions options;
 };
 struct Remove {
@@ -96,7 +100,24 @@ Exit run(const Put& put, Session& session) {
     return Exit::ok;
 }
 
+thrift::IncrementRequest as_increment(const Update& update, std::int64_t amount) {
+    thrift::IncrementRequest request;
+    request.__set_table(update.table);
+    request.__set_key(update.key);
+    request.__set_amount(amount);
+    if (update.min) request.__set_min(*update.min);
+    if (update.max) request.__set_max(*update.max);
+    if (update.ttl_s) request.__set_ttl_s(*update.ttl_s);
+    request.__set_options(update.options);
+    return request;
+}
+
 Exit run(const Update& update, Session& session) {
+    if (update.amount) {
+        const auto is_serial = update.needs_serial_table() ? true : is_serial_table(session, update.table);
+        if (!is_serial) return session.fail(is_serial.failure());
+        if (*is_serial) return run_increment(as_increment(update, *update.amount), session);
+    }
     thrift::PutRequest request;
     request.__set_table(update.table);
     request.__set_key(update.key);
@@ -196,10 +217,19 @@ void describe_update(Verb& update) {
         return "";
     };
     update.option("--field", at_field, "What follows is done to this field of a map: NAME, or MAP/NAME").in_order();
-    const auto increment =
-        Verb::whole_number([&operation](std::int64_t by) { operation.increment(by); },
-                           std::numeric_limits<std::int64_t>::min(), std::numeric_limits<std::int64_t>::max());
+    constexpr auto lowest = std::numeric_limits<std::int64_t>::min(),
+                   highest = std::numeric_limits<std::int64_t>::max();
+    const auto increment = Verb::whole_number(
+        [&](std::int64_t by) {
+            operation.increment(by);
+            if (!operation.is_at_field()) asked.amount = by;
+        },
+        lowest, highest);
     update.option("--increment", increment, "Add to a counter").called("INT").in_order();
+    auto& ttl = update.keep<std::string>();
+    update.number("--min", asked.min, "Serial tables: exit with code 6 if the result would be lower", lowest);
+    update.number("--max", asked.max, "Serial tables: exit with code 6 if the result would be higher", lowest);
+    update.option("--ttl", &ttl, "Serial tables: the TTL of the key if this increment creates it, such as 30s or 7d");
     const auto step = [&update](const char* name, const char* about, auto act) {
         const auto take = [act](const std::string& text) {
             act(text);
@@ -219,6 +249,11 @@ void describe_update(Verb& update) {
     update.check([&](const Common&) -> std::optional<Failure> {
         if (operation.empty()) return misused("update needs --increment, --add, --remove, --assign or --clear");
         asked.operation = operation.bytes();
+        if (operation.steps() != 1 || asked.context) asked.amount.reset();
+        if (auto bad = finish_ttl(ttl, asked.ttl_s)) return bad;
+        if (asked.needs_serial_table() && !asked.amount)
+            return misused("--min, --max and --ttl require a single --increment, without --field or --context");
+        if (asked.min && asked.max && *asked.min > *asked.max) return misused("--min is greater than --max");
         return std::nullopt;
     });
 }

@@ -22,7 +22,10 @@ Exit run_settle(const thrift::SettleRequest& request, Session& session) {
         document["stored"] = answer->stored;
         if (answer->stored) document["context"] = to_base64(answer->context);
         if (answer->__isset.written_us) document["written_us"] = answer->written_us;
+        if (answer->__isset.value) document["value"] = answer->value;
         session.document(document);
+    } else if (answer->__isset.value) {
+        session.out.line("applied, with the result " + std::to_string(answer->value));
     } else {
         session.out.line(answer->stored ? "applied" : "not applied");
     }

@@ -7,6 +7,16 @@
 
 namespace ashlar::cli {
 
+Result<bool> is_serial_table(Session& session, const std::string& table) {
+    const auto ring = session.data.ask(Repeat::elsewhere, [](auto& client) {
+        thrift::RingResponse out;
+        client.ring(out, thrift::RingRequest());
+        return out;
+    });
+    if (!ring) return ring.failure();
+    return std::ranges::any_of(ring->tables, [&table](const auto& one) { return one.name == table && one.serial; });
+}
+
 WriteRetries::WriteRetries(Session& session, const std::string& table, const std::string& key,
                            thrift::RequestOptions& options, Resend resend)
     : session_(session), table_(table), key_(key), options_(options), resend_(resend) {
@@ -38,14 +48,9 @@ bool WriteRetries::pause_after(const Failure& failure) {
 }
 
 Result<bool> WriteRetries::is_safe_to_resend() {
-    const auto ring = session_.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::RingResponse out;
-        client.ring(out, thrift::RingRequest());
-        return out;
-    });
-    if (!ring) return ring.failure();
-    is_serial_ =
-        std::ranges::any_of(ring->tables, [this](const auto& one) { return one.name == table_ && one.serial; });
+    const auto serial = is_serial_table(session_, table_);
+    if (!serial) return serial;
+    is_serial_ = *serial;
     if (is_serial_ || resend_ == Resend::if_serial) return is_serial_;
     thrift::GetRequest request;
     request.__set_table(table_);

@@ -17,6 +17,9 @@ enum class Resend : std::uint8_t {
     unless_latest_wins,  ///< it replaces only what its causal context names
 };
 
+/// Asks a node whether the table is serial. False also for a table that does not exist or that the user may not see.
+Result<bool> is_serial_table(Session& session, const std::string& table);
+
 class WriteRetries {
 public:
     /// Gives `options` a request ID unless it has one. All arguments must outlive this object.
