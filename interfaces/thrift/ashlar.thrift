@@ -1,14 +1,18 @@
 /**
- * Ashlar's client API: a distributed key-value store of the Dynamo family.
+ * The client API of Ashlar, a distributed key-value store in the style of Dynamo. docs/client_author.md explains how to
+ * build a client on it.
  *
- * Transport: framed, binary or compact protocol (the server tells them apart by the first byte).
- * Rules this file obeys, so that clients of any age and language keep working:
- *  - one request struct and one response struct per call; fields are only ever added, ids never reused;
- *  - one exception for every call; a new kind of failure is a new error_code, never a new exception;
- *  - every response carries `status`, which is never 0: an empty success can be told from a real answer;
- *  - "not found" is an answer (no values), not a failure;
- *  - no enums, sets, unions, required fields or oneway calls; keys and values are binary.
- * Constants: consistency levels, sync modes and error codes are i32, named below.
+ * Use the framed transport with the binary or the compact protocol; the server detects the protocol from the first byte.
+ *
+ * This file follows these rules so that clients of any version and language keep working:
+ *  - Each call has one request struct and one response struct. Fields are only added, and field IDs are never reused.
+ *  - Every call throws the same exception. A new kind of failure gets a new error_code, not a new exception.
+ *  - Every response has a nonzero `status`, so a client can tell a real response from an empty struct.
+ *  - A missing key is a normal response without values, not an error.
+ *  - There are no enums, sets, unions, required fields or oneway calls. Keys and values are binary.
+ *  - Consistency levels, sync modes and error codes are i32 constants.
+ *
+ * A node silently ignores fields that were added after its own API_VERSION, which `hello` reports.
  */
 
 namespace cpp ashlar.thrift
@@ -28,13 +32,14 @@ namespace netstd Ashlar.Thrift
 /** Version of this contract: raised when a field or call is added. */
 const i32 API_VERSION = 8
 
-/** Response status: the answer is real. */
+/** The `status` of a successful response or batch item. */
 const i32 STATUS_OK = 1
-/** multi_* items: this item failed; see its failure. */
+/** The `status` of a multi_get or multi_put item that failed; see its error_code. */
 const i32 STATUS_FAILED = 2
 
+/** Consistency levels are described in docs/consistency.md. This one stands for the table's level. */
 const i32 LEVEL_TABLE_DEFAULT = 0
-/** Consistency.replicas says how many. */
+/** The number of replicas is given in Consistency.replicas. */
 const i32 LEVEL_COUNT = 1
 const i32 LEVEL_ONE = 2
 const i32 LEVEL_TWO = 3
@@ -44,136 +49,151 @@ const i32 LEVEL_ALL = 6
 const i32 LEVEL_LOCAL_ONE = 7
 const i32 LEVEL_LOCAL_QUORUM = 8
 const i32 LEVEL_EACH_QUORUM = 9
-/** Writes only, refused for reads: a hint kept by a stand-in is enough. */
+/** For writes only: a hint stored on a fallback node is enough. */
 const i32 LEVEL_ANY = 10
 
-/** As the node is configured. */
+/** Use the node's sync.mode setting. */
 const i32 SYNC_DEFAULT = 0
-/** Acknowledged means synced to disk on the replicas that count. */
+/** A replica acknowledges the write after it has synced it to disk. */
 const i32 SYNC_ALWAYS = 1
-/** Acknowledged means in memory; synced within the configured interval. */
+/** A replica acknowledges the write from memory, and syncs it within sync.interval. */
 const i32 SYNC_INTERVAL = 2
-/** Acknowledged means in memory; the system decides when it reaches the disk. */
+/** A replica acknowledges the write from memory, and the operating system decides when it reaches the disk. */
 const i32 SYNC_NEVER = 3
 
-/** The request can never succeed as it is: to repeat it is of no use, however safe. */
+/** The request can never succeed as it is. Do not retry it, even if retry_safe is true. */
 const i32 ERROR_INVALID_REQUEST = 1
-/** Too few replicas can be reached, or the node is in no ring: later, or at another node. */
+/** Too few replicas are reachable, or the node has not joined a cluster. Retry later or on another node. */
 const i32 ERROR_UNAVAILABLE = 2
-/** Too few answered in time: later, or with more time. */
+/** Too few replicas responded in time. Retry later or with a longer timeout. */
 const i32 ERROR_TIMED_OUT = 3
-/** Too much is under way: after retry_after_ms. */
+/** The node is overloaded, or the table's rate limit was reached. Retry after retry_after_ms. */
 const i32 ERROR_OVERLOADED = 4
-/** As INVALID_REQUEST: the certificate is refused, or its user lacks a right. `detail` names the command that helps. */
+/**
+ * The client's certificate was rejected, or its user lacks a permission. Do not retry; `detail` names the command that
+ * fixes the problem.
+ */
 const i32 ERROR_NOT_AUTHORIZED = 5
-/** The disks that could take it are full: once an operator has made room. */
+/** The disks of the replicas are full. Retry after an operator has freed space. */
 const i32 ERROR_NO_SPACE = 6
-/** A disk failed, or what it holds is damaged: at another node. */
+/** A disk operation failed. Retry on another node. */
 const i32 ERROR_IO = 7
+/** Stored data is damaged. Retry on another node. */
 const i32 ERROR_CORRUPT = 8
-/** What shall be made is there already; in a serial table also: the key has changed since the read of the context. */
+/** The object to create already exists or, in a serial table, the key has changed since the context was read. */
 const i32 ERROR_CONFLICT = 9
-/** As INVALID_REQUEST; NOT_FOUND: no such table. */
+/** The node or the table does not support the request. Do not retry. */
 const i32 ERROR_UNSUPPORTED = 10
+/** The table does not exist. Do not retry. */
 const i32 ERROR_NOT_FOUND = 11
-/** The node is stopping: at another. */
+/** The node is shutting down. Retry on another node. */
 const i32 ERROR_CLOSED = 12
 
-/** What became of a request, in every response and in every failure. */
+/** The consistency that a request achieved. Both responses and errors report it. */
 struct Achieved {
-  /** replicas that answered in time */
+  /** The number of nodes that responded in time. */
   1: i32 answered
-  /** how many of those are owners of the key (the rest are stand-ins) */
+  /** How many of those nodes are replicas of the key. The others are fallback nodes. */
   2: i32 owners
-  /** how many had the write on disk when they answered (0 for reads) */
+  /** How many of those nodes had the write on disk when they responded; 0 for a read. */
   3: i32 synced
-  /** hints for absent owners: kept by stand-ins, or by the coordinator, which writes its own when the write ends */
+  /**
+   * The number of hints for unreachable replicas. Hints are stored by fallback nodes, or by the coordinator when the
+   * write ends.
+   */
   4: i32 hints
   /**
-   * answers the request needed, and replicas that own the key. Levels by data centre need them in the right places: there
-   * more may have answered, and yet too few
+   * The number of responses that the consistency level required. Levels that count per data centre need them from the
+   * right data centres, so a request can fail although `answered` reaches this number.
    */
   5: i32 needed
+  /** The number of replicas that the key has. */
   6: i32 replicas
-  /** ring the request was placed by */
+  /** The epoch of the ring that was used to route the request. */
   7: i64 epoch
-  /** whether concurrent versions were merged to make this answer */
+  /** Whether concurrent versions were merged to produce this response. */
   8: bool merged
 }
 
-/** The one failure of every call. */
+/** The exception that every call throws. */
 exception StoreError {
-  /** ERROR_* */
+  /** One of the ERROR_* constants. */
   1: i32 error_code
-  /** one sentence for a person, with the numbers */
+  /** A message for people. Its wording may change between releases. */
   2: string detail
-  /** whether sending the same request again, to whichever node, can do nothing that the first try did not */
+  /** True if sending the same request again, to any node, can have no effect beyond that of the first attempt. */
   3: bool retry_safe
-  /** when overloaded: not before so many milliseconds */
+  /** With ERROR_OVERLOADED: how many milliseconds to wait before a retry. */
   4: optional i32 retry_after_ms
   5: optional Achieved achieved
-  /** of a write: it may be there, or come yet; read the key to know. Absent: an older node, see retry_safe. */
+  /** True if the write may have been applied, or may still be. Older nodes omit this field; use retry_safe then. */
   6: optional bool may_have_landed
 }
 
-/** How many replicas must answer: a level, or a number of replicas (LEVEL_COUNT, or no level). */
+/** How many replicas must respond: either a LEVEL_* constant, or `replicas` with LEVEL_COUNT or no level. */
 struct Consistency {
   1: i32 level = 0
   2: optional i32 replicas
-  /** true: as owners_only, for nodes before 0.3.0, which know no other name; false says nothing */
+  /** The name of owners_only for nodes before 0.3.0. True requests a strict quorum; false has no effect. */
   3: optional bool strict
   /**
-   * only owners count, no stand-ins that take their place while they are down (docs/consistency.md). Absent: as the table
-   * says, which by default lets stand-ins count. No meaning with LEVEL_ANY
+   * True requests a strict quorum, in which fallback nodes do not count (docs/consistency.md). If absent, the table's
+   * setting applies, which by default is a sloppy quorum. Ignored with LEVEL_ANY.
    */
   4: optional bool owners_only
 }
 
-/** Options every request understands. */
+/** Options that all reads and writes accept. */
 struct RequestOptions {
   1: optional Consistency consistency
-  /** milliseconds this request may take; default (also for 0) and ceiling are the node's */
+  /**
+   * The timeout in milliseconds. If absent or 0, the node uses limits.request_timeout. It is capped at
+   * limits.request_timeout_max.
+   */
   2: optional i32 timeout_ms
-  /** SYNC_*; writes only */
+  /** One of the SYNC_* constants; for writes only. */
   3: optional i32 sync
   /**
-   * 16 bytes chosen by the client for one write of a key, or one multi_put. A write that comes again with them is not made
-   * anew (docs/consistency.md says for how long, and in which tables). Another write of the key with the same id is refused
-   * where the first is known. For a serial table the first six bytes are the time at which the id was made: milliseconds
-   * since 1970 UTC, big-endian. The next two are the letters "ms", by which the time is believed however old it is.
+   * 16 bytes that the client chooses to identify one write or one multi_put. A retry with the same ID is not applied a
+   * second time; docs/consistency.md says in which tables and for how long. A different write of the same key with the
+   * same ID is rejected by nodes that know the first.
+   * For a serial table, the first six bytes must be the time at which the ID was created, in milliseconds since 1970
+   * UTC, big-endian. The next two are the letters "ms", which tell the node to trust that time however old it is.
    */
   4: optional binary request_id
-  /** W3C traceparent; reserved: taken and not used yet */
+  /** A W3C traceparent. Reserved: nodes accept it but do not use it. */
   5: optional string traceparent
   /**
-   * the write was sent before, with this request_id, and may have arrived. A serial table then answers as it did the first
-   * time, or fails with may_have_landed if it cannot know any more; it never writes twice. Without effect in other tables
+   * Set this on a retry if an earlier attempt with the same request_id may have arrived. A serial table then returns
+   * the result of that attempt, or fails with may_have_landed if it no longer knows it; it never applies the write
+   * twice. Other tables ignore this field.
    */
   6: optional bool repeated
 }
 
-/** One version of an entry. More than one in an answer are siblings: concurrent writes to resolve. */
+/** One version of a key's value. Several versions in a response are siblings: concurrent writes for the client to merge. */
 struct VersionValue {
   1: binary value
-  /** when it was written, microseconds since 1970 UTC by the coordinator's clock */
+  /** The time of the write by the coordinator's clock, in microseconds since 1970 UTC. */
   2: i64 written_us
-  /** when it expires; absent: never */
+  /** The expiry time, in microseconds since 1970 UTC. Absent if the value never expires. */
   3: optional i64 expires_us
-  /** node (16 hex digits), incarnation and counter of the write, for people */
+  /** Identifies the write for people: node ID (16 hex digits), incarnation and counter. */
   4: string dot
-  /** in a table of values that merge (docs/crdt.md): "counter", "set", "register", "map"; "plain" for one put as it is */
+  /** In a CRDT table (docs/crdt.md): "counter", "set", "register", "map", or "plain" for an ordinary value. */
   5: optional string kind
 }
 
 struct HelloRequest {
-  /** free text, library and version; reserved: taken and not used yet */
+  /** The name and version of the client library, as free text. Reserved: nodes accept it but do not use it. */
   1: optional string client
   2: optional i32 api_version
 }
+/** The permissions that a user has on one table or on the cluster. */
 struct Grant {
-  /** empty: the cluster, with all its tables */
+  /** The table, or empty for the cluster and all its tables. */
   1: string table
-  /** of "read", "write", "status", "operate", "backup", "admin", with commas between them */
+  /** A comma-separated list of "read", "write", "status", "operate", "backup" and "admin". */
   2: string rights
 }
 struct HelloResponse {
@@ -182,24 +202,27 @@ struct HelloResponse {
   3: string server_version
   4: string cluster
   5: string node
+  /** The epoch of the node's ring. 0 means that the node has not joined a cluster and serves no reads or writes. */
   6: i64 epoch
-  /** bytes of key + value a put may have */
+  /** The maximum size of a key and its value together, in bytes. */
   7: i32 entry_bytes_max
-  /** items a multi_* may have, and entries a scan page may have */
+  /** The maximum number of items in a multi_get or multi_put. */
   8: i32 batch_max
+  /** The maximum number of entries in a page of a scan. */
   9: i32 page_max
-  /** partitioner's name: what a key's token is depends on it, see RingRequest */
+  /** The name of the partitioner, which determines the token of a key; see RingRequest. */
   10: string partitioner
-  /** bytes a request may have as a whole; a larger one is refused. Not told before 0.4.0 */
+  /** The maximum size of a whole request, in bytes. Older nodes omit it. */
   11: optional i32 frame_bytes_max
-  /** as in StatusResponse: another one for each cluster, whatever its name. Nodes of 0.6.0 and older do not tell */
+  /** Distinguishes clusters, even those with the same name; see StatusResponse. Older nodes omit it. */
   12: optional string cluster_id
-  /** the name in the certificate of this connection; empty: none. Nodes of 0.6.0 and older tell none of the next four */
+  /** The name in the client's certificate, or empty if it has none. Older nodes omit this and the next three fields. */
   13: optional string user
-  /** what the user was granted, sorted by table */
+  /** The user's permissions, sorted by table. */
   14: optional list<Grant> rights
-  /** whether calls of operators, and whether all tables, refuse who was not granted them */
+  /** Whether the cluster is restricted, so that admin calls require a grant. */
   15: optional bool named_only
+  /** Whether all tables are restricted, so that reads and writes require a grant. */
   16: optional bool tables_named_only
 }
 
@@ -207,33 +230,36 @@ struct GetRequest {
   1: string table
   2: binary key
   3: optional RequestOptions options
-  /** each value in the answer is empty: for who needs only the context. Nodes before API_VERSION 6 send them */
+  /** Return empty values, for a client that needs only the context. Since API_VERSION 6. */
   4: optional bool without_values
   /**
-   * what is found lives at least so many seconds more: if less is left, its expiry is set to 1.25 times that. It makes no
-   * new version, and a value without an expiry keeps none. VersionValue.expires_us tells what holds now: the old one if too
-   * few replicas took the new one, or at a node before API_VERSION 7. Needs the rights to read and to write
+   * Makes the value live for at least this many more seconds. If less time remains, the node sets the expiry to 1.25
+   * times this duration from now. A touch creates no new version, and does not affect a value without an expiry.
+   * VersionValue.expires_us reports the expiry in force, which is the old one if too few replicas stored the touch.
+   * Requires the read and write permissions. Since API_VERSION 7.
    */
   5: optional i64 touch_s
 }
 struct GetResponse {
   1: i32 status
-  /** empty: not found */
+  /** Empty if the key does not exist. */
   2: list<VersionValue> values
   /**
-   * give it back with the write that builds on this read, and with no other key. Also where nothing was found: it then
-   * covers nothing, so that what others write meanwhile stays (but where the latest write wins, it does).
+   * The causal context. Pass it to the write that builds on this read; it is valid only for this key. A missing key
+   * also has a context, which covers no version, so a write with it preserves concurrent writes (except in a
+   * last-write-wins table).
    */
   3: binary context
   4: Achieved achieved
   /**
-   * the latest write wins in this table, whatever its context: a write whose answer was lost may replace a newer one when
-   * it is sent again. Absent: no, or a node before API_VERSION 6
+   * True in a last-write-wins table, where the latest write wins regardless of its context, so retrying a write can
+   * overwrite a newer one. Absent in other tables. Since API_VERSION 6.
    */
   5: optional bool latest_wins
   /**
-   * a serial table: this is the latest value, and a write with this context is made only if nothing has changed since.
-   * VersionValue.written_us rises with every change of the key there, whatever the clocks show: it is a fencing token
+   * True in a serial table. The value is then the latest, and a write with this context succeeds only if the key has
+   * not changed since. VersionValue.written_us increases with every change of the key, whatever the clocks show, so it
+   * can be used as a fencing token.
    */
   6: optional bool serial
 }
@@ -241,39 +267,47 @@ struct GetResponse {
 struct PutRequest {
   1: string table
   2: binary key
-  /** may be empty, and must be set: a put without the field is refused */
+  /** May be empty, but must be set: a put without this field is rejected. */
   3: binary value
-  /** from the read of this key that the write builds on: replaces exactly what was read. No bytes: as if absent */
+  /**
+   * The context of an earlier read of this key. The put replaces exactly the versions that the read returned. An empty
+   * context is treated as absent.
+   */
   4: optional binary context
   /**
-   * without context: read first and replace what is found (else a put without context adds a sibling). It reads as many
-   * replicas as the request's level asks for (any: one; without a level as a read of the table does), and makes do with
-   * fewer where no more answer: what only absent ones have comes back as a sibling. With owners_only it is refused then.
+   * Without a context: read the key first and replace the versions found. A put with neither a context nor overwrite
+   * adds a sibling.
+   * The read uses the request's consistency level (one for LEVEL_ANY, and the table's read level if the request has
+   * none). If too few replicas respond, the put proceeds, and versions that it missed return as siblings; with
+   * owners_only it fails instead.
    */
   5: optional bool overwrite
-  /** seconds until it expires; 0: the table's default does not apply, never expires */
+  /** The TTL in seconds. If absent, the table's default applies; 0 means that the value never expires. */
   6: optional i64 ttl_s
   7: optional RequestOptions options
-  /** the value is an operation on a value that merges (docs/crdt.md): refused by a table that would keep it as it is */
+  /**
+   * Declares that the value is a CRDT operation (docs/client_author.md). A table that would store those bytes as an
+   * ordinary value rejects the put.
+   */
   8: optional bool operation
   /**
-   * when it expires, microseconds since 1970 UTC: as VersionValue has it, to store a value again as it was. It goes before
-   * ttl_s, which an older node keeps to, so send both. Refused when it has passed
+   * An absolute expiry time, as in VersionValue, for storing a value again with its original expiry. It takes
+   * precedence over ttl_s; send both, because older nodes know only ttl_s. A time in the past is rejected.
    */
   9: optional i64 expires_us
   /**
-   * when it was written, microseconds since 1970 UTC: as VersionValue has it, to store a value again as it was. Without
-   * context and overwrite it changes nothing where a later write or remove is known. Siblings are stored again in the order
-   * of their times. Nodes before API_VERSION 5 take it for a write of now
+   * The original time of the write, as in VersionValue, for storing a value again. Without a context or overwrite, the
+   * put has no effect if a later write or remove is known. Store siblings in the order of their timestamps. Nodes
+   * before API_VERSION 5 use the current time instead.
    */
   10: optional i64 written_us
 }
 struct PutResponse {
   1: i32 status
-  /** context of what was written: the next put of the same writer may build on it */
+  /** The context of the new version, which the same client can pass to its next put. */
   2: binary context
   3: Achieved achieved
-  /** of an increment: what the counter shows then, where the node that made it knows. Absent: read the key */
+  /** After a CRDT increment: the counter's value on the node that applied it. If absent, read the key. */
   4: optional i64 sum
 }
 
@@ -281,8 +315,8 @@ struct RemoveRequest {
   1: string table
   2: binary key
   /**
-   * absent: that of a read made first, as PutRequest.overwrite says: what only absent replicas have is not removed
-   * (unless the latest write wins there)
+   * The context of an earlier read. If absent, the node reads the key first, as for PutRequest.overwrite; versions that
+   * only unreachable replicas hold then survive, except in a last-write-wins table.
    */
   3: optional binary context
   4: optional RequestOptions options
@@ -291,7 +325,7 @@ struct RemoveResponse {
   1: i32 status
   2: binary context
   3: Achieved achieved
-  /** whether there was a value; what the context did not cover is still there */
+  /** Whether the key had a value. Versions that the context did not cover remain. */
   4: bool found
 }
 
@@ -313,31 +347,31 @@ struct MultiGetRequest {
   3: optional RequestOptions options
 }
 struct MultiGetItem {
-  /** STATUS_OK or STATUS_FAILED */
+  /** STATUS_OK or STATUS_FAILED. */
   1: i32 status
   2: binary key
   3: list<VersionValue> values
   4: binary context
   5: Achieved achieved
+  /** This and the following fields describe a failed item, as in StoreError. */
   6: optional i32 error_code
   7: optional string detail
-  /** of a failed item, as in StoreError */
   8: optional bool retry_safe
   9: optional i32 retry_after_ms
 }
 struct MultiGetResponse {
   1: i32 status
-  /** in the order of the request */
+  /** In the order of the request. */
   2: list<MultiGetItem> items
 }
 
+/** One write of a multi_put. The fields have the same meaning as in PutRequest. */
 struct PutItem {
   1: binary key
   2: binary value
   3: optional binary context
   4: optional bool overwrite
   5: optional i64 ttl_s
-  /** as in PutRequest */
   6: optional i64 expires_us
   7: optional i64 written_us
 }
@@ -351,39 +385,41 @@ struct MultiPutItem {
   2: binary key
   3: binary context
   4: Achieved achieved
+  /** This and the following fields describe a failed item, as in StoreError. */
   5: optional i32 error_code
   6: optional string detail
-  /** of a failed item, as in StoreError */
   7: optional bool retry_safe
   8: optional i32 retry_after_ms
   9: optional bool may_have_landed
 }
 struct MultiPutResponse {
   1: i32 status
-  /** in the order of the request; each item stands for itself: some may be stored and others not */
+  /** In the order of the request. A batch is not atomic: some items may succeed while others fail. */
   2: list<MultiPutItem> items
 }
 
 struct ScanRequest {
   1: string table
-  /** from the page before; absent: from the start (or the end, in reverse) */
+  /** ScanResponse.page of the previous page. If absent, the scan begins at the start, or with `reverse` at the end. */
   2: optional binary page
-  /** entries wanted; 0: the node's default */
+  /** The maximum number of entries in this page; 0 selects the node's default. */
   3: i32 limit = 0
   /**
-   * only keys that begin with it. If it names a group (it has the table's separator, and does not begin with it), or the
-   * partitioner is ordered, only those keys are read, in the order of their bytes. Else it filters the whole table
+   * Return only keys with this prefix. If the prefix lies within one key group (it contains the table's separator, but
+   * does not begin with it), or if the partitioner is `ordered`, the node reads only those keys and returns them in
+   * byte order. Otherwise it reads and filters the whole table.
    */
   4: optional binary prefix
   5: optional bool reverse
   6: optional bool keys_only
   7: optional RequestOptions options
-  /** only keys from this one on, and only keys below that one; also in reverse. Nodes before API_VERSION 7 ignore both */
+  /** The inclusive lower bound of the keys, also in a reverse scan. Since API_VERSION 7. */
   8: optional binary from_key
+  /** The exclusive upper bound of the keys, also in a reverse scan. Since API_VERSION 7. */
   9: optional binary to_key
   /**
-   * "export" or "remove": the scan is part of an export, or lists keys in order to remove them, and the node says so in its
-   * audit log. Other values, and nodes that do not know the field, treat it as an ordinary scan
+   * "export" if the scan is part of an export, or "remove" if it lists keys in order to remove them. The node records
+   * the purpose in its audit log, and ignores other values.
    */
   10: optional string purpose
 }
@@ -395,55 +431,60 @@ struct ScanEntry {
 struct ScanResponse {
   1: i32 status
   2: list<ScanEntry> entries
-  /** where the next page begins; absent: this was the last. A page may be empty and yet not the last. */
+  /** Pass this in the next request. It is absent after the last page; an empty page is not necessarily the last. */
   3: optional binary page
   4: Achieved achieved
 }
 
+/** A conditional put. It is an atomic compare-and-set only in a serial table. */
 struct PutIfRequest {
   1: string table
   2: binary key
   3: binary value
   /**
-   * the write happens only if a read of the write quorum has exactly this context; empty, or of a read that found
-   * nothing: only if nothing is there
+   * The value is stored only if a read at the write's consistency level returns exactly this context. An empty context,
+   * or that of a read that found nothing, requires that the key does not exist.
    */
   4: binary expected
   5: optional i64 ttl_s
   6: optional RequestOptions options
-  /** as in PutRequest */
+  /** As in PutRequest. */
   7: optional i64 expires_us
-  /** refused with ERROR_UNSUPPORTED unless the table is serial. Nodes before API_VERSION 7 ignore it, and have no such table */
+  /**
+   * Fail with ERROR_UNSUPPORTED unless the table is serial. Nodes before API_VERSION 7 ignore this field, and have no
+   * serial tables.
+   */
   8: optional bool only_serial
 }
 struct PutIfResponse {
   1: i32 status
   /**
-   * false: nothing was written; context is then that of what is there. In a serial table one of two that expect the same is
-   * stored. In others both may be, as siblings
+   * False if nothing was written; `context` is then that of the current value. Of two concurrent requests with the same
+   * `expected`, a serial table stores only one. Other tables may store both, as siblings.
    */
   2: bool stored
   3: binary context
   4: Achieved achieved
-  /** in a serial table, if stored: VersionValue.written_us of what was written, its fencing token */
+  /** If the value was stored in a serial table: its VersionValue.written_us, which is its fencing token. */
   5: optional i64 written_us
 }
 
 /**
- * What became of a write to a serial table whose answer was lost. If it was not made, it never will be. Fails with
- * may_have_landed once the key has forgotten requests of that age.
+ * Determines the outcome of a write to a serial table whose response was lost. The result is final: a write that has
+ * not been applied never will be. The call fails with may_have_landed if the key no longer remembers requests of that
+ * age.
  */
 struct SettleRequest {
   1: string table
   2: binary key
-  /** RequestOptions.request_id of the write */
+  /** The RequestOptions.request_id of the write. */
   3: binary request_id
   4: optional RequestOptions options
 }
 struct SettleResponse {
   1: i32 status
   2: bool stored
-  /** if stored: as in PutIfResponse, of that write; the key may have changed since */
+  /** If stored: the context of that write, as in PutIfResponse. The key may have changed since. */
   3: binary context
   4: Achieved achieved
   5: optional i64 written_us
@@ -452,42 +493,44 @@ struct SettleResponse {
 }
 
 /**
- * The ring, so that a client can ask an owner of a key itself. A key's token, by the partitioner's name:
- * equal_partitions and hash_ring: XXH3, 64 bits, seed 0, of its bytes ("cup" has 0378e9d52ddcc356); ordered: its first
- * eight bytes as a big-endian number, a shorter key with zero bytes behind it. The last claim that does not begin behind
- * the token holds it; from there, around the circle, come the members of its preference list, each once.
- * docs/client_author.md has this in code.
+ * Fetches the ring, so that a client can send each request directly to a replica of its key.
+ * With the partitioners equal_partitions and hash_ring, the token of a key is its 64-bit XXH3 hash with seed 0 ("cup"
+ * has the token 0378e9d52ddcc356). With `ordered`, it is the first eight bytes of the key as a big-endian number,
+ * padded with zero bytes. The token belongs to the last claim whose `first` is not greater than the token. The key's
+ * preference list consists of the owners of that claim and the following ones around the ring, each counted once.
+ * docs/client_author.md has sample code.
  */
 struct RingRequest {
-  /** absent or older than the ring: the whole map; equal: an empty one */
+  /** The epoch of the client's copy of the ring. If it is current, the response has no members or claims. */
   1: optional i64 epoch
-  /** RingResponse.addresses of the map at hand: with another one the answer is the whole map, whatever the epoch */
+  /** RingResponse.addresses of the client's copy. If it differs, the whole ring is returned regardless of the epoch. */
   2: optional i64 addresses
 }
 struct RingMember {
-  /** 16 hex digits */
+  /** The node ID, as 16 hex digits. */
   1: string node
-  /** host:port for clients */
+  /** The host:port for clients. */
   2: string address
   3: string datacentre
   4: string rack
   5: i32 capacity
 }
+/** A range of tokens, which ends where the next claim begins. */
 struct RingClaim {
-  /** first token of the claim, as 16 hex digits */
+  /** The first token of the range, as 16 hex digits. */
   1: string first
-  /** index into members */
+  /** An index into RingResponse.members. */
   2: i32 owner
 }
-/** A table whose keys are not placed or served as usual. */
+/** A table whose requests are routed differently, because it has key groups or is serial. */
 struct RingTable {
   1: string name
   /**
-   * one byte: the token of a key is that of what stands before the first such byte. A key without it, or one that begins
-   * with it, has its own token
+   * The one-byte separator of key groups. The token of a key is computed from the bytes before the first separator, or
+   * from the whole key if it has no separator or begins with one.
    */
   2: optional binary group_by
-  /** the first owner that is up orders all requests for a key: ask that one */
+  /** True for a serial table. Send requests to the key's first replica that is up, which is its leader. */
   3: optional bool serial
 }
 struct RingResponse {
@@ -495,13 +538,13 @@ struct RingResponse {
   2: i64 epoch
   3: string partitioner
   4: list<RingMember> members
-  /** sorted by first; the first of all begins at 0 */
+  /** Sorted by `first`. The first claim begins at token 0. */
   5: list<RingClaim> claims
-  /** stands for the members' addresses: another number when one of them moves, which leaves the epoch as it is */
+  /** A hash of the members' addresses. It changes when a node's address does, whereas the epoch does not. */
   6: i64 addresses
   /**
-   * the grouped and serial tables that the caller may use or see. A new table is a new epoch, but a new grant is not. Nodes
-   * before API_VERSION 7 have none
+   * The tables with key groups and the serial tables that the caller may use or see. Creating a table changes the
+   * epoch, but granting a permission does not. Since API_VERSION 7.
    */
   7: optional list<RingTable> tables
 }

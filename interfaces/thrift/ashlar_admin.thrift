@@ -1,6 +1,9 @@
 /**
- * Ashlar's operator API, on a port of its own so that it can be closed off apart from the clients'.
- * The rules are those of ashlar.thrift.
+ * The admin API of Ashlar. It has its own port, so that a firewall can restrict it separately from the client API.
+ * It follows the compatibility rules of ashlar.thrift. Older nodes omit optional fields that they do not know.
+ *
+ * Node IDs, tokens and hashes are strings of 16 hex digits. Fields whose names end in _milli are ratios multiplied by
+ * 1,000, and those that end in _ppm are parts per million. "This node" is the node that answers the call.
  */
 
 include "ashlar.thrift"
@@ -19,151 +22,162 @@ namespace lua ashlar_admin_thrift
 namespace rs ashlar_admin_thrift
 namespace netstd Ashlar.Admin
 
-/** A named fact; numbers are decimal text. */
+/** A named value, such as a counter or a setting. Numbers are written in decimal. */
 struct Fact {
   1: string name
   2: string text
-  /** only where name is a former name: the counter's name today, which is reported, too. Not worth showing to people */
+  /**
+   * Set only if `name` is the former name of a counter: its current name, under which it is also reported. Do not show
+   * such duplicates to people.
+   */
   3: optional string renamed_to
 }
 
-/** One node as the node asked sees it. */
+/** The state of one node, as this node sees it. */
 struct NodeStanding {
-  /** 16 hex digits, and the configured name */
+  /** The node's ID; `name` is its configured name. */
   1: string node
   2: string name
-  /** "alive", "slow", "suspect", "down" */
+  /** "alive", "slow", "suspect" or "down". */
   3: string state
   4: string datacentre
   5: string rack
-  /** host:port for clients */
+  /** The host:port for clients. */
   6: string address
   7: i32 incarnation
   8: i64 epoch
-  /** since it was last heard of; 0 for the node asked; -1: not since that one started */
+  /** The time since the node was last heard from. 0 for this node; -1 if it has not been heard since this node started. */
   9: i64 heard_ms_ago
-  /** what speaks against it here: "gossip", "probe", "indirect", "data_path", "word" */
+  /**
+   * The sources of evidence that the node has failed: "gossip", "probe", "indirect" (a probe through another node),
+   * "data_path" (replica requests) and "word" (reports from other nodes).
+   */
   10: list<string> against
-  /** names of other nodes that find it suspect or down */
+  /** The names of other nodes that consider it suspect or down. */
   11: list<string> accused_by
-  /** share of its bound of waiting orders in use, x 1000 */
+  /**
+   * Its load, by which background work is paced: the share of limits.requests_in_flight in use, or a measure of its
+   * latency if that is higher.
+   */
   12: i32 load_milli
-  /** hints it keeps for others, by its own word */
+  /** The number of hints that it reports storing for other nodes. */
   13: i64 hints_kept
-  /** hints the node asked keeps for it, and their bytes (an estimate) */
+  /** The number of hints that this node stores for it; hints_owed_bytes estimates their size. */
   14: i64 hints_owed
   15: i64 hints_owed_bytes
-  /** whether it is a member of the ring */
+  /** Whether it is a member of the ring. */
   16: bool member
-  /** of the partition it owns whose replicas were proven equal longest ago, by its own word */
+  /** The longest time since any of its partitions was last verified in sync, as it reports. */
   17: i64 convergence_age_ms
-  /** share of the circle that it cannot answer for until its replicas have refilled it, x 1000 */
+  /** The fraction of the ring for which it cannot serve reads until it has been rebuilt from other replicas. */
   18: i32 refilling_milli
-  /** by how much its clock is ahead of the node asked's, as far as that can tell; negative: behind */
+  /** An estimate of how far its clock is ahead of this node's; negative if it is behind. */
   19: i64 clock_ahead_ms
-  /** partitions in which it misses writes that the node asked had no room to keep hints for */
+  /** The number of partitions in which it lacks writes for which this node had no space to store hints. */
   20: i64 partitions_missed
-  /** of its disk, by its own word: "enough", "nearly full", "full" (it takes no writes); empty: it does not say */
+  /** The state of its disk: "enough", "nearly full" or "full" (it rejects writes). Empty if it does not report one. */
   21: string disk
   22: i64 disk_free_bytes
-  /** node.machine; absent: it has a machine to itself */
+  /** Its node.machine setting. Absent if it does not share a machine. */
   30: optional string machine
 }
 
-/** How far the replicas of a table are proven equal, as far as the node asked owns it. */
+/** The progress of anti-entropy for the partitions of one table that this node holds. */
 struct TableConvergence {
   1: string table
-  /** that this node owns */
+  /** The number of partitions of which this node is a replica. */
   2: i64 partitions
-  /** of them, not proven since this node began */
+  /** How many of them have not been verified in sync since this node started. */
   3: i64 never_proven
-  /** since the first of them was proven equal last, or since this node began */
+  /** The longest time since any of them was last verified in sync, or the time since this node started. */
   4: i64 oldest_ms
-  /** keys of which nothing but a tombstone is left that may not go yet */
+  /** The number of removed keys whose tombstones cannot be purged yet. */
   5: i64 tombstones_waiting
 }
 
-/** How well requests are served, see StatusResponse.health; 0: an older node does not say. */
+/** The values of StatusResponse.health. Older nodes report 0. */
 const i32 HEALTH_GOOD = 1
-/** All tables serve at their own levels; something wants to be looked at, or another level is refused. */
+/** All tables are available at their default consistency levels, but another level is not, or something needs attention. */
 const i32 HEALTH_WARNING = 2
-/** Some requests are refused that ask for no level of their own. */
+/** Some requests fail at their table's default consistency level. */
 const i32 HEALTH_REFUSING = 3
 
 struct StatusRequest {
-  /** also every counter */
+  /** Include all counters. */
   1: optional bool counters
-  /** also the certificates of clients */
+  /** Include the certificates of clients. */
   2: optional bool clients
 }
-/** By which a client is connected to this node, or was since it started. */
+/** A certificate with which a client is connected to this node, or has been since the node started. */
 struct ClientCertificate {
-  /** common name and serial number (hex) */
+  /** The common name; `serial` is the serial number in hex. */
   1: string name
   2: string serial
-  /** common name of the authority */
+  /** The common name of the CA. */
   3: string issuer
-  /** in seconds since 1970 */
+  /** The expiry time, in seconds since 1970. */
   4: i64 ends
-  /** how long ago it left; 0: it is connected */
+  /** The time since the client disconnected; 0 if it is connected. */
   5: i64 seen_s_ago
 }
-/** How clients, operators and monitoring connect to a node. */
+/** The use of TLS on a node's client, admin and HTTP ports. */
 struct SecurityStatus {
-  /** "off", "both", "required" (security.mode) */
+  /** The security.mode setting: "off", "both" or "required". */
   1: string mode
-  /** when the certificate of the node ends, in seconds since 1970 */
+  /** The expiry time of the node's certificate, in seconds since 1970. */
   2: optional i64 certificate_ends
-  /** open connections */
+  /** The number of open connections without TLS; tls_connections counts those with TLS. */
   3: i32 plain_connections
   4: i32 tls_connections
-  /** in mode "both": names of nodes that are up and not connected with TLS. Since 0.6.0 */
+  /** In mode "both": the names of the nodes that are up but not connected with TLS. */
   5: optional list<string> plain_nodes
 }
 struct StatusResponse {
   1: i32 status
   2: string version
   3: string cluster
-  /** 16 hex digits, and the configured name */
+  /** This node's ID; `name` is its configured name. */
   4: string node
   5: string name
   6: i64 epoch
   7: i64 uptime_s
-  /** "forming" while there is no ring yet, "serving", "reads only: <why>" */
+  /** "forming" until there is a ring, then "serving" or "reads only: <reason>". */
   8: string state
   9: list<ashlar.RingMember> members
-  /** the storage engine's figures, snake_case with units */
+  /** The storage engine's statistics. Their names are in snake_case and include the unit. */
   10: list<Fact> engine
   11: list<Fact> counters
   12: i32 incarnation
-  /** every node that is known, sorted by name */
+  /** All known nodes, sorted by name. */
   13: list<NodeStanding> nodes
-  /** what stands in the way of a first ring or of taking part; empty: nothing */
+  /** What prevents this node from forming or joining a cluster, or from serving. Empty if nothing does. */
   14: string problem
-  /** the oldest that a proof of equal replicas should become (repair.convergence_target) */
+  /** The time within which every partition should be verified in sync (repair.convergence_target). */
   15: i64 convergence_target_ms
-  /** sorted by name; none on a ring of one */
+  /** Sorted by table name. Empty on a single node. */
   16: list<TableConvergence> convergence
-  /** names of nodes whose absence, hints or leftovers keep tombstones from going */
+  /**
+   * The names of the nodes that delay the purging of tombstones, because they are down or still hold hints or data of
+   * partitions that have moved.
+   */
   17: list<string> tombstones_wait_for
-  /** HEALTH_* of the cluster, as the node asked sees it */
+  /** The health of the cluster as this node sees it: one of the HEALTH_* constants. */
   18: i32 health
-  /** the same in a sentence: which levels are refused, and why */
+  /** The health as a sentence, which says which consistency levels are unavailable and why. */
   19: string verdict
-  /** what an operator should look at, one sentence each */
+  /** Problems that need an operator's attention, one sentence each. */
   20: list<string> warnings
-  /** where more or fewer nodes are needed, or more nodes would not help: a sentence for each data centre */
+  /** One sentence for each data centre that needs more or fewer nodes, or where more nodes would not help. */
   21: list<string> capacity
-  /** since 0.6.0 */
   22: optional SecurityStatus security
-  /** how many nodes the traffic needs, also where nothing is to be done: a sentence for each data centre. Since 0.6.0 */
+  /** One sentence for each data centre on how many nodes its traffic needs, even if no change is needed. */
   23: optional list<string> advice
   /**
-   * 16 hex digits, drawn with the first ring and kept for good: two clusters of one name differ in it. Absent before there is a
-   * ring, and of nodes of 0.6.0 and older
+   * 16 random hex digits that are chosen when the cluster forms and never change. They distinguish clusters that have
+   * the same name. Absent until there is a ring.
    */
   24: optional string cluster_id
-  /** where StatusRequest.clients asked for them, at most 1024. Absent of nodes of 0.6.0 */
+  /** At most 1,024 certificates, if StatusRequest.clients was set. */
   25: optional list<ClientCertificate> clients
 }
 
@@ -175,43 +189,43 @@ struct TableDescription {
   1: string name
   2: i32 id
   3: i32 replicas
-  /** when given, instead of replicas */
+  /** If not empty, this applies instead of `replicas`. */
   4: list<ReplicationEntry> per_datacentre
   5: string resolver
   6: string engine
-  /** seconds; 0: never expires */
+  /** The default TTL in seconds; 0 means that values never expire. */
   7: i64 ttl_s
   8: i32 read_level
   9: i32 read_replicas
   10: i32 write_level
   11: i32 write_replicas
   /**
-   * of describe_tables: how many keys the node asked holds, about: one that was written again or removed counts once more
-   * until clean-up has met it. Absent: its storage engine cannot tell
+   * From describe_tables: an estimate of the number of keys on this node. A key that was overwritten or removed counts
+   * more than once until compaction. Absent if the storage engine has no estimate.
    */
   12: optional i64 keys_here
-  /** and how many bytes they take on its disk, about; in memory, where the engine keeps them there */
+  /** An estimate of their size on this node's disk, or in memory for an in-memory engine. */
   13: optional i64 bytes_here
-  /** only owners count for requests that do not say otherwise (Consistency.owners_only). Absent: an older node, false */
+  /** Whether requests use a strict quorum by default (Consistency.owners_only). Absent means false. */
   14: optional bool owners_only
-  /** false: a put with neither context nor overwrite is refused. Absent: an older node, true */
+  /** If false, a put with neither a context nor overwrite is rejected. Absent means true. */
   15: optional bool blind_puts
-  /** all other settings that are not as usual, as in SetTableRequest. Absent of nodes of 0.6.0 and older */
+  /** All other settings that differ from their defaults, in the form of SetTableRequest.settings. */
   16: optional list<Fact> settings
 }
-/** Who obeys a change of rights or limits by now. */
+/** Reports which members already enforce a change of permissions or limits. */
 struct Confirmation {
-  /** 0: nobody was asked */
+  /** The number of members that were asked to confirm; 0 if none were. */
   1: i32 members
-  /** by name: these may go by the settings of before until they hear of the others */
+  /** The names of the members that did not confirm. They may use the old settings until they hear from the others. */
   2: list<string> unconfirmed
-  /** for people */
+  /** Messages for people. */
   3: list<string> notes
 }
 struct CreateTableRequest {
-  /** [a-z0-9_-]{1,48} */
+  /** Must match [a-z0-9_-]{1,48}. */
   1: string name
-  /** 0: the node's default */
+  /** 0 selects the node's default. */
   2: i32 replicas = 0
   3: optional list<ReplicationEntry> per_datacentre
   4: optional string resolver
@@ -220,12 +234,13 @@ struct CreateTableRequest {
   7: optional ashlar.Consistency read_consistency
   8: optional ashlar.Consistency write_consistency
   /**
-   * milliseconds the members may take to agree, 1 to 60000; absent: 10000. Then the failure says what became of it:
-   * UNAVAILABLE, nothing was put to the vote and nothing will be; TIMED_OUT, it may still be made
+   * How long to wait for consensus: 1 to 60,000 ms, by default 10,000. After that, ERROR_UNAVAILABLE means that the
+   * change was never proposed and will not happen, and ERROR_TIMED_OUT means that it may still take effect.
    */
   9: optional i32 timeout_ms
-  /** as in TableDescription. They need 0.3.0 on all members; absent: false and true, or for alter_table as they are */
+  /** As in TableDescription. If absent, create_table uses false and alter_table keeps the current value. */
   10: optional bool owners_only
+  /** As in TableDescription. If absent, create_table uses true and alter_table keeps the current value. */
   11: optional bool blind_puts
 }
 struct CreateTableResponse {
@@ -233,15 +248,18 @@ struct CreateTableResponse {
   2: TableDescription table
   3: optional Confirmation confirmation
 }
-/** Makes or alters a table by any of its settings. One that the node does not know is refused. */
+/** Creates or alters a table with any of its settings. The node rejects a setting that it does not know. */
 struct SetTableRequest {
   1: string name
-  /** names and values as options of `ashlar table create` have them: "ttl" "1h", "named-only" "true", "readers" "+web,-old" */
+  /**
+   * Names and values as for the options of `ashlar table create`, such as "ttl" "1h" or "readers" "+web,-old". Two
+   * names differ from their options: "named-only" is --restricted, and "requests-a-second" is --rate-limit.
+   */
   2: list<Fact> settings
   3: bool create
-  /** although somebody would be refused from then on */
+  /** Apply the change even if it would lock out a user (--force). */
   4: bool anyway
-  /** as in CreateTableRequest */
+  /** As in CreateTableRequest. */
   5: optional i32 timeout_ms
 }
 struct TableSettings {
@@ -249,153 +267,176 @@ struct TableSettings {
   2: list<Fact> settings
 }
 struct SetClusterRequest {
-  /** as options of `ashlar cluster alter` have them */
+  /**
+   * Names and values as for the options of `ashlar cluster alter`. Two names differ from their options: "named-only" is
+   * --restricted, and "tables-named-only" is --tables-restricted.
+   */
   1: list<Fact> settings
-  /** rights and limits of tables, in the same step */
+  /** Permissions and limits of tables, which are changed in the same atomic step. */
   2: list<TableSettings> tables
+  /** As in SetTableRequest. */
   3: bool anyway
-  /** as in CreateTableRequest */
+  /** As in CreateTableRequest. */
   4: optional i32 timeout_ms
 }
 struct DescribeClusterRequest {
 }
 struct ClusterResponse {
   1: i32 status
-  /** those that are not as usual */
+  /** The settings that differ from their defaults. */
   2: list<Fact> settings
   3: optional Confirmation confirmation
 }
 struct HistoryRequest {
 }
 struct NotedChange {
-  /** microseconds since 1970 UTC, by the clock of the node that was asked */
+  /** Microseconds since 1970 UTC, by the clock of the node that received the request. */
   1: i64 at_us
   2: string node
-  /** for people: "'ann' from 10.0.0.4", "drop table 'carts'" */
+  /** `who` and `what` are text for people, such as "'ann' from 10.0.0.4" and "drop table 'carts'". */
   3: string who
   4: string what
-  /** the name in `who`, exactly as in the certificate; empty: the caller had none */
+  /** The user's name exactly as in the certificate; empty if the caller had no certificate. */
   5: optional string user
 }
 struct HistoryResponse {
   1: i32 status
-  /** the last 100 changes of tables, rights and the ring, oldest first. They are kept from the first grant on */
+  /** The last 100 changes of tables, permissions and the ring, oldest first. Recording begins with the first grant. */
   2: list<NotedChange> changes
 }
 struct UnnamedUsesRequest {
 }
-/** What a user has done without having been granted it, at all members since they started. */
+/** Requests that a user has made without a grant, counted over all members since they started. */
 struct UnnamedUse {
-  /** empty: without a name */
+  /** Empty for clients without a certificate. */
   1: string user
-  /** empty: the cluster */
+  /** Empty for the cluster. */
   2: string table
   3: string right
   4: i64 times
-  /** the last time, and from where */
+  /** The time since the last such request; `address` is where it came from. */
   5: i64 ago_s
   6: string address
 }
 struct UnnamedUsesResponse {
   1: i32 status
   2: list<UnnamedUse> uses
-  /** members that did not say, by name */
+  /** The names of the members that did not respond. */
   3: list<string> silent
-  /** false: nobody was granted anything, so nobody is counted */
+  /** False if no permission has been granted yet, in which case nothing is counted. */
   4: bool counted
 }
-/** A setting of one node, by its name or 16 hex digits. */
+/** A setting for one node, which is identified by its name or ID. */
 struct NodeSetting {
   1: string node
   2: string value
 }
-/** By what "advice" judges how many nodes are needed. What is not given has its default. */
+/** The thresholds by which the "advice" action decides how many nodes are needed. */
 struct CapacityRules {
-  /** how busy a node shall be, and how full its disk, in percent */
+  /** The target utilisation of a node; disk_percent is that of its disk. */
   1: i32 load_percent = 60
   2: i32 disk_percent = 70
-  /** a second, of one node as a replica; 0: they do not count */
+  /** The target number of requests per second that one node serves as a replica; 0 disables this rule. */
   3: i32 requests = 0
-  /** nodes that a data centre keeps in any case; 0: as many as there are replicas */
+  /** The minimum number of nodes in a data centre; 0 means the number of replicas. */
   4: i32 least = 0
-  /** for so long more nodes must be needed, and fewer nodes do, before it says so; and until a new machine runs a node */
+  /** How long more nodes must be needed before the advice is to scale up. */
   5: i32 short_for_s = 180
+  /** How long fewer nodes must suffice before the advice is to scale down. */
   6: i32 ample_for_s = 1800
+  /** How long it takes to start a node on a new machine. */
   7: i32 machine_time_s = 300
 }
-/** How many nodes the traffic of a data centre needs. */
+/** How many nodes the traffic of one data centre needs. */
 struct CapacityAdvice {
-  /** empty: the whole cluster */
+  /** Empty for the whole cluster. */
   1: string datacentre
-  /** "steady", "quiet", "ample", "rising", "short", "moving", "blocked", "no-relief", "uneven", "slow" */
+  /** "steady", "quiet", "ample", "rising", "short", "moving", "blocked", "no-relief", "uneven" or "slow". */
   2: string state
-  /** nodes that have a share of the keys */
+  /** The number of nodes that own partitions. */
   3: i32 have
   4: i32 wanted
   5: i32 busy_milli
-  /** for people, with its numbers */
+  /** The advice as text for people. */
   6: string sentence
-  /** new nodes that wait there, by name */
+  /** The names of the nodes that are waiting to join in this data centre. */
   7: list<string> waiting
-  /** "ample": the node that could leave */
+  /** In the state "ample": the node that could be removed. */
   8: string leave
-  /** members that are down and were not given up, by name: a move waits for them */
+  /** The names of the members that are down and have not been force-removed. Rebalancing waits for them. */
   9: list<string> down
-  /** members that have no share of the keys once all has moved, by name */
+  /** The names of the members that will own no partitions when rebalancing has finished. */
   10: list<string> leaving
-  /** `have` and `wanted` count machines, since some run several nodes. `waiting` and `leave` then have "machine:NAME" */
+  /**
+   * True if some machines run several nodes. `have` and `wanted` then count machines, and `waiting` and `leave` have
+   * the form "machine:NAME".
+   */
   11: optional bool counts_machines
 }
-/** What `ashlar cluster autoscale` leaves with a node, which keeps the last one until it stops. At most 64 KiB. */
+/** State that `ashlar cluster autoscale` leaves on a node, at most 64 KiB. The node keeps the latest note until it stops. */
 struct AutoscaleNote {
-  /** what has failed, for people, by the data centre of an advice; shown for `lasts_s` seconds */
+  /** Failure messages for people, keyed by CapacityAdvice.datacentre. They are shown for `lasts_s` seconds. */
   1: map<string, string> sentences
   2: i32 lasts_s
-  /** for the next autoscale; the node does not read it */
+  /** State for the next run of the autoscaler. The node does not interpret it. */
   3: string memory
-  /** seconds since 1970, by the clock of autoscale */
+  /** Seconds since 1970, by the autoscaler's clock. */
   4: i64 written_s
 }
-/** What an operator asks of the ring. Lists are for "plan". */
+/** Plans, starts, controls or inspects a change of the ring. The lists apply to the action "plan". */
 struct ChangeRingRequest {
   /**
-   * "status": how far a move is. "plan": what a change would do; nothing changes. "commit": begins a planned change, asked of
-   * the node that made the plan. "pause", "resume". "cancel": what has moved goes back. "advice": how many nodes are needed.
-   * "note": the node keeps `autoscale`
+   * "status" reports the progress of rebalancing.
+   * "plan" computes what a change would do, without making it.
+   * "commit" starts a planned change, and must be sent to the node that made the plan.
+   * "pause" and "resume" control rebalancing, and "cancel" moves the partitions back.
+   * "advice" reports how many nodes are needed.
+   * "note" stores `autoscale` on the node.
    */
   1: string action
-  /** new nodes, which wait; members that leave; members that never come back. "machine:NAME": all nodes of it */
+  /**
+   * Nodes to add, which must be waiting to join. Here and in the next two lists, "machine:NAME" stands for all nodes of
+   * a machine.
+   */
   2: list<string> join
+  /** Members to remove (decommission). */
   3: list<string> leave
+  /** Members to force-remove, because they will never return. */
   4: list<string> dead
-  /** node: a member; value: the new node that takes its place */
+  /** Members to replace: `node` is the member, and `value` the new node that takes its place. */
   5: list<NodeSetting> replace
   6: list<NodeSetting> capacity
   7: list<NodeSetting> rack
   /**
-   * risks to take: "few-nodes", "few-machines", "one-rack", "fewer-racks", "full-disk", "empty-datacentre", "data-loss",
-   * "no-majority"
+   * Risks to accept: "few-nodes", "few-machines", "one-rack", "fewer-racks", "full-disk", "empty-datacentre",
+   * "data-loss", "lost-writes" and "no-majority".
    */
   8: list<string> allow
-  /** "commit": as the plan's response names it */
+  /** For "commit": the ID that "plan" returned. */
   9: optional string plan
-  /** as in CreateTableRequest */
+  /** As in CreateTableRequest. */
   10: optional i32 timeout_ms
-  /** "plan": partitions move off the nodes that serve most requests. Goes with no other change */
+  /** For "plan": move partitions off the busiest nodes. Cannot be combined with other changes. */
   11: optional bool balance
-  /** "plan": so many nodes that do not exist, and so many of the members. Only to see: such a plan has no name */
+  /**
+   * For "plan": simulate adding this many nodes, or with imagined_leave removing that many members. Such a plan has no
+   * ID and cannot be committed.
+   */
   12: optional i32 imagined_join
   13: optional i32 imagined_leave
-  /** of members that have moved */
+  /** The new data centres of members that have moved. */
   14: optional list<NodeSetting> datacentre
-  /** "plan": the plugin that shall place keys. Goes with no other change */
+  /** For "plan": the replicator plugin to switch to. Cannot be combined with other changes. */
   15: optional string replicator
-  /** "advice" */
+  /** For "advice". */
   16: optional CapacityRules rules
-  /** "note" */
+  /** For "note". */
   17: optional AutoscaleNote autoscale
 }
-/** One node before and after a plan. Shares are parts of a million of one copy of all data; bytes are estimates. */
+/**
+ * One node before ("now") and after ("then") a plan. Shares are relative to one copy of all data, and sizes are
+ * estimates.
+ */
 struct PlannedNode {
   1: string node
   2: string name
@@ -406,93 +447,101 @@ struct PlannedNode {
   7: i32 receives_ppm
   8: i32 gives_ppm
   9: i64 receives_bytes
-  /** while data moves: what comes is there before what goes is dropped */
+  /** The peak during rebalancing, when new data has arrived and old data has not been dropped yet. */
   10: i64 disk_used_then_bytes
-  /** 0: not known */
+  /** The size of the disk; 0 if it is unknown. */
   11: i64 disk_bytes
-  /** with balance: parts of a million of the requests that all nodes serve as replicas */
+  /** With `balance`: the node's share of all requests that nodes serve as replicas. */
   12: i32 load_now_ppm
   13: i32 load_then_ppm
-  /** with balance: an estimate, once what goes is dropped */
+  /** With `balance`: the size of the node's data now, and after the data that moved away has been dropped. */
   14: i64 data_now_bytes
   15: i64 data_then_bytes
-  /** absent: it has a machine to itself */
+  /** Absent if the node does not share a machine. */
   16: optional string machine
 }
-/** A key that gets most of the requests to its partition, where that has a quarter or more of a node's. */
+/**
+ * A key that receives most of the requests to a partition, which in turn receives at least a quarter of a node's
+ * requests.
+ */
 struct HotKey {
   1: string table
-  /** the first 128 bytes */
+  /** The first 128 bytes of the key; key_goes_on is true if it is longer. */
   2: binary key
   3: bool key_goes_on
-  /** x 1000: of the requests to its partition, and what part of a node's requests that has */
+  /** The key's share of the partition's requests. */
   4: i32 share_milli
+  /** The partition's share of a node's requests. */
   5: i32 partition_milli
-  /** that say so, by name */
+  /** The names of the nodes that report the key. */
   6: list<string> nodes
 }
-/** Any so many nodes, or racks, may be lost, and each table still serves at its own levels. */
+/** How many nodes, racks or machines can fail while every table stays available at its default consistency levels. */
 struct Survival {
   1: i32 nodes
   2: i32 racks
-  /** absent: each node has a machine to itself */
+  /** Absent if no nodes share a machine. */
   3: optional i32 machines
 }
 struct ChangeRingResponse {
   1: i32 status
   2: i64 epoch
-  /** of a plan, or the one that runs; empty: none */
+  /** The ID of the new plan, or of the plan in progress; empty if there is none. */
   3: string plan
   4: list<PlannedNode> nodes
   5: i64 moved_bytes
-  /** that any plan with these shares must move, and the first over the second x 1000 */
+  /** The minimum that any plan with the same resulting shares would have to move. */
   6: i64 least_bytes
+  /** The ratio of moved_bytes to least_bytes. */
   7: i32 moved_milli
+  /** An estimate of how long rebalancing will take. */
   8: i64 seconds
-  /** the busiest node's share over the mean by capacity, x 1000 */
+  /** The largest share of the data that a node holds, relative to the mean and weighted by capacity. */
   9: i32 busiest_now_milli
   10: i32 busiest_then_milli
   11: Survival before
   12: Survival during
   13: Survival after
   14: list<string> warnings
-  /** partitions that get other owners and have not yet; of them those whose writes need both quorums now */
+  /** The number of partitions that have yet to move to their new replicas. */
   15: i32 partitions_moving
+  /** How many of them currently need a write quorum of both the old and the new replicas. */
   16: i32 partitions_joint
   17: bool paused
-  /** what keeps them; empty: nothing, or another node drives the move */
+  /** What rebalancing is waiting for. Empty if it is not blocked, or if another node drives it. */
   18: string waits_for
-  /** new nodes that wait to be taken in, by name; "machine:NAME" once all of a machine are there */
+  /** The names of the nodes that are waiting to join, or "machine:NAME" once all nodes of a machine are waiting. */
   19: list<string> waiting
-  /** with balance: requests that replicas served in a minute; the busiest node's over its share by capacity, x 1000 */
+  /** With `balance`: the number of requests that replicas served in one minute. */
   20: i64 requests_a_minute
+  /** With `balance`: the load of the busiest node, relative to its fair share by capacity. */
   21: i32 load_busiest_now_milli
   22: i32 load_busiest_then_milli
-  /** with balance: why nothing should move; then `plan` is empty */
+  /** With `balance`: why no partition should move. `plan` is then empty. */
   23: string no_gain
-  /** also of "status" */
+  /** Reported with `balance`, and by "status". */
   24: list<HotKey> hot_keys
-  /** with balance: what the plan evens out, "requests" or, where one is nearly full, "disks" */
+  /** With `balance`: what the plan balances. This is "requests", or "disks" if a disk is nearly full. */
   25: string evens_out
-  /** "advice": one for each data centre */
+  /** From "advice": one entry for each data centre. */
   27: optional list<CapacityAdvice> advice
-  /** "status" and "advice": the last note, without sentences whose time is over */
+  /** From "status" and "advice": the latest note, without its expired sentences. */
   28: optional AutoscaleNote autoscale
 }
 struct DescribeTablesRequest {
-  /** empty: all */
+  /** Empty for all tables. */
   1: optional string name
 }
 struct DescribeTablesResponse {
   1: i32 status
-  /** without the right status only those that the user may read or write */
+  /** A user without the status permission sees only the tables that they may read or write. */
   2: list<TableDescription> tables
-  /** that was asked, as 16 hex digits. Absent of nodes of 0.6.0 and older */
+  /** This node's ID. */
   3: optional string node
 }
 struct DropTableRequest {
   1: string name
-  /** as in CreateTableRequest */
+  /** As in CreateTableRequest. */
   2: optional i32 timeout_ms
 }
 struct DropTableResponse {
@@ -500,24 +549,25 @@ struct DropTableResponse {
   2: i32 id
 }
 
-/** What one member of the ring has of the data. */
+/** One member's share of a table. */
 struct OwnershipShare {
-  /** 16 hex digits, and the configured name where it is known */
+  /** The node's ID; `name` is its configured name, if known. */
   1: string node
   2: string name
-  /** host:port for clients */
+  /** The host:port for clients. */
   3: string address
   4: string datacentre
   5: string rack
   6: i32 capacity
-  /** partitions that it claims */
+  /** The number of partitions that it owns. */
   7: i32 partitions
-  /** of all tokens, and so about of all keys, x 1,000,000: of which it is the first owner, and of which it is an owner */
+  /** The share of all tokens, and so roughly of all keys, for which it is the first replica. */
   8: i32 claimed_ppm
+  /** The share of all tokens for which it is any of the replicas. */
   9: i32 held_ppm
 }
 struct OwnershipRequest {
-  /** whose replication counts */
+  /** The table whose replication settings are used. */
   1: string table = "default"
 }
 struct OwnershipResponse {
@@ -526,17 +576,17 @@ struct OwnershipResponse {
   3: string partitioner
   4: i32 partitions
   5: TableDescription table
-  /** one for each member */
+  /** One entry for each member. */
   6: list<OwnershipShare> shares
 }
 
 struct ConfigRequest {
 }
 struct ConfigEntry {
-  /** dotted name, and the effective value as an operator would write it */
+  /** The dotted name of the setting; `text` is its effective value as it would be written in the configuration. */
   1: string name
   2: string text
-  /** "default", "file:line", "environment NAME", "command line" */
+  /** Where the value comes from: "default", "file:line", "environment NAME" or "command line". */
   3: string origin
 }
 struct ConfigResponse {
@@ -552,12 +602,13 @@ struct PluginCard {
   3: string version
   4: string summary
   5: string path
-  /** whether this node runs it */
+  /** Whether this node has loaded the plugin. */
   6: bool loaded
-  /** whether nodes that differ in it refuse each other; whether the simulator can run it */
+  /** Whether nodes that differ in this plugin reject each other. */
   7: bool cluster_affecting
+  /** Whether the simulator can run the plugin. */
   8: bool deterministic
-  /** why a module that was found cannot be loaded */
+  /** Why a module that was found cannot be loaded. */
   9: optional string refusal
 }
 struct PluginsResponse {
@@ -565,20 +616,23 @@ struct PluginsResponse {
   2: list<PluginCard> plugins
 }
 
-/** Asks one node for work that takes long; it is answered at once, and followed with `errands`. */
+/** Scrubs and repairs run as background jobs on one node. The call returns at once; follow the job with `errands`. */
 struct ScrubRequest {
 }
 struct RepairRequest {
-  /** empty: all */
+  /** Empty for all tables. */
   1: optional string table
-  /** tokens, 16 hex digits each, both ends included; absent: the end of the circle */
+  /** `first` and `last` are the inclusive bounds of a token range. They default to the ends of the ring. */
   2: optional string first
   3: optional string last
-  /** only the replicas of this data centre, the node asked among them */
+  /** Compare only the replicas in this data centre, which must include this node. */
   4: optional string datacentre
-  /** only partitions that this node is the first to compare: said to every member, each is compared once */
+  /**
+   * Compare only the partitions for which this node starts the comparison. If every member is sent this request, each
+   * partition is compared exactly once.
+   */
   5: optional bool as_first
-  /** compare, and change nothing */
+  /** Compare the replicas without changing them. */
   6: optional bool dry_run
 }
 struct CancelErrandRequest {
@@ -586,7 +640,7 @@ struct CancelErrandRequest {
 }
 struct ErrandResponse {
   1: i32 status
-  /** its number on this node, never used again there; never 0 */
+  /** The job's number, which is never 0 and is never reused on this node. */
   2: i64 errand
 }
 
@@ -594,36 +648,39 @@ struct BadBlock {
   1: string file
   2: i64 offset
   3: string detail
-  /** "refilled" (from replicas), "refilling"; "rewritten" (from what the node itself has elsewhere), "rewriting"; "kept"
-      (nobody else has it, or something stands in the way: see the node's problem) */
+  /**
+   * The state of the repair: "refilling" or "refilled" (from other replicas), "rewriting" or "rewritten" (from data
+   * that this node has elsewhere), or "kept" (no other node has the data, or something prevents the repair; see
+   * StatusResponse.problem).
+   */
   4: string healing
 }
 struct ScrubReport {
   1: i64 blocks
   2: i64 bytes
-  /** an estimate of what there is to read */
+  /** An estimate of the total number of bytes to read. */
   3: i64 bytes_in_all
   4: list<BadBlock> bad
 }
-/** What one other replica had otherwise than the node asked. */
+/** How another replica differed from this node. */
 struct ReplicaDifference {
-  /** 16 hex digits, and the configured name where it is known */
+  /** The node's ID; `name` is its configured name, if known. */
   1: string node
   2: string name
-  /** a lower bound: where a whole range is missing its keys are not compared one by one */
+  /** The number of keys that differed. This is a lower bound, because a missing range is not compared key by key. */
   3: i64 keys
-  /** it did not answer for some partitions, or refused */
+  /** True if the replica did not respond, or refused, for some partitions. */
   4: bool silent
 }
 struct RepairReport {
-  /** of a table, that this node compares */
+  /** The number of partitions that this node compares, counted once for each table. */
   1: i64 partitions
   2: i64 partitions_done
-  /** of those done */
+  /** How many of the finished partitions were in sync. */
   3: i64 partitions_equal
-  /** of those done: somebody did not answer, or something could not be shipped */
+  /** How many of the finished partitions failed, because a replica did not respond or data could not be sent. */
   4: i64 partitions_failed
-  /** of a table, in the range asked for, that are others' to compare */
+  /** The number of partitions in the requested range that other nodes compare, counted once for each table. */
   5: i64 partitions_elsewhere
   6: i64 ranges_compared
   7: i64 keys_differing
@@ -631,24 +688,25 @@ struct RepairReport {
   9: i64 bytes_given
   10: i64 entries_fetched
   11: i64 bytes_fetched
-  /** that fit no message */
+  /** The number of entries that are too large to be sent in a message. */
   12: i64 entries_too_large
-  /** the other replicas that differed or were silent, by name */
+  /** The other replicas that differed or did not respond, sorted by name. */
   13: list<ReplicaDifference> replicas
-  /** the last cause of a failed partition; empty: none */
+  /** The cause of the most recent failure of a partition; empty if there was none. */
   14: string problem
 }
+/** The state of a background job, as shown by `ashlar job`. */
 struct ErrandReport {
   1: i64 errand
-  /** "scrub", "repair", "verify" (a repair's dry run) */
+  /** "scrub", "repair" or "verify" (a dry run of a repair). */
   2: string kind
-  /** "running", "done", "failed", "cancelled" */
+  /** "running", "done", "failed" or "cancelled". */
   3: string state
-  /** why it failed */
+  /** Why the job failed. */
   4: string detail
   5: i64 began_ms_ago
   6: i64 took_ms
-  /** empty: all tables */
+  /** Empty for all tables. */
   7: string table
   8: string first
   9: string last
@@ -657,210 +715,219 @@ struct ErrandReport {
   12: optional RepairReport repair
 }
 struct ErrandsRequest {
-  /** only this one; NOT_FOUND when the node has none of this number (any more) */
+  /** Report only this job. The call fails with ERROR_NOT_FOUND if the node does not know it, or no longer does. */
   1: optional i64 errand
 }
 struct ErrandsResponse {
   1: i32 status
-  /** those under way and the last 32 that ended, by number */
+  /** The running jobs and the last 32 finished ones, sorted by number. */
   2: list<ErrandReport> errands
 }
 
-/** What a node knows of one actor's writes to a key: all up to `base`, and the `dots` above it. */
+/**
+ * One entry of a version vector: the writes of one actor that have been seen, namely all counters up to `base` and the
+ * `dots` above it.
+ */
 struct ClockPart {
-  /** 16 hex digits, and the configured name where it is known */
+  /** The node's ID; `name` is its configured name, if known. */
   1: string node
   2: string name
   3: i32 incarnation
   4: i64 base
   5: list<i64> dots
 }
-/** A version without its value. */
+/** A version of a key, without its value. */
 struct ExplainedVersion {
-  /** "value", "removed", "expired" */
+  /** "value", "removed" or "expired". */
   1: string what
-  /** node (16 hex digits), incarnation and counter of the write */
+  /** The node ID, incarnation and counter that identify the write. */
   2: string dot
-  /** name of the node that coordinated the write, where it is known */
+  /** The name of the node that coordinated the write, if known. */
   3: string writer
-  /** microseconds since 1970 UTC by that node's clock */
+  /** Microseconds since 1970 UTC, by that node's clock. */
   4: i64 written_us
   5: optional i64 expires_us
   6: i64 value_bytes
-  /** 16 hex digits: XXH3 of the value; empty for a tombstone */
+  /** The XXH3 hash of the value; empty for a tombstone. */
   7: string value_hash
 }
 struct ExplainedEntry {
-  /** 0: nothing */
+  /** The size of the stored entry; 0 if there is none. */
   1: i64 entry_bytes
-  /** 16 hex digits: equal entries are equal bytes; empty: nothing */
+  /** A hash of the stored bytes, which are identical for equal entries; empty if there is no entry. */
   2: string entry_hash
   3: list<ExplainedVersion> versions
   4: list<ClockPart> clock
-  /** the clock was pruned */
+  /** Whether the vector clock was pruned. */
   5: bool truncated
 }
-/** One node of the preference list, and what it said. */
+/** One node of a key's preference list, and its response. */
 struct ExplainedReplica {
   1: string node
   2: string name
   3: string datacentre
   4: string rack
-  /** "alive", "slow", "suspect", "down", as the node asked sees it */
+  /** "alive", "slow", "suspect" or "down", as this node sees it. */
   5: string state
-  /** place in the preference list, from 1 */
+  /** Its position in the preference list, starting at 1. */
   6: i32 rank
+  /** True for a replica of the key, false for a fallback node. */
   7: bool owner
-  /** name of the owner whose writes it would take now; empty: of none */
+  /** The name of the replica whose writes it would currently accept as a fallback node; otherwise empty. */
   8: string stands_in_for
-  /** "entry", "nothing", "failed", "unreachable", "silent" */
+  /** "entry", "nothing", "failed", "unreachable" or "silent". */
   9: string said
-  /** why it failed */
+  /** Why the read failed. */
   10: string detail
   11: i64 epoch
   12: ExplainedEntry entry
-  /** names of owners it keeps a hint of this key for */
+  /** The names of the replicas for which it stores a hint for this key. */
   13: list<string> owes
-  /** versions of the joined entry that it has not, and versions it has that were replaced */
+  /** The number of versions of the merged entry that it lacks. */
   14: i32 lacks
+  /** The number of its versions that have been replaced. */
   15: i32 outdated
-  /** an owner with less than the joined entry: read repair would give it that */
+  /** True for a replica that holds less than the merged entry, and that read repair would update. */
   16: bool repaired
 }
 struct ExplainKeyRequest {
   1: string table
   2: binary key
-  /** how long to wait for the nodes; absent: 2000 */
+  /** How long to wait for the nodes; by default 2,000 ms. */
   3: optional i32 timeout_ms
 }
 struct ExplainKeyResponse {
   1: i32 status
   2: string table
   3: string resolver
-  /** 16 hex digits each */
+  /** The key's token. The next two fields are the bounds of its partition. */
   4: string token
   5: string partition_first
   6: string partition_last
   7: i64 epoch
-  /** the first so many replicas are owners */
+  /** How many of the first entries of `replicas` are replicas of the key. The rest are fallback nodes. */
   8: i32 owners
-  /** the preference list, in order */
+  /** The preference list, in order. */
   9: list<ExplainedReplica> replicas
-  /** what a read of all of them would find */
+  /** The merged entry that a read from all of these nodes would return. */
   10: ExplainedEntry joined
 }
 
 /**
- * A checkpoint is the node's data as it was at one moment, for a backup to read. It costs little space, and the node removes
- * it when nobody asked for 10 minutes, when its disk is nearly full, and when it restarts: NOT_FOUND from then on. There are
- * at most 4; another one takes the place of one that nobody asked for since 10 seconds.
+ * A checkpoint is a snapshot of a node's data for a backup to read, and takes little space. The node deletes it when it
+ * has not been used for 10 minutes, when the disk is nearly full, or on a restart; calls then fail with
+ * ERROR_NOT_FOUND. A node keeps at most 4 checkpoints, and a further one replaces a checkpoint that has not been used
+ * for 10 seconds.
  */
 struct CheckpointRequest {
-  /** absent: make one. The answer has its number at once; ask again until it is ready */
+  /** If absent, create a checkpoint. The response contains its number immediately; poll until it is ready. */
   1: optional i64 checkpoint
-  /** tell only of files after this one; a response has at most 1000 */
+  /** List only the files whose names sort after this one. A response lists at most 1,000 files. */
   2: optional string files_after
-  /** remove it after this answer */
+  /** Delete the checkpoint after this response. */
   3: optional bool remove
-  /** with remove: a backup has all of it. The node remembers when, for monitoring */
+  /** With `remove`: a backup has copied the whole checkpoint. The node records the time for monitoring. */
   4: optional bool complete
-  /** when making one: also count its entries, which goes on in the background after it is ready */
+  /** When creating a checkpoint: also count its entries. Counting continues in the background after it is ready. */
   5: optional bool count
 }
 struct CheckpointTable {
   1: i32 id
-  /** keys of this table in the checkpoint, including tombstones */
+  /** The number of keys of this table in the checkpoint, including tombstones. */
   2: i64 entries
 }
 struct CheckpointCount {
-  /** false while the node is still counting */
+  /** False while the node is still counting. */
   1: bool done
-  /** empty until it is done; tables without entries are left out */
+  /** Empty until counting is done. Tables without entries are omitted. */
   2: list<CheckpointTable> tables
-  /** blocks that the node could not read, and the error of the first; their entries are not counted */
+  /** The number of unreadable blocks, whose entries are not counted; `damage` is the first error. */
   3: i64 damaged_blocks
   4: string damage
 }
 struct CheckpointFile {
   1: string name
   2: i64 bytes
-  /** 16 hex digits. Files of this node with equal name, bytes and mark have equal content, also in other checkpoints */
+  /** 16 hex digits. Files of one node with the same name, size and mark have the same content, in any checkpoint. */
   3: string mark
 }
 struct CheckpointResponse {
   1: i32 status
   2: i64 checkpoint
   3: bool ready
-  /** "engine": files of the storage engine; "entries": docs/internals/disk.md, Backups */
+  /** "engine" for the storage engine's own files, or "entries" for the backup format in docs/internals/disk.md. */
   4: string form
-  /** by name; none until it is ready */
+  /** Sorted by name; empty until the checkpoint is ready. */
   5: list<CheckpointFile> files
+  /** True if there are more files; request them with files_after. */
   6: bool more
-  /** the storage engine of this node; absent before 0.8.0 */
+  /** The storage engine of this node. */
   7: optional string engine
-  /** present if the checkpoint was made with `count`; absent before 0.8.0 */
+  /** Present if the checkpoint was created with `count`. */
   8: optional CheckpointCount count
 }
 struct ReadCheckpointRequest {
   1: i64 checkpoint
-  /** one of its files */
+  /** The name of one of the checkpoint's files. */
   2: string file
   3: i64 offset
-  /** at most 1 MiB */
+  /** At most 1 MiB. */
   4: i32 bytes
 }
 struct ReadCheckpointResponse {
   1: i32 status
-  /** shorter than asked for only at the end of the file */
+  /** Shorter than requested only at the end of the file. */
   2: binary content
-  /** 16 hex digits: XXH3 of the content */
+  /** The XXH3 hash of `content`. */
   3: string checksum
 }
 
-/** A link to the console (docs/operations.md), which a browser opens. */
+/** Requests a link with which a browser can open the console (docs/operations.md). */
 struct OpenConsoleRequest {
 }
 struct OpenConsoleResponse {
   1: i32 status
-  /** host:port of listen.http */
+  /** The host:port of listen.http. */
   2: string address
-  /** for 12 hours: whoever sends it as "Authorization: Bearer" has the rights of the user who asked for it */
+  /**
+   * A token that is valid for 12 hours. A client that sends it as "Authorization: Bearer" has the permissions of the
+   * user who requested it.
+   */
   3: string ticket
-  /** https, and a client's certificate in the browser */
+  /** True if the browser must use HTTPS and a client certificate. */
   4: bool needs_tls
 }
 
 service AshlarAdmin {
   StatusResponse status(1: StatusRequest request) throws (1: ashlar.StoreError failure)
   CreateTableResponse create_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
-  /** Changes what is given of levels, ttl_s and replicas; other replicas begin to move the data. */
+  /** Changes the given consistency levels, TTL and replication. A change of replication starts rebalancing. */
   CreateTableResponse alter_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
-  /** Nodes of 0.6.0 and older have none of the next five. */
+  /** Nodes before 0.8.0 have neither this call nor the next four. */
   CreateTableResponse set_table(1: SetTableRequest request) throws (1: ashlar.StoreError failure)
   ClusterResponse set_cluster(1: SetClusterRequest request) throws (1: ashlar.StoreError failure)
   ClusterResponse describe_cluster(1: DescribeClusterRequest request) throws (1: ashlar.StoreError failure)
   HistoryResponse history(1: HistoryRequest request) throws (1: ashlar.StoreError failure)
-  /** Asks all members. */
+  /** Collects from all members the requests that were made without a grant. */
   UnnamedUsesResponse unnamed_uses(1: UnnamedUsesRequest request) throws (1: ashlar.StoreError failure)
-  /** Nodes join, leave and are replaced; see ChangeRingRequest. */
+  /** Adds, removes and replaces nodes; see ChangeRingRequest. */
   ChangeRingResponse change_ring(1: ChangeRingRequest request) throws (1: ashlar.StoreError failure)
   DescribeTablesResponse describe_tables(1: DescribeTablesRequest request) throws (1: ashlar.StoreError failure)
   DropTableResponse drop_table(1: DropTableRequest request) throws (1: ashlar.StoreError failure)
   OwnershipResponse ownership(1: OwnershipRequest request) throws (1: ashlar.StoreError failure)
   ConfigResponse config(1: ConfigRequest request) throws (1: ashlar.StoreError failure)
   PluginsResponse plugins(1: PluginsRequest request) throws (1: ashlar.StoreError failure)
-  /** Reads every block on this node's disk; what is bad is refilled from the replicas. */
+  /** Verifies every block on this node's disk, and repairs damaged blocks from other replicas. */
   ErrandResponse scrub(1: ScrubRequest request) throws (1: ashlar.StoreError failure)
-  /** Compares what this node owns with the other owners at once, and heals what differs. */
+  /** Compares this node's partitions with the other replicas now, and repairs the differences. */
   ErrandResponse repair(1: RepairRequest request) throws (1: ashlar.StoreError failure)
   ErrandsResponse errands(1: ErrandsRequest request) throws (1: ashlar.StoreError failure)
-  /** A scrub runs to its end; a repair ends with the partition it is at. */
+  /** A repair stops after its current partition. A scrub runs to completion regardless. */
   ErrandResponse cancel_errand(1: CancelErrandRequest request) throws (1: ashlar.StoreError failure)
-  /** Asks every node of the key's preference list what it holds. Changes nothing. */
+  /** Asks every node of the key's preference list what it stores, without changing anything. */
   ExplainKeyResponse explain_key(1: ExplainKeyRequest request) throws (1: ashlar.StoreError failure)
-  /** Since 0.6.0 */
   OpenConsoleResponse open_console(1: OpenConsoleRequest request) throws (1: ashlar.StoreError failure)
-  /** Makes a checkpoint of this node's data, tells of one, or removes it. */
+  /** Creates, describes or deletes a checkpoint of this node's data. */
   CheckpointResponse checkpoint(1: CheckpointRequest request) throws (1: ashlar.StoreError failure)
   ReadCheckpointResponse read_checkpoint(1: ReadCheckpointRequest request) throws (1: ashlar.StoreError failure)
 }
