@@ -122,7 +122,7 @@ Result<std::size_t> Search::choose_cluster() const {
         if (*named) return **named;
         return damage_ ? *damage_
                        : not_there("there is no backup of cluster " + wanted_.cluster + " in " + store_.text() +
-                                   ", but of " + clusters_.text(clusters_.found()));
+                                   ", which contains backups of " + clusters_.text(clusters_.found()));
     }
     if (clusters_.here() && newest(*clusters_.here()) != nullptr) return *clusters_.here();
     // The damaged list may belong to the cluster that is looked for.
@@ -139,11 +139,11 @@ Failure Search::ask_for_cluster() const {
     const Cluster& first = clusters_[named == others.end() ? others.front() : *named];
     std::string lines;
     for (const std::size_t cluster : others) lines += candidate_line(*newest(cluster), "its newest backup");
-    return misused(
-        "say which backup: " + store_.text() + " has " +
-        (clusters_.here() ? "none of cluster " + clusters_[*clusters_.here()].name + ", but of " : "those of ") +
-        clusters_.text(others) + ". Name one of them, as in --cluster " + (first.id.empty() ? first.name : first.id) +
-        ", or one of these backups:" + lines);
+    return misused("specify which backup to use: " + store_.text() + " contains " +
+                   (clusters_.here() ? "no backups of cluster " + clusters_[*clusters_.here()].name + ", only of "
+                                     : "backups of ") +
+                   clusters_.text(others) + ". Choose a cluster, for example with --cluster " +
+                   (first.id.empty() ? first.name : first.id) + ", or one of these backups:" + lines);
 }
 
 /// Whether the cluster of `chosen` may have been started to replace that of `other`, as after the loss of all disks.
@@ -171,30 +171,32 @@ Result<Done> Search::check_doubts(const Candidate& chosen) const {
     std::string others, advice;
     const Candidate& latest = *newest(chosen.cluster);
     if (&latest != &chosen) {
-        advice = "\nTo get everything, restore " + latest.manifest.id + " with --allow-missing, and then " +
-                 chosen.manifest.id + ", which fills the gaps.";
+        advice = "\nTo recover as much as possible, restore " + latest.manifest.id +
+                 " with --allow-missing, and then " + chosen.manifest.id + " to fill the gaps.";
     }
     const auto was_larger = [&](const Candidate& one) { return &one > &chosen && chosen.is_far_smaller_than(one); };
     if (const Candidate* larger = newest(chosen.cluster, was_larger))
-        others += candidate_line(*larger, "older, from before most of the data disappeared");
+        others += candidate_line(*larger, "an older backup, taken before most of the data disappeared");
     const bool is_named_by_id = !wanted_.cluster.empty() && wanted_.cluster == clusters_[chosen.cluster].id;
     for (const std::size_t cluster : clusters_.found()) {
         const Candidate* last = newest(cluster, [](const Candidate& one) { return one.may_have_data(); });
         if (is_named_by_id || cluster == chosen.cluster || last == nullptr || !may_precede(*last, chosen)) continue;
-        others += candidate_line(*last, "the last backup of an earlier cluster, which that one may have replaced");
+        others +=
+            candidate_line(*last, "the last backup of an earlier cluster, which the cluster above may have replaced");
         const Candidate* whole =
             newest(cluster, [](const Candidate& one) { return one.may_have_data() && one.lacks.empty(); });
-        if (whole != nullptr && whole != last) others += candidate_line(*whole, "its last backup with all writes");
+        if (whole != nullptr && whole != last) others += candidate_line(*whole, "its last complete backup");
     }
     for (const auto& [file, why] : damaged_)
         if (file > chosen.file) advice += "\nThere may have been a newer backup, but " + why;
     if (others.empty() && advice.empty()) return Done{};
     std::string lines = candidate_line(
         latest, clusters_.here() == chosen.cluster ? "the newest backup of this cluster" : "its newest backup");
-    if (&latest != &chosen) lines += candidate_line(chosen, "the newest backup with all writes");
-    return misused("say which backup: more than one in " + store_.text() +
-                   " may be meant, so nothing was changed. Run the command again with the name of one of these:" +
-                   lines + others + advice);
+    if (&latest != &chosen) lines += candidate_line(chosen, "the newest complete backup");
+    return misused(
+        "specify which backup to use: " + store_.text() +
+        " contains several candidates, so nothing was changed. Run the command again with one of these names:" + lines +
+        others + advice);
 }
 
 Result<Found> Search::found(const Candidate& chosen) const {
@@ -203,18 +205,19 @@ Result<Found> Search::found(const Candidate& chosen) const {
     std::vector<std::string> open = lacks(store_, contents_, *manifest);
     Found out{std::move(*manifest), std::move(open), false, "", {}};
     if (const Candidate* latest = newest(chosen.cluster); latest != &chosen)
-        out.passed_over.push_back("backup " + latest->manifest.id + " is newer, and may lack writes to " +
+        out.passed_over.push_back("backup " + latest->manifest.id + " is newer, but may lack writes to " +
                                   name_list(latest->lacks));
     for (const auto& [file, why] : damaged_)
         if (file > chosen.file) out.passed_over.push_back(why);
     const bool ours = clusters_.here() == chosen.cluster;
     out.guessed = wanted_.cluster.empty() && clusters_.here() && !ours;
     if (out.guessed)
-        out.whose = "of another cluster" +
+        out.whose = "taken from another cluster" +
                     (out.manifest.cluster_id.empty() ? "" : " (" + out.manifest.cluster_id + ")") +
-                    ", since this one has none there";
+                    " because this cluster has no backup there";
     if (out.manifest.cluster_id.empty())
-        out.whose += (out.whose.empty() ? "" : "; ") + std::string("matched by name, since 0.6.0 and older note no id");
+        out.whose +=
+            (out.whose.empty() ? "" : "; ") + std::string("matched by name because the backup has no cluster ID");
     return out;
 }
 
@@ -230,33 +233,37 @@ Result<std::string> full_backup_id(const Contents& contents, const std::string& 
         }
     }
     if (fitting.size() > 1)
-        return misused("say which backup: several began at " + typed + ": " +
+        return misused("specify which backup to use: several were started at " + typed + ": " +
                        kit::joined(std::vector<std::string>(fitting.begin(), fitting.end())));
     return fitting.empty() ? typed : *fitting.begin();
 }
 
 Result<Found> find_backup(Store& store, const Wanted& wanted, const std::optional<ThisCluster>& here) {
     if (!wanted.id.empty() && !is_plain_name(wanted.id))
-        return misused(wanted.id + " is no name of a backup: see ashlar backup list");
+        return misused(wanted.id +
+                       " is not a valid backup name. To see the available backups, run: ashlar backup list");
     auto contents = contents_of(store);
     if (!contents) return contents.failure();
     if (wanted.id.empty()) {
-        if (!contents->listed) return misused("say which backup: without --list-command the newest is not known");
+        if (!contents->listed)
+            return misused(
+                "specify which backup to use: the newest backup cannot be determined without --list-command");
         if (!contents->complete.empty()) return Search(store, *contents, wanted, here).go();
         return not_there("there is no complete backup in " + store.text() +
                          (contents->unfinished.empty()
                               ? ""
-                              : ", only an unfinished one: run ashlar backup create again, which continues it"));
+                              : ", only an unfinished one: run ashlar backup create again to finish it"));
     }
     const auto id = full_backup_id(*contents, wanted.id);
     if (!id) return id.failure();
     const std::string name = *id + std::string(complete_end);
     if (contents->listed && !contents->names.contains(name)) {
         const bool unfinished = contents->names.contains(*id + std::string(unfinished_end));
-        return not_there(unfinished ? "backup " + *id +
-                                          " is unfinished and cannot be used: run ashlar backup "
-                                          "create again, which continues it"
-                                    : "there is no backup " + *id + " in " + store.text() + ": see ashlar backup list");
+        return not_there(unfinished
+                             ? "backup " + *id +
+                                   " is unfinished and cannot be used: run ashlar backup create again to finish it"
+                             : "backup " + *id + " not found in " + store.text() +
+                                   ". To see the available backups, run: ashlar backup list");
     }
     auto manifest = read_manifest(store, name);
     if (!manifest) return manifest.failure();

@@ -50,9 +50,9 @@ Result<std::optional<std::size_t>> Clusters::named(const std::string& wanted) co
     if (out.empty()) return std::optional<std::size_t>();
     if (here_ && std::ranges::find(out, *here_) != out.end()) return here_;
     if (out.size() == 1) return std::optional(out.front());
-    return misused("several clusters are called " + wanted + ": " + text(out) +
-                   ". Name one by its id with --cluster. What has none was made by 0.6.0 or older, and is named by the "
-                   "backup (ashlar backup list)");
+    return misused("several clusters are named " + wanted + ": " + text(out) +
+                   ". Choose one by passing its ID to --cluster. For a cluster without an ID, specify the backup by "
+                   "name (see ashlar backup list)");
 }
 
 std::optional<std::size_t> Clusters::predecessor() const {
@@ -73,8 +73,8 @@ std::string Clusters::text(const std::vector<std::size_t>& which) const {
         const auto namesakes = std::ranges::count(all_, one.name, &Cluster::name);
         const std::vector<std::string> nodes(one.node_names.begin(), one.node_names.end());
         out.push_back(namesakes == 1 ? one.name
-                                     : (one.id.empty() ? "one without an id" : one.id) + " (" + one.name + " on " +
-                                           kit::joined(nodes) + ")");
+                                     : (one.id.empty() ? "a cluster without an ID" : one.id) + " (" + one.name +
+                                           " on " + kit::joined(nodes) + ")");
     }
     return escape(kit::joined(out));
 }

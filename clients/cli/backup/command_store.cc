@@ -24,7 +24,7 @@ Result<Child> run_shell(const std::string& command, const std::string& file, Chi
 
 /// `option`: it names the command, whose words may have secrets in them.
 Failure ended(const std::string& option, const std::string& file, const Child& child) {
-    return failed("the command of " + option + " ended " + child.how() +
+    return failed("the " + option + " program ended " + child.how() +
                   (file.empty() ? "" : " (ASHLAR_BACKUP_FILE=" + file + ")"));
 }
 
@@ -33,7 +33,7 @@ public:
     FileToCommand(Child child, std::string name) : child_(std::move(child)), name_(std::move(name)) {}
     Result<Done> write(std::string_view bytes) override {
         if (child_.write(bytes)) return Done{};
-        return child_.finish() ? failed("the command of --to-command did not read all of " + name_)
+        return child_.finish() ? failed("the --to-command program did not read all of " + name_)
                                : ended("--to-command", name_, child_);
     }
     Result<Done> finish() override {
@@ -73,7 +73,7 @@ Result<std::optional<std::vector<StoredName>>> CommandStore::names() {
         text += piece;
     if (!child->finish()) {
         Failure why = ended("--list-command", "", *child);
-        why.sentence += ". If nothing was ever stored there, make the place first, such as by rclone mkdir";
+        why.sentence += ". If this is the first backup, create the destination first, for example with rclone mkdir";
         return why;
     }
     std::vector<StoredName> out;
@@ -89,7 +89,7 @@ Result<std::unique_ptr<StoredFile>> CommandStore::write(const std::string& name)
 }
 
 Result<Done> CommandStore::read(const std::string& name, const Take& take) {
-    if (place_.read.empty()) return misused("reading " + name + " needs --from-command");
+    if (place_.read.empty()) return misused("reading " + name + " requires --from-command");
     auto child = run_shell(place_.read, name, Child::Pipes::out);
     if (!child) return child.failure();
     while (child->readable()) {
@@ -104,7 +104,7 @@ Result<Done> CommandStore::read(const std::string& name, const Take& take) {
 }
 
 Result<Done> CommandStore::remove(const std::string& name) {
-    if (place_.remove.empty()) return misused("removing " + name + " needs --delete-command");
+    if (place_.remove.empty()) return misused("removing " + name + " requires --delete-command");
     auto child = run_shell(place_.remove, name, Child::Pipes::in);
     if (!child) return child.failure();
     child->close_in();

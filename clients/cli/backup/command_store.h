@@ -21,7 +21,7 @@ public:
     bool can_read() const override { return !place_.read.empty(); }
     bool can_remove() const override { return !place_.remove.empty(); }
     Result<Done> remove(const std::string& name) override;
-    std::string text() const override { return "the place that the commands reach"; }
+    std::string text() const override { return "the external storage"; }
 
 private:
     BackupPlace place_;

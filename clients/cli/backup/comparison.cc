@@ -48,8 +48,8 @@ Seen seen_of(const import::Record& record, const thrift::MultiGetItem& item) {
     return out;
 }
 
-/// The causal context in what a client gets (docs/internals/disk.md, Context). Nothing where the latest write wins (forms 2 and
-/// 4): there the times of both writes have decided.
+/// The causal context in what a client gets (docs/internals/disk.md, Context). Nothing where the latest write wins
+/// (forms 2 and 4): there the times of both writes have decided.
 std::optional<kit::CausalContext> causal_of(std::string_view bytes) {
     constexpr std::size_t checksum_bytes = 8;
     const int form = bytes.empty() ? 0 : bytes.front();
@@ -93,7 +93,8 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
     });
     if (!answer) return answer.failure();
     endpoints_.answered();
-    if (answer->items.size() != open.size()) return failed("the node answered for another number of keys");
+    if (answer->items.size() != open.size())
+        return failed("the node returned a different number of keys than requested");
     std::vector<std::size_t> failed_keys;
     Failure last = failed("");
     for (std::size_t i = 0; i < open.size(); ++i) {

@@ -105,8 +105,9 @@ Result<std::int64_t> delete_backups(Store& store, const Contents& contents, cons
         else if (auto remains = remains_of(store, contents, name))
             others.remains.push_back(std::move(*remains));
         else
-            return failed("nothing was deleted, because what " + name + " needs is unknown: " +
-                          manifest.failure().sentence + ". Remove that file first if it is of no use");
+            return failed("nothing was deleted, because the files needed by " + name +
+                          " cannot be determined: " + manifest.failure().sentence +
+                          ". If that backup is no longer needed, remove its manifest first");
     }
     // The lists go first: what is left of a deletion that was interrupted belongs to no backup, and goes with the next.
     for (const std::string& id : ids)

@@ -19,8 +19,9 @@ constexpr std::size_t file_piece_bytes = 1024 * 1024;
 
 Failure trouble(const std::string& act, const std::string& path, int error) {
     std::string advice;
-    if (error == EACCES || error == EPERM) advice = ": run this as a user who may, or name another directory";
-    if (error == EROFS) advice = ": name another directory";
+    if (error == EACCES || error == EPERM)
+        advice = ". Run the command as a user with access, or choose another directory";
+    if (error == EROFS) advice = ". Choose another directory";
     return failed("cannot " + act + " " + path + ": " + std::strerror(error) + advice);
 }
 
@@ -40,10 +41,10 @@ Result<std::unique_ptr<Store>> DirectoryStore::open(const std::string& path, boo
     std::error_code error;
     // A backup holds all data: as private as a node's data directory.
     if (writes && ::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
-        return trouble("make the directory", path, errno);
+        return trouble("create the directory", path, errno);
     if (::access(path.c_str(), writes ? R_OK | W_OK | X_OK : R_OK | X_OK) != 0)
         return trouble(writes ? "write to" : "read", path, errno);
-    if (!std::filesystem::is_directory(path, error)) return failed(path + " is no directory");
+    if (!std::filesystem::is_directory(path, error)) return failed(path + " is not a directory");
     const std::string whole = std::filesystem::canonical(path, error).string();
     if (error) return trouble("read", path, error.value());
     return std::unique_ptr<Store>(new DirectoryStore(whole));
@@ -99,9 +100,9 @@ Result<Done> DirectoryStore::check_room(std::uint64_t bytes) {
     if (::statvfs(path_.c_str(), &facts) != 0 || facts.f_blocks == 0) return Done{};
     const std::uint64_t free = std::uint64_t{facts.f_bavail} * facts.f_frsize;
     if (free >= bytes) return Done{};
-    return failed("nothing was written: " + byte_size(static_cast<double>(bytes)) + " are needed in " + path_ +
-                  ", and " + byte_size(static_cast<double>(free)) +
-                  " are free there. Free space, delete old backups (ashlar backup delete), or name another directory");
+    return failed("nothing was written: " + byte_size(static_cast<double>(bytes)) + " is needed in " + path_ +
+                  ", but only " + byte_size(static_cast<double>(free)) +
+                  " is free. Free up space, delete old backups (ashlar backup delete), or choose another directory");
 }
 
 }  // namespace ashlar::cli::backup

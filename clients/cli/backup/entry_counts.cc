@@ -31,7 +31,7 @@ Result<bool> take_counts(std::vector<NodeCheckpoint>& checkpoints, Manifest& man
         if (count->damaged_blocks == 0) continue;
         found_damage = true;
         out.complain("node " + escape(node.name) + " cannot read " + grouped(count->damaged_blocks) +
-                     " of its blocks, so the backup lacks what they held: " + escape(count->damage));
+                     " of its blocks, so their data is missing from the backup: " + escape(count->damage));
         if (std::ranges::find(manifest.missing, node.name) == manifest.missing.end())
             manifest.missing.push_back(node.name);
     }

@@ -72,8 +72,9 @@ Result<std::unique_ptr<EntryStream>> EntryStream::open(const Manifest& manifest,
 
 Failure EntryStream::ended_early() {
     child_.finish();
-    return failed("the entries of the backup cannot be read: " + program_ + " ended " + child_.how() +
-                  ". The backup needs ashlard " ASHLAR_VERSION " on this machine; --ashlard names it");
+    return failed("cannot read the entries of the backup: " + program_ + " ended " + child_.how() +
+                  ". Reading a backup requires ashlard " ASHLAR_VERSION
+                  " on this machine; specify its path with --ashlard");
 }
 
 void EntryStream::compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read) {
@@ -91,7 +92,7 @@ void EntryStream::compare_count(const std::string& node_id, const std::map<std::
         };
         const std::int64_t had = count_in(*node->entries), has = count_in(read);
         if (!tables_.contains(static_cast<std::uint32_t>(table.id)) || has == had || (has > had && !is_exact)) continue;
-        detail += (detail.empty() ? "" : "; ") + std::string("the node had ") + grouped(had) + " entries of table " +
+        detail += (detail.empty() ? "" : "; ") + std::string("the node had ") + grouped(had) + " entries in table " +
                   table.name + ", but " + grouped(has) + " were read";
     }
     if (!detail.empty()) damage_.push_back({node_id, 0, false, std::move(detail), true});

@@ -105,12 +105,12 @@ Result<Done> apply_step(Session& session, const SettingsPlan& plan, SettingChang
     const auto set = set_cluster(session, request);
     const std::string what = step == SettingChange::Step::revoke ? "revocations" : "permissions";
     if (set) {
-        session.out.remark("restored the " + what + " of the backup: " + confirmed_text(set->confirmation));
+        session.out.remark("restored the " + what + " from the backup: " + confirmed_text(set->confirmation));
         return Done{};
     }
     Failure why = set.failure();
-    why.sentence = "cannot restore the " + what + " of the backup" +
-                   (step == SettingChange::Step::revoke ? " (--no-revocations leaves them out): " : ": ") +
+    why.sentence = "cannot restore the " + what + " from the backup" +
+                   (step == SettingChange::Step::revoke ? " (use --no-revocations to skip them): " : ": ") +
                    why.sentence;
     return why;
 }

@@ -33,8 +33,8 @@ Result<std::string> own_directory(const std::string& id) {
         return path;
     std::string another = beside + "XXXXXX";
     if (::mkdtemp(another.data()) != nullptr) return another;
-    return failed("cannot make a directory for the files of the backup, " + another + ": " + std::strerror(errno) +
-                  ". Name one with --work-directory");
+    return failed("cannot create the temporary directory " + another + ": " + std::strerror(errno) +
+                  ". Choose a directory for the backup files with --work-directory");
 }
 
 }  // namespace
@@ -98,8 +98,8 @@ Result<LocalFiles> LocalFiles::of(Store& from, const Manifest& manifest, const s
             out.bad_[file.object] = state;
             return Done{};
         }
-        Failure why = failed("a file of the backup could not be read, so nothing was changed: " + state.why +
-                             ". Try again: what was copied is used again");
+        Failure why = failed("a backup file could not be read, so nothing was changed: " + state.why +
+                             ". Try again; files that were already copied will be reused");
         why.exit = Exit::unreachable;
         return why;
     });

@@ -151,7 +151,7 @@ const BackupTable* Manifest::table(std::string_view name) const {
 Failure Manifest::without_table(const std::string& name) const {
     std::vector<std::string> there;
     for (const BackupTable& one : tables) there.push_back(one.name);
-    Failure out = failed("backup " + id + " has no table " + name + ", but " + name_list(there));
+    Failure out = failed("backup " + id + " has no table " + name + "; it contains: " + name_list(there));
     out.exit = Exit::not_found;
     return out;
 }
@@ -194,11 +194,11 @@ bool is_cut(const std::string& text) {
 }
 
 Result<Manifest> manifest_from(const std::string& text, const std::string& name) {
-    if (text.empty()) return failed(name + " is empty, or is not there and the command that reads it does not say so");
+    if (text.empty()) return failed(name + " is empty, or it is missing and --from-command did not report an error");
     if (!text.starts_with("{\"" + std::string(mark) + "\":"))
-        return failed(name + " is no list of a backup: another program may have written it");
+        return failed(name + " is not a backup manifest: another program may have written it");
     const std::size_t end = text.find('\n');
-    const Failure damaged = failed(name + " is damaged or half-written: use another backup, or make a new one");
+    const Failure damaged = failed(name + " is damaged or incomplete: use another backup, or take a new one");
     if (end == std::string::npos) return damaged;
     const std::string_view body = std::string_view(text).substr(0, end + 1);
     if (text.substr(end + 1) != std::string(seal_begin) + kit::hex16(kit::hash64(body)) + "\"}\n") return damaged;
@@ -210,7 +210,8 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     out.version = text_of(from, "version");
     if (number_of(from, mark) != manifest_format)
         return failed(name + " was written by ashlar " + out.version +
-                      " in a form that ashlar " ASHLAR_VERSION " does not read: use that version or a later one");
+                      " in a format that ashlar " ASHLAR_VERSION
+                      " cannot read: use the version that wrote it or a later one");
     out.id = text_of(from, "id");
     out.cluster = text_of(from, "cluster");
     out.cluster_id = text_of(from, "cluster_id");

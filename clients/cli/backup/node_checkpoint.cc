@@ -39,7 +39,7 @@ Result<Answer> NodeCheckpoint::ask(Link& link, Call call) const {
         why.sentence = "node " + node_->status.name + ": " + why.sentence;
         if (why.unknown_call)
             why.sentence = "node " + node_->status.name + " runs ashlard " + node_->status.version +
-                           ", which cannot be backed up yet: upgrade it, or use ashlar export. Nothing was changed";
+                           ", which does not support backups: upgrade it, or use ashlar export. Nothing was changed";
         return why;
     }
 }
@@ -76,7 +76,8 @@ Result<Done> NodeCheckpoint::follow() {
         if (answer->ready && !answer->more) return Done{};
         if (import::interrupted() != 0) return failed("interrupted");
         if (answer->ready) {
-            if (answer->files.empty()) return failed("node " + node().name + " tells of more files and of none");
+            if (answer->files.empty())
+                return failed("node " + node().name + " reported more checkpoint files but did not list any");
             request.__set_files_after(answer->files.back().name);
             continue;
         }
@@ -102,7 +103,7 @@ Result<bool> NodeCheckpoint::is_counting() {
     request.__set_files_after("~");
     auto answer = tell(request);
     if (!answer) return answer.failure();
-    if (!answer->__isset.count) return failed("node " + node().name + " no longer reports the count of its entries");
+    if (!answer->__isset.count) return failed("node " + node().name + " stopped reporting its entry count");
     count_ = std::move(answer->count);
     return !count_->done;
 }
@@ -123,7 +124,7 @@ Result<Done> NodeCheckpoint::copy(Link& link, const thrift::CheckpointFile& file
         });
         if (!piece) return piece.failure();
         if (piece->content.empty() || piece->checksum != kit::hex16(kit::hash64(piece->content)))
-            return failed("node " + node().name + ": " + file.name + " was cut or changed on its way at byte " +
+            return failed("node " + node().name + ": " + file.name + " was truncated or corrupted in transit at byte " +
                           std::to_string(at) + ": check the network and start the backup again");
         at += static_cast<std::int64_t>(piece->content.size());
         if (auto taken = take(piece->content); !taken) return taken;

@@ -11,39 +11,41 @@ Verb& verb(Verb& ashlar, const std::string& name, const std::string& about) {
 void needs_place(Verb& verb, const BackupPlace& place, const std::string& needed, const char* named) {
     verb.check([&place, &needed, named](const Common&) -> std::optional<Failure> {
         const bool commands = !(place.write + place.read + place.list + place.remove).empty();
-        if (!place.directory.empty() && commands) return misused("name a directory or commands, not both");
+        if (!place.directory.empty() && commands)
+            return misused("specify either a backup directory or storage commands, not both");
         if (place.directory.empty() && needed.empty())
-            return misused(std::string("say where the backups are: a directory, or ") + named);
+            return misused(std::string("specify where the backups are stored: a directory, or ") + named);
         return std::nullopt;
     });
 }
 
 void read_options(Verb& verb, BackupPlace& place) {
-    verb.option("--from", &place.directory, "Directory with the backups")
+    verb.option("--from", &place.directory, "Directory that contains the backups")
         .or_variable("ASHLAR_BACKUP_DIRECTORY")
         .offers(Offers::files);
     read_commands(verb, place);
 }
 
 void read_commands(Verb& verb, BackupPlace& place) {
-    verb.option("--from-command", &place.read, "Command that writes a file to its standard output")
+    verb.option("--from-command", &place.read, "Shell command that writes one backup file to its standard output")
         .or_variable("ASHLAR_BACKUP_FROM_COMMAND");
-    verb.option("--list-command", &place.list, "Command that writes the names of all files, one on a line")
+    verb.option("--list-command", &place.list, "Shell command that lists all backup files, one name per line")
         .or_variable("ASHLAR_BACKUP_LIST_COMMAND");
 }
 
 void delete_command(Verb& verb, BackupPlace& place) {
-    verb.option("--delete-command", &place.remove, "Command that deletes a file")
+    verb.option("--delete-command", &place.remove, "Shell command that deletes one backup file")
         .or_variable("ASHLAR_BACKUP_DELETE_COMMAND");
 }
 
 void cluster_option(Verb& verb, std::string& cluster) {
-    verb.option("--cluster", &cluster, "Of this cluster, by its name or id (default: the one at --endpoints)");
+    verb.option("--cluster", &cluster,
+                "Use the backups of this cluster, by name or ID (default: the cluster at --endpoints)");
 }
 
 void reader_options(Verb& verb, std::string& work_directory, std::string& daemon, const char* about) {
     verb.option("--work-directory", &work_directory, about).offers(Offers::files);
-    verb.daemon(daemon, "The program that reads the files (default: beside this one)");
+    verb.daemon(daemon, "Path of the ashlard program that reads the backup (default: next to ashlar)");
 }
 
 }  // namespace ashlar::cli::backup

@@ -7,9 +7,9 @@
 namespace ashlar::cli::backup {
 
 inline constexpr const char* about_commands =
-    "Instead of a directory, commands can reach the backups, such as those of an object store. The shell runs them for "
-    "one\nfile at a time, whose name is in ASHLAR_BACKUP_FILE: "
-    "--to-command 'rclone rcat \"store:backup/$ASHLAR_BACKUP_FILE\"'\n";
+    "To use external storage such as an object store, give shell commands instead of a directory.\n"
+    "Each command handles one file, whose name is in ASHLAR_BACKUP_FILE:\n"
+    "  --to-command 'rclone rcat \"store:backup/$ASHLAR_BACKUP_FILE\"'\n";
 
 /// A verb below `ashlar backup`.
 Verb& verb(Verb& ashlar, const std::string& name, const std::string& about);
@@ -21,7 +21,8 @@ void read_commands(Verb& verb, BackupPlace& place);
 void delete_command(Verb& verb, BackupPlace& place);
 void cluster_option(Verb& verb, std::string& cluster);
 /// For the verbs that look into the files.
-void reader_options(Verb& verb, std::string& work_directory, std::string& daemon,
-                    const char* about = "With commands: where the files are copied to (default: below TMPDIR)");
+void reader_options(
+    Verb& verb, std::string& work_directory, std::string& daemon,
+    const char* about = "With external storage: directory for a local copy of the files (default: under TMPDIR)");
 
 }  // namespace ashlar::cli::backup

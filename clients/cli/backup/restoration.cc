@@ -83,7 +83,7 @@ Result<Done> Restoration::choose_tables() {
     if (wanted_.tables.empty())
         for (const BackupTable& table : manifest_.tables) chosen.push_back(&table);
     if (!wanted_.into.empty() && chosen.size() != 1)
-        return misused("--into names one table: say which one of the backup with --table");
+        return misused("--into applies to a single table: select it with --table");
     for (const BackupTable* table : chosen) {
         const std::string name = wanted_.into.empty() ? table->name : wanted_.into;
         tables_.push_back(std::make_unique<RestoredTable>(session_, *table, name, wanted_.options));
@@ -154,14 +154,14 @@ Result<Done> Restoration::judge_entries() {
     if (taken.empty()) return Done{};
     if (ran_since_us_ > 0 && ran_since_us_ < manifest_.began_us)
         return failed("nothing was changed: backup " + manifest_.id +
-                      " is of another cluster, made while this one ran, and " + name_list(taken) +
-                      (taken.size() == 1 ? " has" : " have") +
-                      " entries here. If it is meant, name it: ashlar backup restore " + manifest_.id);
+                      " was taken from another cluster while this cluster was running, and " + name_list(taken) +
+                      (taken.size() == 1 ? " already has" : " already have") +
+                      " entries here. To restore it anyway, name it explicitly: ashlar backup restore " + manifest_.id);
     if (!same_cluster && !ring.empty()) return Done{};
-    return failed("nothing was changed: " + name_list(taken) + (taken.size() == 1 ? " has" : " have") +
-                  " entries already. Restore one table under a new name (--table NAME --into NEW), write only the keys "
-                  "that are missing (--keep-existing), or write over what is there (--overwrite; with --dry-run both "
-                  "first say what would change)");
+    return failed(
+        "nothing was changed: " + name_list(taken) + (taken.size() == 1 ? " already has" : " already have") +
+        " entries. Restore a table under a new name (--table NAME --into NEW), write only the missing keys "
+        "(--keep-existing), or replace the existing values (--overwrite). Add --dry-run to preview the changes");
 }
 
 /// Equal only for the same tables of the same backup, in the same tables of the cluster.
@@ -194,7 +194,8 @@ Result<Done> Restoration::find_place() {
     after_ = unpacked(noted.last_key);
     before_ = noted.tally.stored;
     left_before_ = import::Tally::total(noted.tally.refused);
-    session_.out.remark("going on after " + grouped(before_) + " keys of an earlier run (--no-resume starts over)");
+    session_.out.remark("resuming after " + grouped(before_) +
+                        " keys from an earlier run (use --no-resume to start over)");
     return Done{};
 }
 
@@ -219,9 +220,10 @@ Result<Done> Restoration::run(const std::string& directory) {
     if (!first) return first.failure();
     damage_ = stream_->damage();
     if (!wanted_.allow_missing && !damage_.empty() && !incomplete().empty())
-        return failed("nothing was changed: files of the backup cannot be read (" + damage_.front().detail +
-                      "), and writes to " + name_list(incomplete()) +
-                      " may be in no others. Use another backup, or say --allow-missing to restore what is there");
+        return failed(
+            "nothing was changed: some backup files cannot be read (" + damage_.front().detail + "), and writes to " +
+            name_list(incomplete()) +
+            " may not be in any other file. Use another backup, or use --allow-missing to restore as much as possible");
     if (!wanted_.dry_run)
         if (auto done = set_up_tables(); !done) return done;
     begun_ = !wanted_.dry_run;
@@ -247,7 +249,7 @@ Result<Done> Restoration::walk(EntryStream& stream) {
         if (!more) return more.failure();
         if (!*more) return flush();
         auto table = by_id_.find(at.table);
-        if (table == by_id_.end()) return failed("the backup's reader gave a table that nobody asked for");
+        if (table == by_id_.end()) return failed("the backup reader returned a table that was not requested");
         if (auto done = add(*table->second, std::move(record)); !done) return done;
         show(at);
         if (wanted_.dry_run || Clock::now() - noted_ < note_every) continue;
@@ -381,7 +383,8 @@ void Restoration::save(const Position& at) {
     state_.last_key = packed(at);
     auto saved = notes_.save(state_);
     if (saved) return;
-    session_.out.remark("(cannot note how far it got, so a later run starts over: " + saved.failure().sentence + ")");
+    session_.out.remark(
+        "(cannot save progress, so an interrupted restore will start over: " + saved.failure().sentence + ")");
     notes_ = import::NoteFile();
 }
 

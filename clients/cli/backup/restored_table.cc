@@ -28,7 +28,7 @@ Result<Done> RestoredTable::look() {
     if (auto looked = target_.look(); !looked) return looked;
     habits.entry_bytes_max = target_.entry_bytes_max();
     exists = target_.place().table_id.has_value();
-    if (!target_.facts().told) return failed("cannot look for the table: " + target_.facts().why_not);
+    if (!target_.facts().told) return failed("cannot look up the table: " + target_.facts().why_not);
     const std::string& resolver = exists ? target_.facts().table->resolver : from.resolver;
     is_serial = resolver == "serial";
     // With other resolvers, a value with its old time might lose against the one that it is to overwrite.

@@ -75,10 +75,10 @@ Result<Done> check_room(Session& session, const Manifest& manifest,
     const Shortage shortage = shortage_of(nodes, bytes);
     if (shortage.node == nullptr) return Done{};
     return failed("nothing was changed: at least " + byte_size(static_cast<double>(bytes)) +
-                  " are needed on the disks of the cluster, " + byte_size(static_cast<double>(shortage.needed)) +
-                  " of them on node " + escape(shortage.node->name) + ", which has " +
-                  byte_size(static_cast<double>(shortage.node->free)) +
-                  " free beside its reserve. Add space, or restore single tables (--table)");
+                  " of disk space is needed in the cluster, including " +
+                  byte_size(static_cast<double>(shortage.needed)) + " on node " + escape(shortage.node->name) +
+                  ", which has only " + byte_size(static_cast<double>(shortage.node->free)) +
+                  " free above its reserve. Add disk space, or restore individual tables (--table)");
 }
 
 }  // namespace ashlar::cli::backup

@@ -23,7 +23,7 @@ const boost::json::object* object_in(const boost::json::object& from, std::strin
 template <class Owner, std::size_t count>
 Result<Done> read_settings(const boost::json::object& from, const kit::Setting<Owner> (&rows)[count], Owner& into) {
     const auto texts = texts_in(from, rows);
-    if (!texts) return failed("the settings in the backup cannot be used: " + texts.failure().sentence);
+    if (!texts) return failed("the settings in the backup are invalid: " + texts.failure().sentence);
     if (const auto applied = kit::apply_texts(rows, *texts, into); !applied) return failed(applied.error().detail);
     return Done{};
 }
@@ -60,9 +60,12 @@ public:
 
     Result<SettingsPlan> plan(const kit::Names& revoked, std::int64_t now_s) {
         if (wanted_.rights && !manifest_.rights.empty() && !here_.cluster)
-            return failed("nothing was changed: --rights needs an administrator of a cluster that has permissions");
+            return failed(
+                "nothing was changed: --rights requires administrator permission, on a cluster that supports "
+                "permissions");
         if (wanted_.rights && manifest_.rights.empty())
-            out_.notes.emplace_back("the backup has no permissions, since none were granted when it was made");
+            out_.notes.emplace_back(
+                "the backup contains no permissions, because none had been granted when it was taken");
         if (auto done = take_cluster(); !done) return done.failure();
         if (auto done = take_revocations(revoked, now_s); !done) return done.failure();
         for (const Destination::Table& table : here_.tables)
@@ -72,8 +75,8 @@ public:
             compare(row.name == "revoked" ? Step::revoke : Step::access, "", row, before_, next_);
         std::ranges::stable_sort(out_.changes, {}, &SettingChange::step);
         if (!manifest_.rights.empty() && !here_.is_backed_up_cluster)
-            out_.notes.push_back("the backup is from " + utc_time(manifest_.began_us).substr(0, 19) +
-                                 "Z: repeat any revocation of a certificate or grant that was made after that");
+            out_.notes.push_back("the backup was taken at " + utc_time(manifest_.began_us).substr(0, 19) +
+                                 "Z: any certificate or grant that was revoked after that time must be revoked again");
         return std::move(out_);
     }
 
@@ -109,20 +112,20 @@ private:
         const std::string which =
             std::to_string(revoked.size()) + (revoked.size() == 1 ? " revocation" : " revocations");
         if (!wanted_.revocations) {
-            out_.notes.push_back("--no-revocations leaves out " + which +
-                                 " of the backup, so these certificates are accepted here");
+            out_.notes.push_back("--no-revocations skips " + which +
+                                 " in the backup, so this cluster will accept those certificates");
             return Done{};
         }
         // The cluster that made the backup has its own revocations, even if this user cannot see them.
         if (!here_.cluster && here_.is_backed_up_cluster) return Done{};
         if (!here_.cluster)
-            return failed("nothing was changed: the backup has " + which +
-                          ", which only an administrator can restore. Use an administrator's certificate, or leave "
-                          "them out with --no-revocations");
+            return failed("nothing was changed: the backup contains " + which +
+                          ", which only an administrator can restore. Use an administrator's certificate, or skip "
+                          "revocations with --no-revocations");
         if (!here_.user.serial.empty() && kit::Revocations(revoked).has(here_.user))
-            return failed("nothing was changed: the backup revokes the certificate of '" + here_.user.name +
-                          "', which this command uses. Use another certificate, or leave the revocations out with "
-                          "--no-revocations");
+            return failed(
+                "nothing was changed: the backup revokes the certificate of '" + here_.user.name +
+                "', which this command is using. Use another certificate, or skip revocations with --no-revocations");
         for (const std::string& entry : revoked) add_name(next_.revoked, entry);
         return Done{};
     }
@@ -174,11 +177,12 @@ private:
         }
         if (!kept.empty())
             out_.notes.push_back("table " + table.name +
-                                 " exists with other settings than in the backup, and keeps them: " + kept);
+                                 " already exists and keeps its settings, which differ from the backup: " + kept);
         if (before.read_only && next.read_only)
-            out_.notes.push_back("table " + table.name +
-                                 " is read-only, so no key can be written to it until you run: ashlar table alter " +
-                                 table.name + " --no-read-only");
+            out_.notes.push_back(
+                "table " + table.name +
+                " is read-only, so no keys can be restored into it until you run: ashlar table alter " + table.name +
+                " --no-read-only");
         if (closed_to_user_.empty() && !may_fill(next)) closed_to_user_ = table.name;
         return Done{};
     }
@@ -198,16 +202,16 @@ private:
         const std::string what = closed_to_user_.empty() ? "the cluster" : "table " + closed_to_user_;
         if (user.empty())
             return failed("nothing was changed: " + what +
-                          " would be restricted to users with a grant, and this command has no certificate. Connect "
-                          "with one, or create the tables yourself and restore without --rights");
+                          " would be restricted to users with a grant, and this command is not using a certificate. "
+                          "Connect with a certificate, or create the tables yourself and restore without --rights");
         if (!restores_cluster())
             return failed("nothing was changed: " + what + " would be restricted, and '" + user +
-                          "' could not write its keys. Become an administrator first: " +
+                          "' would not be allowed to write to it. Become an administrator first: " +
                           kit::grant_command(user, kit::right::admin, {}));
         add_name(next_.admin, user);
         out_.notes.push_back(
             "'" + user +
-            "' is not an administrator in the backup, but will be one here so that the restore does not lock you out");
+            "' is not an administrator in the backup, but will be made one so that the restore does not lock you out");
         return Done{};
     }
 

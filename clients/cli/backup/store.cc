@@ -21,8 +21,8 @@ Result<std::string> Store::read_whole(const std::string& name, std::size_t most)
     std::string out;
     auto done = read(name, [&](std::string_view bytes) -> Result<Done> {
         if (out.size() + bytes.size() > most)
-            return failed(name + " in " + text() + " has more than " + std::to_string(most) +
-                          " bytes: it is no list of a backup");
+            return failed(name + " in " + text() + " is larger than " + std::to_string(most) +
+                          " bytes, so it is not a backup manifest");
         out += bytes;
         return Done{};
     });

@@ -93,7 +93,7 @@ Result<std::vector<Transfer::Bad>> Transfer::check(std::vector<Job*> jobs, std::
     for (std::uint64_t bytes = 0; count < jobs.size() && bytes < bytes_most; ++count) bytes += jobs[count]->file.bytes;
     std::uint64_t bytes = 0;
     for (std::size_t i = 0; i < count; ++i) bytes += jobs[i]->file.bytes;
-    ByteProgress progress(session_.out, "read again", bytes);
+    ByteProgress progress(session_.out, "read back", bytes);
     std::vector<Bad> out;
     std::mutex mutex;
     auto done = side_by_side(

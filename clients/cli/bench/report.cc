@@ -82,14 +82,13 @@ std::string duration_text(std::int64_t us) {
 
 std::string second_text(const Tally& tally) {
     const Second& last = tally.seconds().back();
-    return std::to_string(tally.seconds().size()) + " s: " + grouped(last.answered) +
-           " requests a second, half within " + duration_text(last.p50_us) + ", 99 % within " +
-           duration_text(last.p99_us) + (last.failed == 0 ? "" : ", " + grouped(last.failed) + " failed");
+    return std::to_string(tally.seconds().size()) + " s: " + grouped(last.answered) + " req/s, p50 " +
+           duration_text(last.p50_us) + ", p99 " + duration_text(last.p99_us) +
+           (last.failed == 0 ? "" : ", " + grouped(last.failed) + " failed");
 }
 
 std::vector<std::vector<std::string>> rows_of(const Tally& tally) {
-    std::vector<std::vector<std::string>> out{
-        {"", "ANSWERED", "PER SECOND", "P50", "P95", "P99", "P99.9", "SLOWEST", "FAILED"}};
+    std::vector<std::vector<std::string>> out{{"", "REQUESTS", "REQ/S", "P50", "P95", "P99", "P99.9", "MAX", "FAILED"}};
     for (std::size_t i = 0; i < step_count; ++i) {
         const StepTally& step = tally.of(static_cast<Step>(i));
         if (step.answered.count() + step.failed != 0) out.push_back(row_of(step_names[i], step, tally.lasted_s));
@@ -123,7 +122,7 @@ std::vector<std::string> picture(const std::vector<Second>& seconds, std::size_t
         }
         out.push_back(line);
     }
-    out.push_back("          # from half of the requests to 99 % of them, . up to the slowest; a column: " +
+    out.push_back("          latency over time: # is p50 to p99, . is p99 to max; each column is " +
                   std::to_string(each) + " s");
     return out;
 }
@@ -135,16 +134,16 @@ std::vector<std::string> remarks(const Tally& tally, const std::vector<Server>& 
     if (all != 0)
         out.push_back(grouped(all) + " values were checked: " + grouped(checks.wrong) + " wrong, " +
                       grouped(checks.missing) + " missing, " + grouped(checks.outdated) +
-                      " older than the last one acknowledged before the read.");
+                      " stale (older than the last write acknowledged before the read).");
     if (checks.absent != 0)
-        out.push_back(grouped(checks.absent) + " reads found nothing, where this run had written nothing.");
+        out.push_back(grouped(checks.absent) + " reads found no value for a key that this run had not written.");
     if (checks.siblings != 0)
-        out.push_back(grouped(checks.siblings) + " reads found several values, written at the same time.");
+        out.push_back(grouped(checks.siblings) + " reads returned siblings from concurrent writes.");
     for (const auto& [why, times] : tally.reasons()) out.push_back(grouped(times) + " failed: " + escape(why));
     if (tally.unsent != 0)
         out.push_back(grouped(tally.unsent) +
-                      " requests were due and not sent before the end: the servers, or --connections, are too few for "
-                      "this rate.");
+                      " scheduled requests were not sent before the run ended: this rate needs more servers or more "
+                      "--connections.");
     double cpu_s = 0;
     std::string names;
     for (const Server& server : servers) {
@@ -154,13 +153,12 @@ std::vector<std::string> remarks(const Tally& tally, const std::vector<Server>& 
     }
     const std::int64_t answered = tally.all().answered.count();
     if (!servers.empty() && answered != 0)
-        out.push_back("The servers here used " + with_tenth(cpu_s * 1e6 / static_cast<double>(answered)) +
-                      " us of processor time for each request (" + names + " of a processor).");
+        out.push_back("The local servers used " + with_tenth(cpu_s * 1e6 / static_cast<double>(answered)) +
+                      " us of CPU time per request (" + names + " of a core).");
     constexpr double nearly_all = 0.9;
     if (own_cpu_s > nearly_all * tally.lasted_s)
         out.emplace_back(
-            "This command had a whole processor to itself and used it up: more of them, started at the same "
-            "time, would ask for more.");
+            "The benchmark itself saturated a CPU core. To generate more load, run several instances at once.");
     return out;
 }
 

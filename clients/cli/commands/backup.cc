@@ -75,7 +75,7 @@ Exit run(const BackupList& wanted, Session& session) {
         session.out.line("no backups in " + escape((*store)->text()));
     } else {
         grid.print(session.out);
-        if (here && !here->id.empty()) session.out.line("This cluster is " + escape(here->id) + ".");
+        if (here && !here->id.empty()) session.out.line("This cluster's ID is " + escape(here->id) + ".");
     }
     return Exit::ok;
 }
@@ -89,8 +89,8 @@ Exit run(const BackupDelete& wanted, Session& session) {
     if (!id) return session.fail(id.failure());
     if (!contents->names.contains(*id + std::string(complete_end)) &&
         !contents->names.contains(*id + std::string(unfinished_end))) {
-        Failure missing =
-            failed("there is no backup " + wanted.id + " in " + (*store)->text() + ": see ashlar backup list");
+        Failure missing = failed("backup " + wanted.id + " not found in " + (*store)->text() +
+                                 ". To see the available backups, run: ashlar backup list");
         missing.exit = Exit::not_found;
         return session.fail(missing);
     }
@@ -111,16 +111,16 @@ Exit run(const BackupDelete& wanted, Session& session) {
 }  // namespace
 
 void add_backup(Verb& ashlar) {
-    Verb& list = backup::verb(ashlar, "list", "Backups, and what is in them");
+    Verb& list = backup::verb(ashlar, "list", "List backups and their contents");
     auto& listed = list.does<BackupList>(run);
     backup::needs_place(list, listed.place, listed.place.list, "--list-command and --from-command");
     backup::read_options(list, listed.place);
-    list.option("--cluster", &listed.cluster, "Only those of this cluster, by its name or id");
+    list.option("--cluster", &listed.cluster, "List only the backups of this cluster (name or ID)");
 
-    Verb& remove = backup::verb(ashlar, "delete", "Delete a backup, and the files that no other one needs");
+    Verb& remove = backup::verb(ashlar, "delete", "Delete a backup and the files that no other backup needs");
     auto& deleted = remove.does<BackupDelete>(run);
     backup::needs_place(remove, deleted.place, deleted.place.list, "--list-command");
-    remove.option("backup", &deleted.id, "Which one").required();
+    remove.option("backup", &deleted.id, "Name of the backup to delete").required();
     backup::read_options(remove, deleted.place);
     backup::delete_command(remove, deleted.place);
 }

@@ -92,15 +92,16 @@ Exit Creation::go() {
     checkpoints_.clear();
     if (!done && list_) import::interrupted() != 0 ? list_->pause() : list_->give_up();
     if (import::interrupted() != 0) {
-        session_.out.complain("interrupted: run the same command again, and it copies only what is left");
+        session_.out.complain("interrupted: run the same command again to copy the remaining files");
         return import::interrupted_exit();
     }
     if (!done) return session_.fail(done.failure());
     report();
     if (whole || !found_damage_ || wanted_.allow_missing) return Exit::ok;
-    session_.out.complain("the backup was kept, but may lack writes to " +
-                          name_list(uncovered(manifest_.tables, manifest_.missing.size())) +
-                          ". Repair the damage (ashlar scrub) and back up again, or accept it with --allow-missing");
+    session_.out.complain(
+        "the backup was kept, but may lack writes to " +
+        name_list(uncovered(manifest_.tables, manifest_.missing.size())) +
+        ". Repair the damage (ashlar scrub) and back up again, or accept the partial backup with --allow-missing");
     return Exit::failed;
 }
 
@@ -114,11 +115,12 @@ Result<Done> Creation::prepare() {
     if (auto done = nodes_.gather(); !done) return done;
     const thrift::StatusResponse& first = nodes_.nodes().front().status;
     if (first.epoch == 0)
-        return failed("there is no ring yet, so there is nothing to back up: `ashlar status` says why");
+        return failed(
+            "the cluster has not formed a ring yet, so there is nothing to back up. Run `ashlar status` to see why");
     for (const Asked& node : nodes_.nodes())
         if (is_other_cluster(node.status, first))
-            return misused("--admin names nodes of two clusters, " + called(first) + " and " + called(node.status) +
-                           ": back them up one after the other");
+            return misused("--admin lists nodes of two different clusters, " + called(first) + " and " +
+                           called(node.status) + ": back up each cluster separately");
     manifest_.version = ASHLAR_VERSION;
     manifest_.cluster = first.cluster;
     for (const Asked& node : nodes_.nodes())
@@ -173,18 +175,20 @@ Result<Done> Creation::judge_missing() {
         if (node.member && node.refilling_milli > 0) out.insert(node.name);
     manifest_.missing.assign(out.begin(), out.end());
     if (out.empty()) return Done{};
-    const std::string who =
-        name_list(manifest_.missing) + (out.size() == 1 ? " is" : " are") + " not in the backup, or lacked data";
+    const std::string who = name_list(manifest_.missing) + (out.size() == 1 ? " is" : " are") +
+                            " missing from the backup or still rebuilding";
     const std::vector<std::string> open = uncovered(manifest_.tables, out.size());
     if (open.empty()) {
-        session_.out.remark("(" + who + ". Every write acknowledged at its table's level is on another node, too)");
+        session_.out.remark(
+            "(" + who +
+            ". Every write that was acknowledged at its table's consistency level is also on another node)");
         return Done{};
     }
-    const std::string lacks = who + ": writes to " + name_list(open) + " may be on no other node";
+    const std::string lacks = who + ": writes to " + name_list(open) + " may not be on any other node";
     if (!wanted_.allow_missing)
         return failed(lacks +
-                      ". Name the admin ports of all nodes with --admin and start those that are down, or say "
-                      "--allow-missing");
+                      ". List the admin ports of all nodes with --admin and start any nodes that are down, or use "
+                      "--allow-missing to take a partial backup");
     session_.out.remark("(" + lacks + ")");
     return Done{};
 }
@@ -192,7 +196,7 @@ Result<Done> Creation::judge_missing() {
 Result<Done> Creation::make_checkpoints() {
     for (int i = 0; i < attempts; ++i) {
         checkpoints_.clear();
-        session_.out.progress("making a checkpoint on each node");
+        session_.out.progress("creating a checkpoint on each node");
         for (Asked& node : nodes_.nodes()) {
             checkpoints_.emplace_back(node);
             if (auto begun = checkpoints_.back().begin(wanted_.count); !begun) return begun;
@@ -204,9 +208,9 @@ Result<Done> Creation::make_checkpoints() {
         if (auto asked = same_epoch(same); !asked) return asked;
         if (same) return Done{};
     }
-    return failed(
-        "the ring changed while checkpoints were made, " + std::to_string(attempts) +
-        " times: back up when data has stopped moving (ashlar cluster status), or pause it (ashlar cluster pause)");
+    return failed("the ring changed during each of " + std::to_string(attempts) +
+                  " attempts to create checkpoints. Wait for rebalancing to finish (ashlar cluster status) or pause it "
+                  "(ashlar cluster pause), then back up again");
 }
 
 /// Data that moved from one node to another between their checkpoints would be in none.
@@ -237,7 +241,7 @@ Result<Done> Creation::list_files() {
             job.file.bytes = static_cast<std::uint64_t>(file.bytes);
             job.file.mark = file.mark;
             if (!is_plain_name(job.file.identity(node.node)))
-                return failed("node " + node.name + " has a file that cannot be named in a backup: " + file.name);
+                return failed("node " + node.name + " has a file whose name is not valid in a backup: " + file.name);
             auto known = known_.find(job.file.identity(node.node));
             if (known == known_.end()) continue;
             job.file.object = known->second.object;
@@ -298,9 +302,9 @@ Result<Done> Creation::check_shared(Transfer& transfer) {
     auto bad = transfer.check(shared, wanted_.reread_bytes, [this] { return keep_checkpoints(); });
     if (!bad) return bad.failure();
     for (const Transfer::Bad& one : *bad) {
-        session_.out.complain(one.job->file.object + " in " + store_->text() +
-                              " is not what was stored: " + escape(one.why) +
-                              ". This backup copies it again; older ones lack it (ashlar backup verify)");
+        session_.out.complain(one.job->file.object + " in " + store_->text() + " is damaged: " + escape(one.why) +
+                              ". This backup copies the file again, but older backups that use it are affected (see "
+                              "ashlar backup verify)");
         one.job->file.object.clear();
     }
     return Done{};
@@ -349,14 +353,13 @@ Result<Done> Creation::prove_new(Transfer& transfer) {
         const auto at = there->names.find(job.file.object);
         // Somebody may have deleted an older backup, and with it files that this one shares.
         if (at == there->names.end())
-            return failed(job.file.object + (job.copied ? " was stored, but is not in " : " was removed from ") +
+            return failed(job.file.object + (job.copied ? " was stored, but is missing from " : " was removed from ") +
                           store_->text() +
-                          (job.copied ? ": the command that stores files hides its failures"
-                                      : " meanwhile: run the same command again, and it copies what is "
-                                        "missing"));
+                          (job.copied ? ": --to-command reported success although it failed"
+                                      : " during the backup: run the same command again to copy the missing files"));
         if (at->second == std::uint64_t{0} && job.file.bytes > 0)
             return failed(job.file.object + " is empty in " + store_->text() +
-                          ": the command that stores files hides its failures, such as those within a pipe");
+                          ": --to-command reported success although it failed; check each program in its pipeline");
         if (store_->directory().empty()) job.file.stored_bytes = at->second;
     }
     contents_ = std::move(*there);
@@ -367,9 +370,8 @@ Result<Done> Creation::prove_new(Transfer& transfer) {
         if (!bad) return bad.failure();
         if (!bad->empty())
             return failed(
-                bad->front().job->file.object + " was stored, and reads otherwise: " + bad->front().why +
-                ". The command that stores files may hide its failures, or the one that reads them is none for "
-                "them");
+                bad->front().job->file.object + " was stored, but failed the read-back check: " + bad->front().why +
+                ". Either --to-command hides its failures, or --from-command does not read what --to-command wrote");
     }
     for (BackupNode& node : manifest_.nodes) node.files.clear();
     for (const Job& job : jobs_) manifest_.nodes[job.node].files.push_back(job.file);
@@ -383,12 +385,12 @@ Result<Done> Creation::finish() {
     if (store_->can_read()) {
         auto back = store_->read_whole(name, manifest_bytes_max);
         const std::string why = !back                               ? back.failure().sentence
-                                : *back != manifest_text(manifest_) ? "it reads otherwise than it was stored"
+                                : *back != manifest_text(manifest_) ? "the data read back differs from what was written"
                                                                     : "";
         if (!why.empty()) {
             if (store_->can_remove()) static_cast<void>(store_->remove(name));
-            return failed("the list of the backup, " + name + ", is not in " + store_->text() + ": " + why +
-                          ". The command that stores files may hide its failures");
+            return failed("the backup manifest " + name + " was not stored correctly in " + store_->text() + ": " +
+                          why + ". Check that --to-command does not hide its failures");
         }
     }
     list_.reset();
@@ -423,8 +425,9 @@ void Creation::report() const {
                       (manifest_.nodes.size() == 1 ? " node, " : " nodes, ") + std::to_string(manifest_.tables.size()) +
                       (manifest_.tables.size() == 1 ? " table, " : " tables, ") +
                       byte_size(static_cast<double>(manifest_.bytes())) + " (copied " + summary_ + ")");
-    session_.out.line("It has every write that was acknowledged before " + utc_time(manifest_.began_us).substr(0, 19) +
-                      "Z" + (manifest_.missing.empty() ? "." : ", as far as the nodes in it have them."));
+    session_.out.line("The backup contains every write that was acknowledged before " +
+                      utc_time(manifest_.began_us).substr(0, 19) + "Z" +
+                      (manifest_.missing.empty() ? "." : " and reached one of the nodes in the backup."));
 }
 
 Exit run(const BackupCreate& wanted, Session& session) {
@@ -434,32 +437,32 @@ Exit run(const BackupCreate& wanted, Session& session) {
 }  // namespace
 
 void add_backup_create(Verb& ashlar) {
-    Verb& verb = backup::verb(ashlar, "create", "Back up all tables while the cluster serves");
+    Verb& verb = backup::verb(ashlar, "create", "Back up all tables while the cluster stays online");
     auto& asked = verb.does<BackupCreate>(run);
-    verb.footer = std::string(
-                      "Asks every node that --admin names, and copies only files that no earlier backup has.\n"
-                      "Without --list-command and --from-command it copies all files.\n") +
-                  backup::about_commands;
+    verb.footer =
+        std::string(
+            "Backs up every node listed in --admin, copying only the files that no earlier backup contains.\n"
+            "With external storage, all files are copied unless --list-command and --from-command are set.\n") +
+        backup::about_commands;
     backup::needs_place(verb, asked.place, asked.place.write, "--to-command");
-    verb.option("--to", &asked.place.directory, "Directory for the backups")
+    verb.option("--to", &asked.place.directory, "Directory to store the backups in")
         .or_variable("ASHLAR_BACKUP_DIRECTORY")
         .offers(Offers::files);
-    verb.option("--to-command", &asked.place.write, "Command that stores its standard input as a file")
+    verb.option("--to-command", &asked.place.write, "Shell command that stores its standard input as one backup file")
         .or_variable("ASHLAR_BACKUP_TO_COMMAND");
     backup::read_commands(verb, asked.place);
     backup::delete_command(verb, asked.place);
-    verb.option("--allow-missing", &asked.allow_missing, "Also if writes may be only on nodes that are not reached");
-    verb.flag_against("--no-count", asked.count,
-                      "Do not have the nodes count their entries, which reads all of their data");
-    verb.number("--transfers", asked.transfers, "Files that are copied at a time", 1, 64);
+    verb.option("--allow-missing", &asked.allow_missing,
+                "Take the backup even if some writes may exist only on unreachable nodes");
+    verb.flag_against("--no-count", asked.count, "Skip counting each node's entries, which reads all of its data");
+    verb.number("--transfers", asked.transfers, "Number of files to copy in parallel", 1, 64);
     const auto reread = [&asked](const std::string& typed) {
         const auto bytes = parse_bytes(typed);
-        if (!bytes) return "'" + typed + "' is no size, such as 10G";
+        if (!bytes) return "'" + typed + "' is not a valid size (example: 10G)";
         asked.reread_bytes = static_cast<std::uint64_t>(*bytes);
         return std::string();
     };
-    verb.option("--reread", reread,
-                "How much of what is stored there is read again, to see that it is whole (default: 1G)")
+    verb.option("--reread", reread, "Amount of stored backup data to read back and check for damage (default: 1G)")
         .called("SIZE");
 }
 

@@ -88,7 +88,7 @@ void print_all(const Answer& answer, Session& session) {
                      utc_time(value.written_us.value_or(0)), value.expires_us ? utc_time(*value.expires_us) : "never"});
     }
     for (const std::string& line : columns.lines(session.out.width())) say(line);
-    say("--sibling N gives one of them");
+    say("Use --sibling N to print one of these values.");
 }
 
 Result<Done> write_file(const std::string& path, const std::string& value) {
@@ -100,10 +100,10 @@ Result<Done> write_file(const std::string& path, const std::string& value) {
 
 /// Why it may be elsewhere.
 Exit report_missing(const BackupGet& wanted, const Found& found, const Answer& answer, Session& session) {
-    std::string why = ". An older backup may have it (ashlar backup list)";
+    std::string why = ". An older backup may contain the key (see ashlar backup list)";
     const bool open = std::ranges::find(found.lacks, wanted.table) != found.lacks.end();
-    if (open) why = ", which lacks writes to this table" + why;
-    if (!answer.damage.empty()) why = ", of which some files are damaged (ashlar backup verify)" + why;
+    if (open) why = ", which may lack writes to this table" + why;
+    if (!answer.damage.empty()) why = ", which has damaged files (see ashlar backup verify)" + why;
     session.out.complain("\"" + session.shown(wanted.key) + "\" is not in table " + escape(wanted.table) +
                          " of backup " + found.manifest.id + why);
     return Exit::not_found;
@@ -123,7 +123,7 @@ Exit report(const BackupGet& wanted, const Found& found, const Answer& answer, S
             return session.fail(written.failure());
     if (!answer.damage.empty())
         session.out.complain("some files of backup " + found.manifest.id +
-                             " are damaged, and may have held a newer value (ashlar backup verify)");
+                             " are damaged and may have contained a newer value (see ashlar backup verify)");
     if (!session.json) {
         session.out.remark("(written " + utc_time(value.written_us.value_or(0)) + ", from backup " + found.manifest.id +
                            " of cluster " + escape(found.manifest.cluster) +
@@ -173,17 +173,19 @@ Exit run(const BackupGet& wanted, Session& session) {
 }  // namespace
 
 void add_backup_get(Verb& ashlar) {
-    Verb& verb = backup::verb(ashlar, "get", "Print the value that a key has in a backup");
+    Verb& verb = backup::verb(ashlar, "get", "Print the value of a key from a backup");
     auto& asked = verb.does<BackupGet>(run);
-    verb.footer = "Changes nothing. `ashlar put KEY --file FILE` writes it into the cluster again.";
+    verb.footer =
+        "The cluster is not changed. To write the value back, save it with --output and run\n"
+        "`ashlar put KEY --file FILE`.";
     backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
     verb.key(asked.key);
-    verb.option("backup", &asked.id, "Which one (default: the newest whole one of this cluster)");
+    verb.option("backup", &asked.id, "Name of the backup (default: the newest complete backup of this cluster)");
     verb.table(asked.table);
     verb.option("-o,--output", &asked.output_file, "File to write the value to (default: standard output)")
         .offers(Offers::files);
-    verb.number("--sibling", asked.sibling, "Only this one of several values, counted from 1", 1);
-    verb.option("--strict", &asked.strict, "Exit 6 when there are several values");
+    verb.number("--sibling", asked.sibling, "Print only the Nth sibling, counting from 1", 1);
+    verb.option("--strict", &asked.strict, "Exit with code 6 if the key has siblings");
     backup::read_options(verb, asked.place);
     backup::cluster_option(verb, asked.cluster);
     backup::reader_options(verb, asked.work_directory, asked.daemon);

@@ -75,8 +75,8 @@ Result<std::optional<std::size_t>> Pruning::whose() const {
     if (clusters_.here()) return clusters_.here();
     const std::vector<std::size_t> found = clusters_.found();
     if (found.size() > 1)
-        return misused("nothing was deleted: " + store_.text() + " has backups of " + clusters_.text(found) +
-                       ", and no node answers that says which cluster this is. Name one with --cluster");
+        return misused("nothing was deleted: " + store_.text() + " contains backups of " + clusters_.text(found) +
+                       ", and no node is reachable to identify the current cluster. Choose one with --cluster");
     return found.empty() ? std::optional<std::size_t>() : found.front();
 }
 
@@ -135,15 +135,15 @@ Exit Pruning::report(std::int64_t files) const {
     }
     Output& out = session_.out;
     if (unnamed_ > 0)
-        out.line(counted(unnamed_, "backup") + " of 0.6.0 or older " + (unnamed_ == 1 ? "was" : "were") +
-                 " matched by name and nodes, since these releases note no cluster id");
+        out.line(counted(unnamed_, "backup") + " without a cluster ID " + (unnamed_ == 1 ? "was" : "were") +
+                 " matched by cluster name and nodes");
     for (const std::string& id : go_) out.line((wanted_.dry_run ? "would delete backup " : "deleted backup ") + id);
     out.line(counted(stay_.size(), "backup") + (stay_.size() == 1 ? " is" : " are") + " kept, " +
-             std::to_string(go_.size()) + (wanted_.dry_run ? " would go" : " went") +
-             (wanted_.dry_run ? "" : " with " + grouped(files) + " files that no other backup needs"));
+             std::to_string(go_.size()) + (wanted_.dry_run ? " would be deleted" : " deleted") +
+             (wanted_.dry_run ? "" : " along with " + grouped(files) + " files that no other backup needs"));
     if (others_ > 0)
-        out.line(counted(others_, "backup") + " of other clusters " + (others_ == 1 ? "stays" : "stay") +
-                 " (ashlar backup list)");
+        out.line(counted(others_, "backup") + " of other clusters " +
+                 (others_ == 1 ? "was not touched" : "were not touched") + " (see ashlar backup list)");
     return Exit::ok;
 }
 
@@ -158,24 +158,24 @@ Exit run(const BackupPrune& wanted, Session& session) {
 }  // namespace
 
 void add_backup_prune(Verb& ashlar) {
-    Verb& verb = backup::verb(ashlar, "prune", "Delete old backups, and keep some of each age");
+    Verb& verb = backup::verb(ashlar, "prune", "Delete old backups according to a retention policy");
     auto& asked = verb.does<BackupPrune>(run);
     verb.footer =
-        "Only backups of the cluster at --endpoints. One stays if one of the rules keeps it; days, weeks and months "
-        "are those of\nUTC, and only those with a backup count. Backups that lack nodes push out none that is whole. "
-        "What was never completed\ngoes, too.";
+        "Prunes only the backups of the cluster at --endpoints. A backup is kept if any --keep rule selects\n"
+        "it. Days, weeks and months are in UTC, and only those that have a backup are counted. A complete\n"
+        "backup is never deleted to make room for a partial one. Abandoned unfinished backups are deleted.";
     backup::needs_place(verb, asked.place, asked.place.list, "--list-command");
     constexpr std::int64_t most = std::numeric_limits<std::uint32_t>::max();
-    verb.number("--keep-last", asked.last, "The newest N", 0, most);
-    verb.number("--keep-daily", asked.daily, "The newest one of each of the last N days", 0, most);
-    verb.number("--keep-weekly", asked.weekly, "The newest one of each of the last N weeks", 0, most);
-    verb.number("--keep-monthly", asked.monthly, "The newest one of each of the last N months", 0, most);
+    verb.number("--keep-last", asked.last, "Keep the N newest backups", 0, most);
+    verb.number("--keep-daily", asked.daily, "Keep the newest backup of each of the last N days", 0, most);
+    verb.number("--keep-weekly", asked.weekly, "Keep the newest backup of each of the last N weeks", 0, most);
+    verb.number("--keep-monthly", asked.monthly, "Keep the newest backup of each of the last N months", 0, most);
     verb.check([&asked](const Common&) -> std::optional<Failure> {
         if ((asked.last | asked.daily | asked.weekly | asked.monthly) != 0) return std::nullopt;
-        return misused("say what to keep, such as --keep-daily 7 --keep-weekly 4");
+        return misused("specify which backups to keep, for example: --keep-daily 7 --keep-weekly 4");
     });
     backup::cluster_option(verb, asked.cluster);
-    verb.option("--dry-run", &asked.dry_run, "Say what would go");
+    verb.option("--dry-run", &asked.dry_run, "Show what would be deleted without deleting anything");
     backup::read_options(verb, asked.place);
     backup::delete_command(verb, asked.place);
 }

@@ -41,26 +41,27 @@ json::object json_table(const RestoredTable& table) {
 }
 
 void print_table(const RestoredTable& table, bool dry_run, Output& out) {
-    const std::string into = table.name == table.from.name ? "" : " of table " + escape(table.from.name);
+    const std::string into = table.name == table.from.name ? "" : " from table " + escape(table.from.name);
     const std::int64_t gaps =
         table.records - table.kept - table.removed - (table.habits.fills_gaps ? table.unchanged : 0);
     out.line(out.paint(Colour::bold, "table " + escape(table.name)) + ": " +
              grouped(dry_run ? gaps : table.tally.stored) + " keys" + into +
-             (dry_run ? (table.exists ? " would be written" : " would be written, and the table created") : " stored"));
+             (dry_run ? (table.exists ? " would be written" : " would be written to a new table") : " stored"));
     if (table.habits.fills_gaps) {
         auto stay = [&](std::int64_t count, const char* words) {
             if (count > 0) out.line("  " + grouped(count) + words);
         };
-        stay(table.unchanged, " had the value of the backup already");
+        stay(table.unchanged, " already had the backup's value");
         stay(table.updated, dry_run ? " of them would replace an older value" : " of them replaced an older value");
-        stay(table.kept - table.kept_older + table.withdrawn, " have another value, which stays");
-        stay(table.kept_older, " have an older value, which stays because of --keep-existing");
-        stay(table.removed, " were removed here, and stay removed");
-        stay(table.rewritten, " were written or removed by others after they were restored");
+        stay(table.kept - table.kept_older + table.withdrawn, " kept a different value");
+        stay(table.kept_older, " kept an older value because of --keep-existing");
+        stay(table.removed, " had been removed in this cluster and were not restored");
+        stay(table.rewritten, " were overwritten or removed by other clients after being restored");
     } else if (table.has_entries) {
-        out.line("  " + grouped(table.replaced) + (dry_run ? " would replace" : " replaced") + " another value, " +
-                 grouped(table.returned) + (dry_run ? " removed keys would return, " : " removed keys returned, ") +
-                 grouped(table.unchanged) + " had this value already");
+        out.line("  " + grouped(table.replaced) + (dry_run ? " would replace" : " replaced") + " a different value, " +
+                 grouped(table.returned) +
+                 (dry_run ? " removed keys would be restored, " : " removed keys were restored, ") +
+                 grouped(table.unchanged) + " already had the backup's value");
     }
     for (const auto& [word, reasons] :
          {std::pair("refused", &table.tally.refused), std::pair("failed", &table.tally.failed)})
@@ -69,24 +70,24 @@ void print_table(const RestoredTable& table, bool dry_run, Output& out) {
                      ")");
     if (table.differing > 0)
         out.line(out.paint(Colour::red, "  " + grouped(table.differing) + " keys differ from the backup") +
-                 ", such as " + preview(table.differing_example, import::example_bytes) +
-                 ": others write to this table, or see above");
+                 ", for example " + preview(table.differing_example, import::example_bytes) +
+                 ". Either other clients are writing to this table, or the errors above are the cause");
 }
 
 /// What is true of every key once all went well, also of those that an earlier run stored. `whole`: the backup has all.
 std::string all_found(const Restoration& run, bool whole) {
     const std::string all =
-        std::string(whole ? "Every key" : "What the backup has") + " was read again and has the value of the backup";
+        std::string(whole ? "Every key" : "Every key in this partial backup") + " was read back and matches the backup";
     if (run.left_alone() == 0) return all + ".";
     // In a serial table, even a value from an older backup has a new fencing token as its time.
     if (std::ranges::any_of(run.tables(), [](const auto& table) {
             return table->kept_older > 0 || (table->is_serial && table->kept > 0);
         }))
-        return all + ", but for " + grouped(run.left_alone()) +
-               " that have another value or were removed here. They stay as they are, although the backup's value may "
-               "be the newer one (--overwrite replaces them).";
-    return all + ", but for " + grouped(run.left_alone()) +
-           " that others have written or removed: theirs is later, and stays (--overwrite replaces it).";
+        return all + ", except for " + grouped(run.left_alone()) +
+               " that had a different value or had been removed in this cluster. These were left unchanged, although "
+               "the backup's value may be newer (use --overwrite to replace them).";
+    return all + ", except for " + grouped(run.left_alone()) +
+           " that other clients wrote or removed later. These were left unchanged (use --overwrite to replace them).";
 }
 
 /// After a failure: what is there now, and how to go on.
@@ -97,15 +98,14 @@ void print_incomplete(const Restoration& run, Output& out) {
         out.line("table " + escape(table->name) + ": incomplete, " + grouped(table->tally.stored) +
                  " keys stored so far");
     }
-    out.complain(
-        name_list(names) + (names.size() == 1 ? " has" : " have") +
-        " only a part of the backup. Run the same command again to go on from here, or drop what is incomplete "
-        "(ashlar table drop)");
+    out.complain(name_list(names) + (names.size() == 1 ? " is" : " are") +
+                 " only partly restored. Run the same command again to resume, or drop the incomplete tables (ashlar "
+                 "table drop)");
 }
 
 std::string missing_text(const Manifest& manifest) {
     return name_list(manifest.missing) + (manifest.missing.size() == 1 ? " was" : " were") +
-           " not in the backup, or lacked data";
+           " missing from the backup or had incomplete data";
 }
 
 /// Before anything is written: which backup this is, and what it cannot bring back.
@@ -118,7 +118,7 @@ void introduce(const Found& found, const BackupRestore& wanted, Session& session
     session.out.flush();
     for (const std::string& other : found.passed_over) session.out.complain(escape(other));
     if (!manifest.rights.empty() && !wanted.rights)
-        session.out.remark("(the backup also says who may do what: --rights sets that)");
+        session.out.remark("(the backup also contains permissions; use --rights to restore them)");
     std::vector<std::string> open = found.lacks;
     std::erase_if(open, [&](const std::string& table) {
         return !wanted.tables.empty() && std::ranges::find(wanted.tables, table) == wanted.tables.end();
@@ -134,7 +134,8 @@ void print_settings(const SettingsPlan& plan, bool dry_run, Session& session) {
         session.json ? session.out.remark(text) : session.out.line(text);
     };
     if (!plan.changes.empty())
-        say(dry_run ? "Access and settings would change as follows:" : "Access and settings change as follows:");
+        say(dry_run ? "Permissions and settings would change as follows:"
+                    : "Permissions and settings will change as follows:");
     for (const SettingChange& change : plan.changes) say("  " + escape(change.text()));
     session.out.flush();
     for (const std::string& note : plan.notes) session.out.remark("(" + escape(note) + ")");
@@ -185,11 +186,11 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
     for (const Damage& damage : run.damage()) {
         auto node = std::ranges::find(manifest.nodes, damage.node, &BackupNode::id);
         session.out.complain(
-            "damaged files of node " + (node == manifest.nodes.end() ? damage.node : escape(node->name)) + ": " +
-            escape(damage.detail) + (open.empty() ? ". The files of the other nodes make up for it" : ""));
+            "damaged files from node " + (node == manifest.nodes.end() ? damage.node : escape(node->name)) + ": " +
+            escape(damage.detail) + (open.empty() ? ". The replicas from the other nodes cover the loss" : ""));
     }
     if (import::interrupted() != 0) {
-        session.out.complain("interrupted: run the same command again to go on from here");
+        session.out.complain("interrupted: run the same command again to resume");
         return import::interrupted_exit();
     }
     if (!done) {
@@ -198,9 +199,10 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
         return done.failure().exit;
     }
     if (!good && std::ranges::any_of(run.tables(), [](const auto& table) { return !table->tally.failed.empty(); }))
-        session.out.complain("some keys failed: run the same command again to go on from the first of them");
+        session.out.complain(
+            "some keys could not be written: run the same command again to resume from the first failed key");
     if (!open.empty())
-        session.out.complain("writes may be missing in " + name_list(open) +
+        session.out.complain("writes may be missing from " + name_list(open) +
                              (manifest.missing.empty() ? "" : ": " + missing_text(manifest)));
     return good && (open.empty() || wanted.allow_missing) ? Exit::ok : Exit::failed;
 }
@@ -224,8 +226,8 @@ Result<Done> check_versions(const Session& session) {
         const auto hello = greet(connection);
         if (!hello || hello->api_version >= knows_age) continue;  // who is down is passed over by the restore, too
         return failed("nothing was changed: the node at " + endpoint.text() + " runs ashlard " + hello->server_version +
-                      ", which would store old values over later writes and removals. Upgrade it first, name only "
-                      "newer nodes with --endpoints, or write over what is there (--overwrite)");
+                      ", which would let restored values override newer writes and removals. Upgrade that node, list "
+                      "only newer nodes in --endpoints, or use --overwrite to replace the existing data");
     }
     return Done{};
 }
@@ -249,7 +251,7 @@ Exit run(const BackupRestore& wanted, Session& session) {
     print_settings(restoration.settings(), wanted.dry_run, session);
     auto files = LocalFiles::of(**store, *manifest, wanted.work_directory, session);
     if (import::interrupted() != 0) {
-        session.out.complain("interrupted: run the same command again, and it goes on with the files that were copied");
+        session.out.complain("interrupted: run the same command again to resume with the files already copied");
         return import::interrupted_exit();
     }
     if (!files) return session.fail(files.failure());
@@ -264,37 +266,40 @@ Exit run(const BackupRestore& wanted, Session& session) {
 }  // namespace
 
 void add_backup_restore(Verb& ashlar) {
-    Verb& verb = backup::verb(ashlar, "restore", "Write the tables of a backup into this cluster or another one");
+    Verb& verb = backup::verb(ashlar, "restore", "Restore tables from a backup into this or another cluster");
     auto& asked = verb.does<BackupRestore>(run);
     verb.footer =
-        "Creates missing tables, writes missing keys, and replaces values that are older than the backup's. Later "
-        "writes "
-        "and\nremovals stay, so applications may write meanwhile. With --overwrite the keys of the backup get "
-        "its values.\nA table that was in use since the backup is refused without --keep-existing or --overwrite.\n"
-        "Exit 0 when every key was stored and found again, 1 when something was refused, failed or is missing.";
+        "Creates missing tables, writes missing keys, and replaces values that are older than those in the\n"
+        "backup. Newer writes and removals are preserved, so applications can keep writing during the restore.\n"
+        "With --overwrite, every key in the backup is set to the backup's value. Restoring into a table that\n"
+        "has been in use since the backup requires --keep-existing or --overwrite.\n"
+        "Exit code: 0 if every key was stored and verified, 1 if any key was refused, failed or is missing.";
     backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
     verb.option("backup", &asked.id,
-                "Which one (default: the newest of this cluster, unless another one may be meant)");
+                "Name of the backup (default: the newest backup of this cluster, if the choice is unambiguous)");
     backup::read_options(verb, asked.place);
     backup::cluster_option(verb, asked.cluster);
-    verb.option("-t,--table", &asked.tables, "Only this table (may repeat)").offers(Offers::tables);
-    verb.option("--into", &asked.into, "Name for the restored table");
-    verb.option("--overwrite", &asked.overwrite, "Replace what is there, also newer values");
+    verb.option("-t,--table", &asked.tables, "Restore only this table (can be repeated)").offers(Offers::tables);
+    verb.option("--into", &asked.into, "Restore the table under this name");
+    verb.option("--overwrite", &asked.overwrite, "Replace existing values, even if they are newer than the backup");
     verb.option("--keep-existing", &asked.keep_existing,
-                "Write missing keys also to tables that were in use since the backup")
+                "Write only missing keys, even into tables that have been in use since the backup")
         .excludes("--overwrite");
     verb.option(
         "--rights", &asked.rights,
-        "Also restore permissions, and the settings of existing tables; without --table also those of the cluster");
+        "Also restore permissions and the settings of existing tables; without --table, those of the cluster too");
     verb.flag_against("--no-revocations", asked.revocations, "Do not restore certificate revocations");
-    verb.option("--dry-run", &asked.dry_run, "Read everything and say what would change");
+    verb.option("--dry-run", &asked.dry_run,
+                "Read the whole backup and report what would change, without writing anything");
     verb.option("--changes", &asked.changes_file,
-                "Write each key to this file that has another value or was removed: whether it stays so or not")
+                "Write a list of the keys that differ or were removed, and the action taken for each, to this file")
         .offers(Offers::files);
-    verb.option("--allow-missing", &asked.allow_missing, "Restore what is there of a damaged backup");
-    verb.flag_against("--no-verify", asked.verify, "Do not read everything again afterwards");
-    verb.flag_against("--no-resume", asked.resume, "Start over, whatever an earlier run noted");
-    verb.option("--state", &asked.state_file, "Where to note how far it got (default: beside the backup)")
+    verb.option("--allow-missing", &asked.allow_missing,
+                "Restore as much as possible from a damaged or partial backup");
+    verb.flag_against("--no-verify", asked.verify, "Do not read the restored keys back to verify them");
+    verb.flag_against("--no-resume", asked.resume,
+                      "Start from the beginning instead of resuming an interrupted restore");
+    verb.option("--state", &asked.state_file, "File that records progress for resuming (default: next to the backup)")
         .offers(Offers::files);
     backup::reader_options(verb, asked.work_directory, asked.daemon);
     verb.request_options(asked.options, Verb::Requests::write);

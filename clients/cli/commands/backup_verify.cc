@@ -132,7 +132,8 @@ Exit Verification::go() {
         done = made ? take_copies(copies.emplace(std::move(*made))) : Result<Done>(made.failure());
     }
     if (!done) return import::interrupted() != 0 ? import::interrupted_exit() : session_.fail(done.failure());
-    if (directory_.empty()) unread_ = "that takes a copy of the files: --work-directory names a place for it";
+    if (directory_.empty())
+        unread_ = "this requires a local copy of the files; specify a directory for it with --work-directory";
     if (count(FileState::Found::unreadable) > 0) unread_ = "some files could not be read";
     if (unread_.empty()) {
         done = check_blocks();
@@ -165,8 +166,7 @@ Exit Verification::report() const {
         return Exit::unreachable;
     }
     if (unreadable == 0) return Exit::ok;
-    session_.out.complain(std::to_string(unreadable) +
-                          " files could not be read, so nothing is known of them: try again");
+    session_.out.complain(std::to_string(unreadable) + " files could not be read and were not verified: try again");
     return Exit::unreachable;
 }
 
@@ -207,31 +207,30 @@ void Verification::report_text(const std::vector<std::string>& open) const {
         out.line(out.paint(Colour::red, "damaged") + "  " +
                  (one.blocks == 0 || one.ended ? "files" : grouped(static_cast<std::int64_t>(one.blocks)) + " blocks") +
                  " of node " + escape(node == manifest_.nodes.end() ? one.node : node->name) +
-                 (one.miscounted ? ": " : ", before they were copied: ") + escape(one.detail));
+                 (one.miscounted ? ": " : " (already damaged before the backup): ") + escape(one.detail));
     }
     const std::size_t unreadable = count(FileState::Found::unreadable);
     out.line("backup " + manifest_.id + " of cluster " + escape(manifest_.cluster) + ": " +
              std::to_string(files_.size()) + " files, " +
              std::to_string(files_.size() - unreadable - count(FileState::Found::whole)) + " damaged" +
              (unreadable == 0 ? "" : ", " + std::to_string(unreadable) + " not read") + " (" + summary_ + ")");
-    out.line(unread_.empty() ? grouped(keys_) + " keys were read from them"
+    out.line(unread_.empty() ? grouped(keys_) + " keys were read from the backup"
                              : "The blocks in the files were not checked: " + escape(unread_));
     std::vector<std::string> whole;
     for (const BackupTable& table : manifest_.tables)
         if (std::ranges::find(open, table.name) == open.end()) whole.push_back(table.name);
     const bool damaged = files_.size() > unreadable + count(FileState::Found::whole) || !damage_.empty();
     if (unread_.empty() && !damaged)
-        out.line(uncounted_.empty()
-                     ? "The files of every node hold as many entries as the node had"
-                     : "The entries of " + name_list(uncounted_) +
-                           " were not compared with a count: that takes a backup without --no-count, and "
-                           "version 0.8.0 or later of ashlar and ashlard");
+        out.line(uncounted_.empty() ? "The number of entries matches the count that each node recorded"
+                                    : "The entry counts of " + name_list(uncounted_) +
+                                          " were not checked: this requires a backup taken without --no-count, and "
+                                          "ashlar and ashlard 0.8.0 or later");
     if (damaged && !whole.empty())
-        out.line("The files of the other nodes make up for it: every acknowledged write is still there in " +
+        out.line("The replicas from the other nodes cover the damage: no acknowledged write is missing from " +
                  name_list(whole));
     if (!open.empty())
-        out.line("Writes may be missing in " + name_list(open) + ": use another backup of " +
-                 (open.size() == 1 ? "it" : "them") + ", or make a new one");
+        out.line("Writes may be missing from " + name_list(open) + ": restore " + (open.size() == 1 ? "it" : "them") +
+                 " from another backup, or take a new backup");
 }
 
 Exit run(const BackupVerify& wanted, Session& session) {
@@ -248,14 +247,15 @@ Exit run(const BackupVerify& wanted, Session& session) {
 }  // namespace
 
 void add_backup_verify(Verb& ashlar) {
-    Verb& verb = backup::verb(ashlar, "verify", "Read every byte of a backup and check it");
+    Verb& verb = backup::verb(ashlar, "verify", "Read a whole backup and check it for damage");
     auto& asked = verb.does<BackupVerify>(run);
     backup::needs_place(verb, asked.place, asked.place.read, "--from-command");
-    verb.option("backup", &asked.id, "Which one (default: the newest)");
+    verb.option("backup", &asked.id, "Name of the backup (default: the newest)");
     backup::read_options(verb, asked.place);
     backup::cluster_option(verb, asked.cluster);
-    backup::reader_options(verb, asked.work_directory, asked.daemon,
-                           "With commands: copy the files to this directory, and check also what is in them");
+    backup::reader_options(
+        verb, asked.work_directory, asked.daemon,
+        "With external storage: copy the files to this directory so that their entries can be checked too");
 }
 
 }  // namespace ashlar::cli

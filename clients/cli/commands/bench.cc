@@ -38,8 +38,8 @@ Result<bool> make_table(const Bench& wanted, Session& session) {
     if (made) return true;
     if (made.failure().error_code == thrift::g_ashlar_constants.ERROR_CONFLICT) return false;
     Failure out = made.failure();
-    out.sentence = "cannot create the table " + escape(wanted.table) + " to write to: " + out.sentence +
-                   ". Or name one that exists with --table";
+    out.sentence = "cannot create the benchmark table " + escape(wanted.table) + ": " + out.sentence +
+                   ". To use an existing table, specify it with --table";
     return out;
 }
 
@@ -56,7 +56,7 @@ double own_cpu_s() {
 }
 
 std::string any_reason(const bench::Tally& tally) {
-    return tally.reasons().empty() ? "nobody answers" : tally.reasons().begin()->first;
+    return tally.reasons().empty() ? "no server responded" : tally.reasons().begin()->first;
 }
 
 void show(const bench::Tally& tally, const std::vector<bench::Server>& servers, double own_s, Output& out) {
@@ -92,7 +92,7 @@ Exit run(const Bench& wanted, Session& session) {
                               ? bench::redis_protocol()
                               : bench::ashlar_protocol(wanted.table, wanted.options, wanted.workload.conditional);
     if (wanted.workload.share[static_cast<std::size_t>(bench::Step::scan)] != 0 && !protocol->can_scan())
-        return session.fail(misused("Redis has no scan in the order of keys: take another workload than e"));
+        return session.fail(misused("Redis does not support ordered scans: choose a workload other than e"));
     bench::Target target;
     target.endpoints = asks_redis ? wanted.redis : session.data_route.endpoints;
     if (!asks_redis) target.keys = session.data_route.keys;
@@ -117,7 +117,7 @@ Exit run(const Bench& wanted, Session& session) {
         session.out.progress("");
         if (interrupts.times_asked() != 0) return static_cast<Exit>(interrupts.exit_code());
         if (filled.all().answered.count() < wanted.workload.keys)
-            return session.fail(failed("the keys cannot be written: " + any_reason(filled)));
+            return session.fail(failed("cannot write the initial keys: " + any_reason(filled)));
         if (!session.json)
             session.out.line(grouped(wanted.workload.keys) + " keys written in " +
                              bench::duration_text(static_cast<std::int64_t>(filled.lasted_s * 1e6)));
@@ -144,13 +144,15 @@ Exit run(const Bench& wanted, Session& session) {
         session.document(document);
     } else {
         show(tally, used, own_s, session.out);
-        if (is_new) session.out.remark("(the table stays, for more runs: ashlar table drop " + wanted.table + ")");
+        if (is_new)
+            session.out.remark("(the table is kept for later runs; to remove it: ashlar table drop " + wanted.table +
+                               ")");
     }
     if (interrupts.times_asked() != 0) return static_cast<Exit>(interrupts.exit_code());
     // The figures are the answer, also where they are bad.
-    if (tally.checks.wrong != 0) session.out.complain("values were read that nobody had written there");
+    if (tally.checks.wrong != 0) session.out.complain("some reads returned values that were never written to that key");
     const bool is_answered = tally.all().answered.count() != 0;
-    if (!is_answered) session.out.complain("no request was answered: " + any_reason(tally));
+    if (!is_answered) session.out.complain("no request succeeded: " + any_reason(tally));
     return tally.checks.wrong == 0 && is_answered ? Exit::ok : Exit::failed;
 }
 
@@ -179,10 +181,12 @@ std::optional<Failure> finish_mix(const std::string& typed, bench::Workload& out
         const auto share = sign == std::string_view::npos ? std::nullopt : parse_number(part.substr(sign + 1), 0, 1000);
         if (step == bench::step_names.end() || !share)
             return misused("--mix " + typed +
-                           " is not like read=90,update=10 (read, update, insert, scan, modify; shares up to 1000)");
+                           " is not of the form read=90,update=10 (operations: read, update, insert, scan, modify; "
+                           "weights up to 1000)");
         out.share[static_cast<std::size_t>(step - bench::step_names.begin())] = static_cast<int>(*share);
     }
-    if (out.share_of_all() == 0) return misused("--mix " + typed + " asks for nothing");
+    if (out.share_of_all() == 0)
+        return misused("--mix " + typed + " must give at least one operation a weight above 0");
     return std::nullopt;
 }
 
@@ -206,7 +210,7 @@ std::optional<Failure> finish_workload(const TypedBench& typed, bench::Workload&
     if (typed.scan_max != 0) out.scan_max = typed.scan_max;
     if (typed.value_bytes == 0) return std::nullopt;
     if (typed.value_bytes < value_min || typed.value_bytes > value_max)
-        return misused("--value-bytes must be from 16 (by which a value is checked) to 64M");
+        return misused("--value-bytes must be from 16 to 64M (16 bytes of each value are used to verify it)");
     out.value_bytes = static_cast<int>(typed.value_bytes);
     return std::nullopt;
 }
@@ -214,11 +218,12 @@ std::optional<Failure> finish_workload(const TypedBench& typed, bench::Workload&
 std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
     if (auto bad = finish_workload(typed, out.workload)) return bad;
     out.workload.conditional = typed.conditional;
-    if (typed.conditional && !typed.redis.empty()) return misused("--conditional needs put_if, which Redis has not");
+    if (typed.conditional && !typed.redis.empty())
+        return misused("--conditional cannot be used with --redis, because Redis has no put_if");
     const auto seconds = parse_seconds(typed.time);
     constexpr std::int64_t day_s = 24 * 60 * 60;
     if (!seconds || *seconds < 1 || *seconds > day_s)
-        return misused("--for " + typed.time + " is not a time from 1s to 24h, in whole seconds");
+        return misused("--for " + typed.time + " must be a whole number of seconds from 1s to 24h");
     out.seconds = static_cast<int>(*seconds);
     out.makes_table = typed.table.empty();
     if (!out.makes_table) out.table = typed.table;
@@ -233,34 +238,36 @@ std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
 }  // namespace
 
 void add_bench(Verb& ashlar) {
-    Verb& verb = ashlar.verb("bench", "Measure: put a load on the nodes, and check every value that is read");
+    Verb& verb = ashlar.verb("bench", "Measure throughput and latency, verifying every value that is read");
     auto& asked = verb.does<Bench>(run);
     auto& typed = verb.keep<TypedBench>();
     verb.option("-w,--workload", &typed.workload,
-                "One of YCSB's: a half updates, b 5 % updates, c reads, d reads of new keys, e scans, f "
-                "read-modify-write")
+                "YCSB workload: a (50% updates), b (5% updates), c (reads only), d (read latest), e (scans), f "
+                "(read-modify-write)")
         .shows_default();
-    verb.option("--mix", &typed.mix, "Shares of your own: read=90,update=10 (and insert, scan, modify)");
+    verb.option("--mix", &typed.mix, "Custom operation mix, such as read=90,update=10 (also insert, scan, modify)");
     verb.option("--conditional", &typed.conditional,
-                "Write by put_if, expecting what was last seen of the key, until it is stored");
-    verb.option("--for", &typed.time, "How long: 30s, 10m").shows_default();
-    verb.number("-c,--connections", asked.connections, "So many requests at the same time", 1, connections_max)
+                "Write with put_if (compare-and-set), retrying until the write succeeds");
+    verb.option("--for", &typed.time, "Duration of the run, such as 30s or 10m").shows_default();
+    verb.number("-c,--connections", asked.connections, "Number of connections, each with one request in flight", 1,
+                connections_max)
         .shows_default();
     verb.number("--rate", asked.rate,
-                "Requests a second. Each counts from when it is due, so that a pause shows in full (default: as many "
-                "as are answered)",
+                "Target rate in requests per second. Latency is measured from each request's scheduled time, so stalls "
+                "show in full (default: as fast as possible)",
                 1, 10'000'000);
-    verb.number("--keys", typed.keys, "Keys to begin with (default 100000)", 1, keys_max);
+    verb.number("--keys", typed.keys, "Initial number of keys (default: 100000)", 1, keys_max);
     verb.option("--spread", &typed.spread,
-                "How often a key is asked for: uniform, zipf (a few very often), latest (the newest often), hot");
-    verb.number("--hot-keys", typed.hot_keys, "With hot: so many keys (default 10) ...", 1, keys_max);
-    verb.number("--hot-percent", typed.hot_percent, "... get this share of all requests (default 90)", 1, 100);
-    verb.size("--value-bytes", typed.value_bytes, "Size of a value: 100, 64k (default 1000)");
-    verb.number("--scan-max", typed.scan_max, "A scan reads 1 to so many entries (default 100)", 1, 1000);
-    verb.flag_against("--no-fill", asked.fills, "The keys are there from an earlier run");
-    verb.option("-t,--table", &typed.table, "Write to this table (default: bench, which is created)")
+                "Key distribution: uniform, zipf (a few popular keys), latest (favours new keys) or hot");
+    verb.number("--hot-keys", typed.hot_keys, "Number of hot keys in the hot distribution (default: 10)", 1, keys_max);
+    verb.number("--hot-percent", typed.hot_percent, "Percentage of requests that go to the hot keys (default: 90)", 1,
+                100);
+    verb.size("--value-bytes", typed.value_bytes, "Value size, such as 100 or 64k (default: 1000)");
+    verb.number("--scan-max", typed.scan_max, "Maximum number of entries per scan (default: 100)", 1, 1000);
+    verb.flag_against("--no-fill", asked.fills, "Skip writing the initial keys, and reuse those of an earlier run");
+    verb.option("-t,--table", &typed.table, "Table to use (default: bench, which is created if necessary)")
         .offers(Offers::tables);
-    verb.option("--redis", &typed.redis, "Ask a server that speaks Redis' protocol instead: host:port");
+    verb.option("--redis", &typed.redis, "Benchmark a Redis-compatible server at host:port instead");
     verb.request_options(asked.options, Verb::Requests::write);
     verb.check([&](const Common&) { return finish_bench(typed, asked); });
 }

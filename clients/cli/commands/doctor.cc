@@ -87,7 +87,7 @@ void print_json(const Checks& checks, Session& session) {
 }
 
 void print_text(const Checks& checks, Output& out) {
-    Grid grid({"CHECK", "", "MEASURED"});
+    Grid grid({"CHECK", "", "RESULT"});
     for (const Check& one : checks)
         grid.add({escape(one.name), one.harm.empty() ? out.paint(Colour::green, "ok") : out.paint(Colour::yellow, "!!"),
                   escape(one.measured.substr(0, one.measured.find('\n')))});
@@ -100,7 +100,7 @@ void print_text(const Checks& checks, Output& out) {
             rest.remove_prefix(rest.find('\n') + 1);
             out.line("  " + escape(rest.substr(0, rest.find('\n'))));
         }
-        out.line("  To mend it: " + one.remedy);
+        out.line("  To fix: " + one.remedy);
     }
 }
 
@@ -117,13 +117,15 @@ Exit run(const Doctor& wanted, Session& session) {
 }  // namespace
 
 void add_doctor(Verb& ashlar) {
-    Verb& verb = ashlar.verb("doctor", "Check this machine for what hurts a node: clock, limits, disk, ports, network");
+    Verb& verb = ashlar.verb("doctor", "Check this machine's clock, limits, disk, ports and network for problems");
     auto& asked = verb.does<Doctor>(run);
     verb.footer =
-        "Run it where the node runs or will run, as root to see all. It changes nothing. Exit 1 if something hurts.";
-    verb.option("--config", &asked.config, "The node's configuration (default: what ashlard reads)")
+        "Run this command on the machine where the node runs or will run; some checks require root.\n"
+        "It changes nothing. Exit code: 1 if a problem was found.";
+    verb.option("--config", &asked.config, "The node's configuration file (default: the same as ashlard)")
         .offers(Offers::files);
-    verb.number("--node", asked.node, "Which one, on a machine with several", 1, 256).shows_default();
+    verb.number("--node", asked.node, "Number of the node to check, on a machine that runs several", 1, 256)
+        .shows_default();
     verb.daemon(asked.daemon);
 }
 

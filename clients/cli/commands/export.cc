@@ -56,7 +56,7 @@ Exit Exporting::go() {
     if (import::interrupted() != 0) return import::interrupted_exit();
     if (done && file_) done = file_->finish();
     if (!session_.out.trouble().empty()) return Exit::failed;  // which the end of the program tells
-    if (session_.out.gone()) done = failed("the export is incomplete: its reader closed the pipe");
+    if (session_.out.gone()) done = failed("the export is incomplete: the program reading it closed the pipe");
     if (!done) return session_.fail(done.failure());
     report();
     return Exit::ok;
@@ -74,8 +74,9 @@ void Exporting::look_at_table() {
         if (hello && hello->tables_named_only) (*settings_)["named_only"] = true;  // wherever it is imported
         kinds_.know(facts.table->resolver == "crdt");
     } else if (!facts.told) {
-        session_.out.remark("(without the settings of the table, which an import makes it with: " + facts.why_not +
-                            ")");
+        session_.out.remark(
+            "(the export will not include the table's settings, which import uses to create the table: " +
+            facts.why_not + ")");
     }
 }
 
@@ -123,9 +124,9 @@ Result<Done> Exporting::write(const std::string& line) {
 
 void Exporting::report() {
     if (kinds_.untold() > 0) {
-        session_.out.remark("(" + grouped(kinds_.untold()) +
-                            " values may be ones that merge, and are there as their text only: nodes older than this "
-                            "command do not tell)");
+        session_.out.remark(
+            "(" + grouped(kinds_.untold()) +
+            " values may be CRDTs but were exported as plain text, because older nodes do not report the value type)");
     }
     if (file_ && session_.json) {
         auto document = json_document();
@@ -137,7 +138,7 @@ void Exporting::report() {
         session_.document(document);
         return;
     }
-    session_.out.remark("exported " + grouped(entries_) + " entries of table " + escape(wanted_.table) +
+    session_.out.remark("exported " + grouped(entries_) + " entries from table " + escape(wanted_.table) +
                         (siblings_ > 0 ? ", " + grouped(siblings_) + " of them with siblings" : "") +
                         (file_ ? " to " + wanted_.file : ""));
 }
@@ -149,10 +150,10 @@ Exit run(const Export& wanted, Session& session) {
 }  // namespace
 
 void add_export(Verb& ashlar) {
-    Verb& verb = ashlar.verb("export", "Write a whole table as JSON lines that import reads back");
+    Verb& verb = ashlar.verb("export", "Export a table as JSON Lines that import can read");
     auto& asked = verb.does<Export>(run);
     verb.table(asked.table);
-    verb.bytes("--prefix", asked.prefix, "Only keys that begin with it", "prefix");
+    verb.bytes("--prefix", asked.prefix, "Export only keys that start with this prefix", "prefix");
     verb.option("-o,--output", &asked.file, "File to write (default: standard output)").offers(Offers::files);
     verb.request_options(asked.options, Verb::Requests::read);
 }

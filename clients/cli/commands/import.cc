@@ -109,7 +109,8 @@ Result<Done> Run::open_acked() {
     if (wanted_.acked_file.empty()) return Done{};
     std::error_code not_there;
     if (std::filesystem::equivalent(wanted_.acked_file, wanted_.file, not_there))
-        return misused("--acked " + wanted_.acked_file + " is the file that is imported: keys would be added to it");
+        return misused("--acked " + wanted_.acked_file +
+                       " is the file being imported: choose a different file for the acknowledged keys");
     acked_ = ::open(wanted_.acked_file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (acked_ < 0) return failed("cannot open " + wanted_.acked_file + ": " + std::strerror(errno));
     return Done{};
@@ -131,14 +132,14 @@ Result<Done> Run::find_place() {
     if (!note) return note.failure();
     note_ = std::move(*note);
     if (!note_.keeps() && path != "/dev/null") {
-        session_.out.remark("(" + path + " is no regular file: how far the import gets is not noted)");
+        session_.out.remark("(" + path + " is not a regular file, so progress will not be saved)");
     }
     if (!wanted_.resume || !note_.noted()) return Done{};
     const State& noted = *note_.noted();
     const Place::Same same = noted.place.same(state_.place);
     const bool here = same == Place::Same::yes || (same == Place::Same::open && target_.may_have(noted.last_key));
     if (noted.identity == state_.identity && here) return go_on_from(noted);
-    session_.out.remark("(" + path + " is about another import, an older file or another table: starting over)");
+    session_.out.remark("(" + path + " belongs to a different import, table or version of the file: starting over)");
     return Done{};
 }
 
@@ -154,8 +155,8 @@ Result<Done> Run::go_on_from(const State& noted) {
     state_.tally = noted.tally;
     before_ = state_.tally.records();
     progress_.start(text_->size(), state_.offset);
-    session_.out.remark("going on after record " + grouped(before_) + ", line " +
-                        grouped(static_cast<std::int64_t>(state_.line)) + " (--no-resume starts over)");
+    session_.out.remark("resuming after record " + grouped(before_) + ", line " +
+                        grouped(static_cast<std::int64_t>(state_.line)) + " (use --no-resume to start over)");
     return Done{};
 }
 
@@ -266,8 +267,8 @@ Result<Done> Run::settled(Batch& batch) {
     }
     if (!progress_.show(batch.end_offset, state_.tally) || !clean_) return Done{};
     if (auto saved = note_.save(state_); !saved) {
-        session_.out.remark("(cannot note how far it got, so a later run starts over: " + saved.failure().sentence +
-                            ")");
+        session_.out.remark(
+            "(cannot save progress, so an interrupted import will start over: " + saved.failure().sentence + ")");
         note_ = NoteFile();
     }
     return Done{};
@@ -280,45 +281,50 @@ Exit run(const Import& wanted, Session& session) {
 }  // namespace
 
 void add_import(Verb& ashlar) {
-    Verb& verb = ashlar.verb("import", "Store every record of a file: JSON lines, CSV, Debian control");
+    Verb& verb = ashlar.verb("import", "Import records from a JSON, CSV or Debian control file");
     auto& asked = verb.does<Import>(run);
     auto& delimiter = verb.keep<std::string>();
     auto& column = verb.keep<std::string>();
-    verb.option("file", &asked.file, "File to read, also packed with gzip or zstd; - is standard input")
+    verb.option("file", &asked.file, "File to import, optionally compressed with gzip or zstd; - reads standard input")
         .required()
         .offers(Offers::files);
     verb.table(asked.table);
-    verb.option(
-        "--create-table", &asked.create_table,
-        "Make the table if it is missing, as the file says if it is an export (one of the same name is made anyway)");
-    verb.option("--format", &asked.format, "json, csv or control (default: by the file's name, or its beginning)")
+    verb.option("--create-table", &asked.create_table,
+                "Create the table if it does not exist, using the settings in an exported file (automatic if the file "
+                "was exported from a table of the same name)");
+    verb.option("--format", &asked.format,
+                "File format: json, csv or control (default: detected from the file name or contents)")
         .offers(Offers::listed);
     verb.option("--encoding", &asked.encoding,
-                "What the text is in, such as windows-1252 (default: UTF-8, or UTF-16 where that is certain); "
-                "binary: any bytes");
-    verb.option("--key-field", &asked.key_field, "JSON: the member that is the key; the whole object is the value");
+                "Character encoding, such as windows-1252, or binary to accept any bytes (default: UTF-8, or UTF-16 if "
+                "detected)");
+    verb.option("--key-field", &asked.key_field,
+                "JSON: use this member as the key and store the whole object as the value");
     verb.option("--ttl-field", &asked.ttl_field,
-                "JSON: the member with the seconds that a value lives; 0 or less: for ever");
-    verb.option("--key-column", &column, "CSV: the column that is the key (default: key, or the first)");
+                "JSON: use this member as the TTL in seconds; 0 or less means no expiry");
+    verb.option("--key-column", &column,
+                "CSV: use this column as the key (default: the column named key, or the first column)");
     verb.option("--value-column", &asked.value_column,
-                "CSV: store this column alone (default: value, or the row as JSON)");
-    verb.option("--delimiter", &delimiter, "CSV: what separates fields (default: as the first rows have it)");
+                "CSV: store only this column (default: the column named value, or the whole row as JSON)");
+    verb.option("--delimiter", &delimiter, "CSV: field delimiter (default: detected from the first rows)");
     verb.number("--header-line", asked.header_line,
-                "CSV: the line that names the columns (default: the first, or the one below a title)", 1);
-    verb.bytes("--key-prefix", asked.key_prefix, "Put this before every key", "key prefix");
+                "CSV: line number of the header (default: the first line, or the first line after a title)", 1);
+    verb.bytes("--key-prefix", asked.key_prefix, "Prefix to add to every key", "key prefix");
     verb.parsed(
         "--ttl", [&asked](const std::string& typed) { return finish_ttl(typed, asked.ttl_s); },
-        "Expire after this time, unless the file says when: 30s, 1h30m, 7d (a bare number: seconds)");
-    verb.number("--batch", asked.batch, "Records per request (default: 128, at most the server's bound)", 0,
+        "TTL for records that do not specify one, such as 30s, 1h30m or 7d (a plain number is seconds)");
+    verb.number("--batch", asked.batch, "Records per request (default: 128, capped at the server's limit)", 0,
                 std::numeric_limits<std::uint32_t>::max());
     verb.size("--record-bytes-max", asked.record_bytes_max,
-              "Longer records are refused: 64k, 4M (a bare number: bytes; default: what the node's largest entry "
-              "may take)");
-    verb.option("--state", &asked.state_file, "Where to note how far it got (default: FILE.ashlar-import)")
+              "Refuse records larger than this, such as 64k or 4M (a plain number is bytes; default: derived from the "
+              "node's entry size limit)");
+    verb.option("--state", &asked.state_file, "File that records progress for resuming (default: FILE.ashlar-import)")
         .offers(Offers::files);
-    verb.flag_against("--no-resume", asked.resume, "Start over, whatever an earlier run noted");
-    verb.option("--acked", &asked.acked_file, "Append the key of each stored record, in order").offers(Offers::files);
-    verb.option("--strict", &asked.strict, "Refused records are a failure");
+    verb.flag_against("--no-resume", asked.resume,
+                      "Start from the beginning instead of resuming an interrupted import");
+    verb.option("--acked", &asked.acked_file, "Append the key of each stored record to this file, in order")
+        .offers(Offers::files);
+    verb.option("--strict", &asked.strict, "Exit with code 1 if any record is refused");
     verb.request_options(asked.options, Verb::Requests::write);
     verb.check([&](const Common&) { return finish_import(asked, delimiter, column); });
 }

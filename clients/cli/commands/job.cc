@@ -80,9 +80,9 @@ Result<Done> keep_datacentre(const std::string& datacentre, std::vector<Asked>& 
     std::vector<std::string> there;
     for (const thrift::NodeStanding& node : nodes.front().status.nodes)
         if (node.datacentre == datacentre) there.push_back(node.name);
-    if (there.empty()) return misused("no node is in a data centre '" + datacentre + "': see ashlar status");
-    return failed("none of the nodes asked is in data centre " + datacentre + ": name the admin port of " +
-                  kit::joined(there) + " with --admin");
+    if (there.empty()) return misused("there are no nodes in data centre '" + datacentre + "': see ashlar status");
+    return failed("none of the nodes in --admin is in data centre " + datacentre + ": pass the admin port of " +
+                  kit::joined(there) + " to --admin");
 }
 
 /// Those that have no job of the number asked for have nothing to say.
@@ -93,7 +93,7 @@ void drop_ignorant(Errands& errands) {
 }
 
 Failure unknown_errand(std::int64_t number) {
-    Failure out = failed("no node that was asked has a job " + std::to_string(number) + ": see ashlar job list");
+    Failure out = failed("none of the nodes in --admin has a job " + std::to_string(number) + ": see ashlar job list");
     out.exit = Exit::not_found;
     return out;
 }
@@ -109,7 +109,7 @@ Exit exit_of(const RepairSum& sum, bool verify) {
 std::string cancelling_of(const thrift::ErrandReport& report) {
     const std::string job = "job " + std::to_string(report.errand);
     const bool over = report.state == "done" || report.state == "failed";
-    return job + (over ? " had ended already: " + report.state : " is cancelled");
+    return job + (over ? " had already ended: " + report.state : " was cancelled");
 }
 
 /// What was not compared because nobody was asked who owns it; empty: nothing.
@@ -122,8 +122,8 @@ std::string left_out(const Errands& errands, const thrift::RepairRequest& reques
             return asked.begun && asked.report.repair.partitions_elsewhere == 0;
         }))
         return "";
-    return "partitions that only these nodes own were left out (" + kit::joined(others) +
-           "): name their admin ports with --admin, too";
+    return "partitions that are stored only on these nodes were skipped (" + kit::joined(others) +
+           "): add their admin ports to --admin";
 }
 
 Exit run(const Repair& wanted, Session& session) {
@@ -193,7 +193,7 @@ Exit run(const Scrub& wanted, Session& session) {
 Exit run(const ErrandList&, Session& session) {
     Errands errands(session);
     if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
-    Grid grid({"NODE", "JOB", "KIND", "STATE", "BEGAN", "TOOK", "HOW FAR"});
+    Grid grid({"NODE", "JOB", "KIND", "STATE", "STARTED", "DURATION", "PROGRESS"});
     auto document = json_document();
     json::array all;
     for (Asked& asked : errands.nodes()) {
@@ -282,8 +282,9 @@ std::optional<Failure> finish_range(const std::string& typed, thrift::RepairRequ
     const std::string first = typed.substr(0, dots);
     const std::string last = dots == std::string::npos ? std::string("-") : typed.substr(dots + 2);
     if (!is_token(first) || !is_token(last))
-        return misused("--range " + typed +
-                       " is not FIRST..LAST with tokens of 16 hex digits, as ashlar key explain prints them");
+        return misused(
+            "--range " + typed +
+            " is not of the form FIRST..LAST, with tokens of 16 hex digits as printed by ashlar key explain");
     if (!first.empty()) out.__set_first(first);
     if (!last.empty()) out.__set_last(last);
     return std::nullopt;
@@ -295,15 +296,15 @@ void describe_repair(Verb& verb, bool only_compares, const std::string& exits) {
     asked.verify = only_compares;
     request.__set_dry_run(only_compares);
     verb.footer =
-        "Runs on every node that --admin names: each compares what it owns with the other owners. What no node covered "
-        "is\nlisted. Ctrl-C does not stop it: see ashlar job list.\n" +
+        "Runs on every node listed in --admin. Each node compares its partitions with their other replicas, and\n"
+        "the report says if any were not covered. The job keeps running after Ctrl-C: see ashlar job list.\n" +
         exits;
-    verb.option("-t,--table", &request.table, "Only this table (default: all)").offers(Offers::tables);
+    verb.option("-t,--table", &request.table, "Compare only this table (default: all tables)").offers(Offers::tables);
     verb.parsed(
         "--range", [&request](const std::string& typed) { return finish_range(typed, request); },
-        "Only these tokens: FIRST..LAST, 16 hex digits each, both included");
-    verb.option("--dc", &request.datacentre, "Only the replicas of this data centre, with each other");
-    verb.flag_against("--no-wait", asked.wait, "Start it, print the job's number, and exit");
+        "Compare only this token range: FIRST..LAST, inclusive, 16 hex digits each");
+    verb.option("--dc", &request.datacentre, "Compare only the replicas within this data centre");
+    verb.flag_against("--no-wait", asked.wait, "Start the job, print its number and exit");
     if (!only_compares) verb.option("--dry-run", &request.dry_run, "Report differences without repairing them");
     verb.check([&request](const Common&) {
         request.__isset.table = !request.table.empty();
@@ -315,25 +316,24 @@ void describe_repair(Verb& verb, bool only_compares, const std::string& exits) {
 }  // namespace
 
 void add_job(Verb& ashlar) {
-    describe_repair(ashlar.verb("repair", "Compare replicas now and repair differences"), false,
-                    "Exit 0 when every owner was compared and repaired, 4 when one did not answer, 1 when something "
-                    "failed.");
-    describe_repair(ashlar.verb("verify", "Compare replicas now without changing them"), true,
-                    "Exit 0 when all replicas are equal, 1 when any differ, 4 when one did not answer. A write under "
-                    "way may\nshow as a difference that is gone a moment later.");
+    describe_repair(ashlar.verb("repair", "Run anti-entropy now: compare replicas and repair differences"), false,
+                    "Exit code: 0 if all replicas were repaired, 4 if one did not respond, 1 on any other failure.");
+    describe_repair(ashlar.verb("verify", "Check that replicas are in sync, without changing them"), true,
+                    "Exit code: 0 if all replicas are in sync, 1 if any differ, 4 if a replica did not respond.\n"
+                    "A write that is in progress can show up as a temporary difference.");
 
-    Verb& scrub = ashlar.verb("scrub", "Read every block on the disk and repair damaged ones");
+    Verb& scrub = ashlar.verb("scrub", "Check every block on disk and repair damaged ones");
     scrub.footer =
-        "Runs on every node that --admin names, and waits until damaged blocks are repaired.\nExit 0 when all blocks "
-        "are good or repaired, 1 when a bad one remains.";
-    scrub.flag_against("--no-wait", scrub.does<Scrub>(run).wait, "Start it, print the job's number, and exit");
+        "Runs on every node listed in --admin and waits until the damaged blocks are repaired.\n"
+        "Exit code: 0 if all blocks are intact or repaired, 1 if a damaged block remains.";
+    scrub.flag_against("--no-wait", scrub.does<Scrub>(run).wait, "Start the job, print its number and exit");
 
-    Verb& job = ashlar.verb("job", "Repairs, comparisons and scrubs: running, or ended recently");
-    job.verb("list", "All, on every node that --admin names").does<ErrandList>(run);
-    Verb& watch = job.verb("watch", "Follow one until it ends");
-    watch.number("job", watch.does<ErrandWatch>(run).number, "Number").required();
-    Verb& cancel = job.verb("cancel", "End a repair or a comparison early");
-    cancel.number("job", cancel.does<ErrandCancel>(run).number, "Number").required();
+    Verb& job = ashlar.verb("job", "List, watch or cancel repair, verify and scrub jobs");
+    job.verb("list", "List the running and recent jobs on every node in --admin").does<ErrandList>(run);
+    Verb& watch = job.verb("watch", "Show a job's progress until it ends");
+    watch.number("job", watch.does<ErrandWatch>(run).number, "Job number").required();
+    Verb& cancel = job.verb("cancel", "Cancel a repair or verify job");
+    cancel.number("job", cancel.does<ErrandCancel>(run).number, "Job number").required();
 }
 
 }  // namespace ashlar::cli

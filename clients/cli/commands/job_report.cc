@@ -61,7 +61,7 @@ void print_replicas(const std::vector<Asked>& nodes, Output& out) {
             std::string what = other.keys == 0 ? "" : grouped(other.keys) + (other.keys == 1 ? " key" : " keys");
             if (other.silent) {
                 what += std::string(what.empty() ? "" : ", ") +
-                        (is_down(asked, other.node) ? "is down, and was not asked" : "did not answer every time");
+                        (is_down(asked, other.node) ? "down, not compared" : "did not respond to every request");
             }
             grid.add({escape(asked.status.name), escape(other.name.empty() ? other.node : other.name), what});
             any = true;
@@ -109,31 +109,31 @@ void print_repair(const std::vector<Asked>& nodes, bool dry_run, Session& sessio
     const RepairSum sum = sum_of(nodes);
     std::string verdict;
     if (sum.partitions == 0) {
-        verdict = "nothing to compare: no partition asked for has another replica";
+        verdict = "nothing to compare: none of the selected partitions has another replica";
     } else if (sum.all_equal()) {
-        verdict = out.paint(Colour::green, "all replicas are equal");
+        verdict = out.paint(Colour::green, "all replicas are in sync");
     } else if (sum.keys_differing == 0) {
-        verdict = out.paint(Colour::yellow, "not everything could be compared");
+        verdict = out.paint(Colour::yellow, "some partitions could not be compared");
     } else {
         verdict = out.paint(Colour::red,
                             (sum.keys_differing == 1 ? "1 key differs" : grouped(sum.keys_differing) + " keys differ"));
         if (!dry_run)
             verdict = out.paint(sum.failed == 0 && !sum.cut ? Colour::green : Colour::yellow,
                                 grouped(sum.keys_differing) + (sum.keys_differing == 1 ? " key" : " keys") +
-                                    " differed: " + grouped(sum.entries_moved) + " entries moved, " +
+                                    " differed: " + grouped(sum.entries_moved) + " entries transferred, " +
                                     byte_size(static_cast<double>(sum.bytes_moved)));
-        if (counts_twice(nodes)) verdict += " (one that differs with two replicas counts twice)";
+        if (counts_twice(nodes)) verdict += " (a key that differs on two replicas is counted twice)";
     }
     out.line(verdict);
     out.line(grouped(sum.done - sum.failed) + " of " + grouped(sum.partitions) + " partitions compared in " +
-             seconds_text(sum.took_ms) + ", " + grouped(sum.equal) + " were equal" +
+             seconds_text(sum.took_ms) + ", " + grouped(sum.equal) + " were in sync" +
              (sum.failed == 0 ? "" : ", " + out.paint(Colour::red, grouped(sum.failed) + " failed")));
     if (sum.too_large != 0) out.line(grouped(sum.too_large) + " entries are too large to send between nodes");
     print_replicas(nodes, out);
     for (const Asked& asked : nodes) {
         const std::string& why = asked.report.detail.empty() ? asked.report.repair.problem : asked.report.detail;
         if (!why.empty()) out.line(escape(asked.status.name) + ": " + escape(why));
-        if (asked.report.state == "cancelled") out.line(escape(asked.status.name) + ": it was cancelled");
+        if (asked.report.state == "cancelled") out.line(escape(asked.status.name) + ": the job was cancelled");
     }
 }
 
@@ -143,18 +143,18 @@ void print_scrub(const std::vector<Asked>& nodes, Session& session) {
         if (!asked.begun) continue;
         const thrift::ScrubReport& scrub = asked.report.scrub;
         const bool healed = std::ranges::all_of(scrub.bad, is_healed);
-        std::string verdict = out.paint(Colour::green, "all good");
+        std::string verdict = out.paint(Colour::green, "no damage found");
         if (!scrub.bad.empty())
             verdict = out.paint(healed ? Colour::yellow : Colour::red,
-                                std::to_string(scrub.bad.size()) + " bad" + (healed ? ", healed" : ""));
+                                std::to_string(scrub.bad.size()) + " damaged" + (healed ? ", repaired" : ""));
         if (asked.report.state != "done")
             verdict = out.paint(Colour::red, escape(asked.report.state + " " + asked.report.detail));
         out.line(escape(asked.status.name) + ": " + grouped(scrub.blocks) + " blocks, " +
                  byte_size(static_cast<double>(scrub.bytes)) + " in " + seconds_text(asked.report.took_ms) + ": " +
                  verdict);
         for (const thrift::BadBlock& bad : scrub.bad)
-            out.line("  " + escape(bad.file) + " at " + std::to_string(bad.offset) + ": " + escape(bad.detail) + " (" +
-                     bad.healing + ")");
+            out.line("  " + escape(bad.file) + " at offset " + std::to_string(bad.offset) + ": " + escape(bad.detail) +
+                     " (" + bad.healing + ")");
     }
 }
 

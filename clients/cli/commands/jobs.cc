@@ -57,7 +57,7 @@ Result<Done> Errands::gather() {
     }
     leave_out_strangers();
     if (!asked_.empty()) return Done{};
-    last.sentence = "no node was reached";
+    last.sentence = "none of the nodes could be reached";
     return last;
 }
 
@@ -74,7 +74,8 @@ void Errands::leave_out_strangers() {
         const bool another = one.status.cluster != cluster || (!id.empty() && !one.status.cluster_id.empty() &&
                                                                one.status.cluster_id != id);  // of the same name
         if (another || members.contains(one.status.node)) return false;
-        session_.out.remark("(node " + escape(one.status.name) + " is not in the ring, and holds nothing of it)");
+        session_.out.remark("(node " + escape(one.status.name) +
+                            " was skipped because it is not a member of the ring)");
         return true;
     });
 }
@@ -114,8 +115,8 @@ void Errands::draw() const {
     std::string line;
     for (const Asked& asked : asked_) {
         if (!asked.begun) continue;
-        line +=
-            (line.empty() ? "" : "   ") + asked.status.name + ": " + (asked.lost ? "lost" : progress_of(asked.report));
+        line += (line.empty() ? "" : "   ") + asked.status.name + ": " +
+                (asked.lost ? "unreachable" : progress_of(asked.report));
     }
     session_.out.progress(escape(line));
 }
@@ -145,7 +146,7 @@ std::string progress_of(const thrift::ErrandReport& report) {
     if (report.kind == "scrub") {
         if (report.state != "running") {
             const auto waiting = std::ranges::count_if(report.scrub.bad, is_healing);
-            return waiting == 0 ? report.state : std::to_string(waiting) + " bad blocks to be repaired";
+            return waiting == 0 ? report.state : std::to_string(waiting) + " damaged blocks awaiting repair";
         }
         return byte_size(static_cast<double>(report.scrub.bytes)) + " of about " +
                byte_size(static_cast<double>(std::max(report.scrub.bytes, report.scrub.bytes_in_all)));

@@ -122,7 +122,7 @@ std::size_t values_of(const thrift::ExplainedEntry& entry) {
 /// "2 values, 1 tombstone", or why there is nothing to tell.
 std::string holds(const Replica& replica) {
     if (replica.said == "failed") return "failed: " + escape(replica.detail);
-    if (replica.said == "silent") return "no answer in time";
+    if (replica.said == "silent") return "timed out";
     if (replica.said != "entry") return escape(replica.said);
     const std::size_t values = values_of(replica.entry), tombstones = replica.entry.versions.size() - values;
     std::string out;
@@ -132,8 +132,8 @@ std::string holds(const Replica& replica) {
 }
 
 std::string role_of(const Replica& replica) {
-    if (replica.owner) return "owner";
-    if (!replica.stands_in_for.empty()) return "stand-in for " + escape(replica.stands_in_for);
+    if (replica.owner) return "replica";
+    if (!replica.stands_in_for.empty()) return "fallback for " + escape(replica.stands_in_for);
     return "-";
 }
 
@@ -144,7 +144,7 @@ bool concerned(const Replica& replica) {
 }
 
 void print_replicas(const Answer& answer, Output& out) {
-    Grid grid({"RANK", "NAME", "NODE", "ROLE", "STATE", "DATACENTRE", "RACK", "HOLDS", "BYTES", "HASH", "LACKS",
+    Grid grid({"RANK", "NAME", "NODE", "ROLE", "STATE", "DATACENTRE", "RACK", "HOLDS", "BYTES", "HASH", "MISSING",
                "OUTDATED", "HINTS FOR"});
     std::size_t others = 0;
     for (const Replica& replica : answer.replicas) {
@@ -180,14 +180,14 @@ void print_versions(const Answer& answer, Output& out) {
     }
     if (all.empty()) return;
     out.line("");
-    Grid grid({"VERSION", "BYTES", "HASH", "WRITTEN", "THROUGH", "DOT", "EXPIRES", "HELD BY"});
+    Grid grid({"VERSION", "BYTES", "HASH", "WRITTEN", "WRITER", "DOT", "EXPIRES", "HELD BY"});
     for (std::size_t i = 0; i < all.size(); ++i) {
         const auto& version = all[i];
         std::vector<std::string> holders;
         for (const Replica& replica : answer.replicas)
             if (held_by(replica, version.dot)) holders.push_back(replica.name.empty() ? replica.node : replica.name);
         const bool value = version.what == "value";
-        grid.add({escape(version.what) + (i < current ? "" : ", replaced"),
+        grid.add({escape(version.what) + (i < current ? "" : ", superseded"),
                   value ? std::to_string(version.value_bytes) : "-", value ? escape(version.value_hash) : "-",
                   utc_time(version.written_us), escape(version.writer.empty() ? "-" : version.writer),
                   escape(version.dot), version.__isset.expires_us ? utc_time(version.expires_us) : "never",
@@ -221,7 +221,7 @@ void print_clocks(const Answer& answer, Output& out) {
     }
     if (clocks.empty()) return;
     out.line("");
-    Grid grid({"CLOCK OF", "HAS SEEN, BY WRITER"});
+    Grid grid({"CLOCK ON", "WRITES SEEN, BY WRITER"});
     for (const auto& [text, names] : clocks) grid.add({listed(names), text});
     grid.print(out);
 }
@@ -232,24 +232,25 @@ void print_verdict(const Answer& answer, Output& out) {
     for (const Replica& replica : answer.replicas) {
         if (replica.repaired) mended.push_back(replica.name.empty() ? replica.node : replica.name);
         for (const std::string& owner : replica.owes)
-            owing.push_back((replica.name.empty() ? replica.node : replica.name) + " to " + owner);
+            owing.push_back((replica.name.empty() ? replica.node : replica.name) + " for " + owner);
         const bool told = replica.said == "entry" || replica.said == "nothing";
         if (replica.owner && !told)
             absent.push_back((replica.name.empty() ? replica.node : replica.name) + " (" + replica.said + ")");
     }
-    if (!absent.empty()) out.line(out.paint(Colour::yellow, "owners that did not answer: ") + listed(absent));
+    if (!absent.empty()) out.line(out.paint(Colour::yellow, "replicas that did not respond: ") + listed(absent));
     out.line("hints pending: " + std::to_string(owing.size()) + (owing.empty() ? "" : ", " + listed(owing)));
     if (answer.joined.entry_bytes == 0) {
-        out.line("the replicas that answered have no entry");
+        out.line("none of the replicas that responded has an entry for this key");
     } else if (mended.empty()) {
-        out.line("the replicas that answered are equal: nothing to repair");
+        out.line("the replicas that responded are in sync: nothing to repair");
     } else {
-        out.line(out.paint(Colour::yellow, "replicas differ: ") + "a read at level all would repair " + listed(mended) +
-                 " with the merged entry, " + counted(answer.joined.versions.size(), "version", "versions") + " in " +
+        out.line(out.paint(Colour::yellow, "replicas differ: ") + "a read at consistency level all would repair " +
+                 listed(mended) + " with the merged entry, " +
+                 counted(answer.joined.versions.size(), "version", "versions") + " in " +
                  std::to_string(answer.joined.entry_bytes) + " bytes, hash " + escape(answer.joined.entry_hash));
     }
     if (values_of(answer.joined) > 1)
-        out.line(counted(values_of(answer.joined), "sibling", "siblings") + ": ashlar get shows them");
+        out.line(counted(values_of(answer.joined), "sibling", "siblings") + ": use ashlar get to see them");
 }
 
 Exit run(const KeyExplain& wanted, Session& session) {
@@ -262,9 +263,9 @@ Exit run(const KeyExplain& wanted, Session& session) {
         out.line("\"" + session.shown(wanted.request.key) + "\" in table " + escape(answer->table) + ": token " +
                  escape(answer->token) + " in partition " + escape(answer->partition_first) + " to " +
                  escape(answer->partition_last) + ", ring epoch " + std::to_string(answer->epoch) + ", " +
-                 counted(static_cast<std::size_t>(answer->owners), "owner", "owners") + ", resolver " +
+                 counted(static_cast<std::size_t>(answer->owners), "replica", "replicas") + ", resolver " +
                  escape(answer->resolver));
-        if (const Replica* leader = leader_of(*answer)) out.line("its leader is " + escape(leader->name));
+        if (const Replica* leader = leader_of(*answer)) out.line("the key's leader is " + escape(leader->name));
         out.line("");
         print_replicas(*answer, out);
         print_versions(*answer, out);
@@ -280,14 +281,14 @@ Exit run(const KeyExplain& wanted, Session& session) {
 }  // namespace
 
 void add_key(Verb& ashlar) {
-    Verb& explain = ashlar.verb("key", "How the cluster stores a key")
-                        .verb("explain", "Its owners, what each replica stores, and pending hints");
+    Verb& explain = ashlar.verb("key", "Inspect how a key is stored across the cluster")
+                        .verb("explain", "Show a key's replicas, the versions that each one stores, and pending hints");
     auto& asked = explain.does<KeyExplain>(run);
     // A node that has not said by then what it holds of one key is not well.
     explain.timeout_ms = 2000;
     explain.key(asked.request.key);
     explain.table(asked.request.table);
-    explain.option("--strict", &asked.strict, "Exit 6 when there are siblings or owners differ");
+    explain.option("--strict", &asked.strict, "Exit with code 6 if the key has siblings or its replicas differ");
     explain.check([&asked](const Common& common) {
         asked.request.__set_timeout_ms(static_cast<std::int32_t>(common.admin.timeout_ms));
         return std::nullopt;

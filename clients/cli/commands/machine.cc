@@ -50,6 +50,11 @@ boost::json::object machine_node_json(unsigned number, const std::string& name,
             {"data_directory", text("node.data_directory")}};
 }
 
+/// The JSON output keeps its own state names, because scripts compare them.
+std::string shown_state(const std::string& state) {
+    return state == "runs" ? "running" : state == "as before" ? "unchanged" : state;
+}
+
 void print_machine(const std::string& name, const boost::json::array& nodes, Output& out) {
     out.line(out.paint(Colour::bold, "machine " + escape(name)) + ": " + std::to_string(nodes.size()) +
              (nodes.size() == 1 ? " node" : " nodes"));
@@ -61,7 +66,7 @@ void print_machine(const std::string& name, const boost::json::array& nodes, Out
             return text.empty() ? std::string("all") : escape(text);
         };
         grid.add({boost::json::serialize(node.at("number")), cell("name"), cell("clients"), cell("admin"),
-                  cell("cores"), cell("memory"), cell("data_directory"), cell("state")});
+                  cell("cores"), cell("memory"), cell("data_directory"), shown_state(cell("state"))});
     }
     grid.print(out);
     const auto directory_of = [](const boost::json::value& node) {
@@ -81,17 +86,18 @@ std::vector<std::string> steps_after_setup(const machine::MachinePlan& plan, con
     const bool is_service = machine::is_of_service(files);
     if (is_service) out = machine::unit_remarks(plan, installed);
     if (!has_changed)
-        out.emplace_back("Nothing has changed.");
+        out.emplace_back("Nothing changed.");
     else if (is_service)
-        out.emplace_back("Start them, also anew those that run: sudo systemctl restart ashlar.target");
+        out.emplace_back("Start the nodes, restarting any that are running: sudo systemctl restart ashlar.target");
     else
-        out.push_back("Start each, also anew those that run: " + quoted_word(files.ashlard) + " --config " +
+        out.push_back("Start each node, restarting any that are running: " + quoted_word(files.ashlard) + " --config " +
                       quoted_word(files.config) + " --node NUMBER");
     if (plan.initial_size > plan.nodes.size())
-        out.push_back("The first ring forms once " + std::to_string(plan.initial_size) +
-                      " nodes are up. If its machines differ in their nodes, give each the sum by --initial-size.");
+        out.push_back("The cluster forms once " + std::to_string(plan.initial_size) +
+                      " nodes are up. If the machines run different numbers of nodes, pass the total to --initial-size "
+                      "on each of them.");
     if (plan.waits)
-        out.push_back("New nodes wait. Take them in: ashlar cluster plan --join " +
+        out.push_back("The new nodes will wait to join. To add them: ashlar cluster plan --join " +
                       quoted_word(kit::machine_word(plan.name)));
     return out;
 }
@@ -124,7 +130,7 @@ Exit run(const MachineSetup& asked, Session& session) {
         nodes.push_back(std::move(one));
     }
     const std::vector<std::string> steps =
-        asked.dry_run ? std::vector<std::string>{"Nothing was written: run it without --dry-run."}
+        asked.dry_run ? std::vector<std::string>{"Dry run: nothing was written. Omit --dry-run to apply this setup."}
                       : steps_after_setup(*plan, *installed, files, !changed.empty() || !plan->removed.empty());
     if (session.json) {
         auto document = json_document();
@@ -138,7 +144,7 @@ Exit run(const MachineSetup& asked, Session& session) {
     print_machine(plan->name, nodes, session.out);
     session.out.line("");
     for (const unsigned number : plan->removed)
-        session.out.line("Node " + std::to_string(number) + " has no data, and is no longer one of them.");
+        session.out.line("Node " + std::to_string(number) + " has no data and was removed from this machine.");
     for (const std::string& step : steps) session.out.line(escape(step));
     return Exit::ok;
 }
@@ -147,7 +153,8 @@ Exit run(const MachineStatus& asked, Session& session) {
     const auto installed = machine::read_installed(machine_files(asked));
     if (!installed) return session.fail(installed.failure());
     if (installed->nodes.empty())
-        return session.fail({Exit::not_found, "this machine has no nodes of `ashlar machine setup`", 0, {}, {}});
+        return session.fail(
+            {Exit::not_found, "no nodes have been configured on this machine with `ashlar machine setup`", 0, {}, {}});
     boost::json::array nodes;
     bool all_run = true;
     for (const auto& numbered : installed->nodes) {
@@ -172,7 +179,7 @@ Exit run(const MachineStatus& asked, Session& session) {
 }
 
 void machine_file_options(Verb& verb, MachineStatus& asked) {
-    verb.option("--config", &asked.config, "The configuration that the nodes share")
+    verb.option("--config", &asked.config, "Configuration file shared by the nodes")
         .shows_default()
         .offers(Offers::files);
     verb.daemon(asked.daemon);
@@ -181,38 +188,46 @@ void machine_file_options(Verb& verb, MachineStatus& asked) {
 void describe_setup(Verb& setup, MachineSetup& asked) {
     machine::WantedMachine& wanted = asked.wanted;
     setup.footer =
-        "Run it as root, once the configuration of the first node is written. That node keeps its name, ports and "
-        "data.\n"
-        "It starts nothing, and can be run again at any time.";
+        "Run this command as root after configuring the first node, which keeps its name, ports and data.\n"
+        "The command does not start any nodes, and it is safe to run again.";
     const auto parse_nodes = [&wanted](const std::string& typed) -> std::optional<Failure> {
         const char* end = typed.data() + typed.size();
         const bool is_number = std::from_chars(typed.data(), end, wanted.nodes).ptr == end;
         if (typed == "auto" || (is_number && 1 <= wanted.nodes && wanted.nodes <= machine::nodes_most))
             return std::nullopt;
-        return misused("--nodes " + typed + " is neither auto nor a number from 1 to " +
+        return misused("--nodes " + typed + " must be auto or a number from 1 to " +
                        std::to_string(machine::nodes_most));
     };
-    setup.parsed("--nodes", parse_nodes, "How many. auto (default): one for four cores, and no fewer than there are")
+    setup
+        .parsed("--nodes", parse_nodes,
+                "Number of nodes; auto (the default) is one per four cores, but never fewer than now")
         .called("NUMBER|auto");
-    setup.option("--name", &wanted.name, "Of the machine, unique in its cluster (default: that of its first node)");
-    setup.number("--initial-size", wanted.initial_size,
-                 "Nodes of the first ring on all machines (default: cluster.initial_size times --nodes)", 1, 4096);
+    setup.option("--name", &wanted.name,
+                 "Name of the machine, unique within the cluster (default: the name of its first node)");
+    setup.number(
+        "--initial-size", wanted.initial_size,
+        "Total number of nodes that form the cluster, on all machines (default: cluster.initial_size times --nodes)", 1,
+        4096);
     setup
         .option("--directory", &wanted.directories,
-                "Where further nodes get their data directories, in turn (may repeat; default: in that of the first)")
+                "Parent directory for the data of additional nodes; repeat it to spread them over several disks "
+                "(default: the first node's data directory)")
         .offers(Offers::files);
-    setup.option("--from", &asked.keys_from, "A folder of `ashlar keys` with the nodes' files, or with the authority")
+    setup
+        .option("--from", &asked.keys_from,
+                "Directory created by `ashlar cert` that contains the nodes' certificates or the CA")
         .offers(Offers::files);
-    setup.option("--dry-run", &asked.dry_run, "Only show what it would set up");
+    setup.option("--dry-run", &asked.dry_run, "Show the planned setup without changing anything");
     machine_file_options(setup, asked);
     setup.check([&wanted](const Common&) -> std::optional<Failure> {
         constexpr std::size_t name_most = 200;
         const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_'; };
         if (wanted.name.size() > name_most || !std::ranges::all_of(wanted.name, is_plain))
             return misused("--name " + wanted.name +
-                           " becomes part of file names: take up to 200 letters, digits and -._");
+                           " is not valid: the name is used in file names, so use at most 200 letters, digits, "
+                           "hyphens, dots and underscores");
         for (std::string& directory : wanted.directories) {
-            if (directory.empty()) return misused("--directory is empty");
+            if (directory.empty()) return misused("--directory must not be empty");
             directory = std::filesystem::absolute(directory).lexically_normal().string();
         }
         return std::nullopt;
@@ -222,10 +237,11 @@ void describe_setup(Verb& setup, MachineSetup& asked) {
 }  // namespace
 
 void add_machine(Verb& ashlar) {
-    Verb& verb = ashlar.verb("machine", "Several nodes on this machine, to use all its cores");
-    Verb& setup = verb.verb("setup", "Write the configurations of its nodes: ports, directories, memory, cores, keys");
+    Verb& verb = ashlar.verb("machine", "Run several nodes on one machine to use all its cores");
+    Verb& setup =
+        verb.verb("setup", "Configure this machine's nodes: ports, directories, memory, cores and certificates");
     describe_setup(setup, setup.does<MachineSetup>(run));
-    Verb& status = verb.verb("status", "Its nodes, and whether they run");
+    Verb& status = verb.verb("status", "List this machine's nodes and whether they are running");
     machine_file_options(status, status.does<MachineStatus>(run));
 }
 

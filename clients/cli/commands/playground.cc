@@ -47,12 +47,12 @@ public:
             path_ = files::absolute(keep).lexically_normal();
             if (!path_.has_filename()) path_ = path_.parent_path();
             files::create_directories(path_, bad);
-            if (bad) return failed("cannot make " + path_.string() + ": " + bad.message());
+            if (bad) return failed("cannot create " + path_.string() + ": " + bad.message());
             return lock();
         }
         std::string wanted = (files::temp_directory_path(bad) / "ashlar-playground.XXXXXX").string();
         if (bad || ::mkdtemp(wanted.data()) == nullptr) {
-            return failed("cannot make a directory like " + wanted + ": " + std::strerror(errno));
+            return failed("cannot create the temporary directory " + wanted + ": " + std::strerror(errno));
         }
         path_ = wanted;
         passing_ = true;
@@ -69,8 +69,8 @@ private:
         if (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
             char noted[32] = {};
             if (::pread(lock_, noted, sizeof noted - 1, 0) < 0) noted[0] = '\0';
-            return failed(path() + " is the playground of process " + noted +
-                          ", which still runs: end that first, or take another directory");
+            return failed(path() + " is in use by the playground running as process " + noted +
+                          ": stop that playground first, or choose another directory");
         }
         const std::string own = std::to_string(::getpid());
         if (::ftruncate(lock_, 0) != 0 || ::pwrite(lock_, own.data(), own.size(), 0) < 0)
@@ -97,21 +97,21 @@ Result<Layout> layout_in(const std::string& directory, const Playground& wanted)
         const auto datacentres = static_cast<std::size_t>(layout.datacentres);
         const std::size_t nodes = layout.founders() / datacentres, all = layout.nodes.size() / datacentres;
         if (wanted.secure != !layout.keys.empty()) {
-            return misused(directory + " holds a playground " + (wanted.secure ? "without" : "with") +
-                           " --secure: say so, or take another directory");
+            return misused(directory + " contains a playground created " + (wanted.secure ? "without" : "with") +
+                           " --secure: use the same options, or choose another directory");
         }
         const std::size_t machines = layout.nodes.front().machine.empty() ? 0 : nodes / layout.together();
         if (machines != static_cast<std::size_t>(wanted.machines)) {
-            return misused(directory + " holds a playground " +
+            return misused(directory + " contains a playground created " +
                            (machines == 0 ? "without --machines" : "with --machines " + std::to_string(machines)) +
-                           ": say so, or take another directory");
+                           ": use the same options, or choose another directory");
         }
         if (nodes != static_cast<std::size_t>(wanted.nodes) || layout.datacentres != wanted.datacentres ||
             (all - nodes != static_cast<std::size_t>(wanted.waiting) && !wanted.any_waiting)) {
-            return misused(directory + " holds a playground with --nodes " + std::to_string(nodes) + " --dcs " +
-                           std::to_string(datacentres) +
+            return misused(directory + " contains a playground created with --nodes " + std::to_string(nodes) +
+                           " --dcs " + std::to_string(datacentres) +
                            (all == nodes && wanted.waiting == 0 ? "" : " --waiting " + std::to_string(all - nodes)) +
-                           ": say so, or take another directory");
+                           ": use the same options, or choose another directory");
         }
         layout.program = program;
         for (NodePlace& node : layout.nodes)
@@ -153,33 +153,33 @@ void show_what_to_try(const Layout& layout, const Daemons& daemons, const thrift
     out.raw(": " + counted(static_cast<std::size_t>(table.replicas), "replica"));
     out.raw(layout.datacentres > 1 ? " in each data centre" : "");
     out.line(", reads and writes at " + level_name(table.write_level, table.write_replicas) +
-             ". Try, in another terminal:");
+             ". Try this in another terminal:");
     out.line("  . " + quoted_word(layout.directory + "/env"));
     out.line("  ashlar put cup tea && ashlar get cup");
-    out.line("  ashlar key explain cup                      # which nodes store it, when it was written");
-    out.line("  ashlar status                               # the nodes, their state, pending hints");
+    out.line("  ashlar key explain cup                      # show the key's replicas and versions");
+    out.line("  ashlar status                               # show health, nodes and pending hints");
     const std::size_t members = layout.founders();
     if (members > 2 && layout.together() > 1) {
         std::string kill = "  kill -9";
         for (std::size_t i = members - layout.together(); i < members; ++i)
             kill += " " + std::to_string(daemons.process(i));
         kill.resize(std::max<std::size_t>(kill.size() + 1, 46), ' ');
-        out.line(kill + "# all of machine " + layout.nodes[members - 1].machine + "; put, get and status go on");
+        out.line(kill + "# kill machine " + layout.nodes[members - 1].machine + "; the cluster keeps serving");
         out.line("  ashlard --config $PLAYGROUND/" + layout.nodes[members - 1].name +
-                 "/ashlar.yaml &    # one of them is back and gets its hints");
+                 "/ashlar.yaml &    # restart one node; it receives its hints");
     } else if (members > 2) {
         std::string kill = "  kill -9 " + std::to_string(daemons.process(members - 1));
         kill.resize(46, ' ');
-        out.line(kill + "# put, get and status go on; a while later it is down");
+        out.line(kill + "# kill a node; the cluster keeps serving");
         out.line("  ashlard --config $PLAYGROUND/" + layout.nodes[members - 1].name +
-                 "/ashlar.yaml &    # it is back and gets its hints");
+                 "/ashlar.yaml &    # restart it; it receives its hints");
     }
     if (members < layout.nodes.size() && !layout.nodes[members].machine.empty())
         out.line("  ashlar cluster plan --join " + kit::machine_word(layout.nodes[members].machine) +
-                 "       # what it would move, and how to begin");
+                 "       # preview adding a machine");
     else if (members < layout.nodes.size())
         out.line("  ashlar cluster plan --join " + layout.nodes[members].name +
-                 "               # what it would move, and how to begin");
+                 "               # preview adding a node");
 }
 
 void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, const thrift::TableDescription& table,
@@ -187,7 +187,7 @@ void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, cons
     const std::size_t waiting = layout.nodes.size() - layout.founders();
     out.line(out.paint(Colour::bold, counted(layout.founders(), "node")) +
              (wanted.machines == 0 ? "" : " on " + counted(layout.founders() / layout.together(), "machine")) +
-             (waiting == 0 ? "" : " and " + std::to_string(waiting) + " that wait") + " in " +
+             (waiting == 0 ? "" : " and " + std::to_string(waiting) + " waiting to join") + " in " +
              counted(static_cast<std::size_t>(layout.datacentres), "data centre") + ", ring epoch " +
              std::to_string(epoch) + ", in " + layout.directory);
     out.line("");
@@ -208,7 +208,7 @@ void show(const Layout& layout, const Daemons& daemons, std::int64_t epoch, cons
     else
         show_what_to_try(layout, daemons, table, out);
     out.line(wanted.keep.empty() ? "Ctrl-C stops the nodes and removes the directory."
-                                 : "Ctrl-C stops the nodes and leaves the directory.");
+                                 : "Ctrl-C stops the nodes and keeps the directory.");
     out.flush();
 }
 
@@ -221,21 +221,22 @@ Exit run(const Playground& asked, Session& session) {
     wanted.waiting = static_cast<int>(layout->nodes.size() - layout->founders()) / layout->datacentres;
     wanted.scales = asked.scales && wanted.waiting > 0;
     if (const auto edits = put_edits_aside(*layout); !edits.empty())
-        session.out.complain("the configurations are written anew. Yours are now " + kit::joined(edits) +
-                             ": give their settings by --set NAME=VALUE");
+        session.out.complain(
+            "the node configurations are regenerated at every start. Your edited files were saved as " +
+            kit::joined(edits) + ": pass their settings with --set NAME=VALUE");
     if (auto written = write_layout(*layout, settings_of(wanted)); !written) return session.fail(written.failure());
     if (wanted.prepare) {
         if (session.json)
             session.document(document_of(*layout, nullptr));
         else
             session.out.line("Prepared in " + layout->directory +
-                             "; start each with ashlard --config NODE/ashlar.yaml");
+                             "; start each node with ashlard --config NODE/ashlar.yaml");
         return Exit::ok;
     }
     Interrupts interrupts;
     Daemons daemons(*layout);
     if (auto started = daemons.start(); !started) return session.fail(started.failure());
-    session.out.progress("waiting for the ring");
+    session.out.progress("waiting for the cluster to form");
     auto epoch = wait_for_ring(*layout, daemons, interrupts);
     if (!epoch) return session.fail(epoch.failure());
     auto table = wait_for_table(*layout, daemons, interrupts);
@@ -252,44 +253,45 @@ Exit run(const Playground& asked, Session& session) {
 }  // namespace
 
 void add_playground(Verb& ashlar) {
-    Verb& verb = ashlar.verb("playground", "Run a test cluster on this machine until Ctrl-C");
+    Verb& verb = ashlar.verb("playground", "Run a test cluster on this machine until you press Ctrl-C");
     auto& asked = verb.does<Playground>(run);
     auto& typed = verb.keep<TypedPlayground>();
     verb.footer =
-        "Waits until the nodes are one ring, makes the table \"playground\", prints endpoints and what to try.\n"
-        "Ctrl-C or SIGTERM stops every ashlard that runs on one of its configurations, also one you restarted.\n\n"
-        "See a cluster grow and shrink with its load, in about three minutes:\n"
+        "Starts the nodes, waits for the cluster to form, creates the table \"playground\", and prints the\n"
+        "endpoints and some commands to try. Ctrl-C or SIGTERM stops all of the playground's nodes, including\n"
+        "any that you restarted yourself.\n\n"
+        "To watch a cluster grow and shrink with its load (about three minutes):\n"
         "  ashlar playground --nodes 3 --waiting 3 --scale auto --load";
-    verb.number("--nodes", typed.nodes, "Nodes in each data centre", 1, playground_nodes_max).shows_default();
-    verb.number("--dcs", typed.datacentres, "Data centres; with several each holds all replicas", 1,
+    verb.number("--nodes", typed.nodes, "Number of nodes in each data centre", 1, playground_nodes_max).shows_default();
+    verb.number("--dcs", typed.datacentres, "Number of data centres; each one holds a full set of replicas", 1,
                 playground_nodes_max)
         .shows_default();
     verb.number("--machines", typed.machines,
-                "The nodes of each data centre stand on so many machines, and replicas on different ones", 1,
+                "Group the nodes of each data centre into this many machines, with replicas on different machines", 1,
                 playground_nodes_max);
     verb.number("--waiting", typed.waiting,
-                "More nodes in each data centre, which wait to be taken in (ashlar cluster plan --join n4)", 0,
+                "Number of spare nodes in each data centre, waiting to join (ashlar cluster plan --join n4)", 0,
                 playground_nodes_max);
     verb.option("--scale", &typed.scale,
-                "auto: takes in those that wait and lets them go, as ashlar cluster autoscale does, by requests")
+                "Add and remove the spare nodes according to the request rate, as ashlar cluster autoscale does")
         .called("auto");
     verb.option("--load", &typed.load,
-                "Applications use the cluster more and less, and check every value: until Ctrl-C, or with --scale "
-                "until it has grown and shrunk again");
+                "Generate a rising and falling load and verify every value, until Ctrl-C or, with --scale, until the "
+                "cluster has grown and shrunk again");
     verb.option("--open", &typed.open,
-                "With --load, and a page in the browser on which you kill nodes by a click and set the load. Without "
-                "--waiting also --waiting 3 --scale auto");
+                "Open a browser page where you can kill nodes and adjust the load. Implies --load and, unless "
+                "--waiting is given, --waiting 3 --scale auto");
     verb.option("--secure", &typed.secure,
-                "Make keys, and let in only who has a certificate; the file env has the operator's");
+                "Issue certificates and require TLS; the env file selects the administrator's certificate");
     verb.option("--keep", &typed.keep,
-                "Use this directory and leave it; a playground that is there goes on with its data")
+                "Use this directory and keep it on exit; an existing playground there resumes with its data")
         .offers(Offers::files);
     verb.option("--addresses", &typed.addresses,
-                "Listen on these, one for each node, at the usual ports (default: loopback, free ports)");
-    verb.option("--set", &typed.settings, "NAME=VALUE: a setting of every node (may repeat)");
+                "Addresses to listen on, one per node, with the standard ports (default: loopback, free ports)");
+    verb.option("--set", &typed.settings, "Apply the setting NAME=VALUE to every node (can be repeated)");
     verb.daemon(typed.daemon);
     verb.option("--prepare", &typed.prepare,
-                "Only write directories and configurations into --keep, and start nothing");
+                "Only write the directories and configuration files into --keep; do not start any nodes");
     verb.check([&](const Common&) { return finish_playground(typed, asked); });
 }
 

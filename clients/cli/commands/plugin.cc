@@ -72,17 +72,18 @@ Exit run(const PluginCard& wanted, Session& session) {
             Grid grid({escape(card.kind + "/" + card.name), ""});
             grid.add({"version", escape(card.version)});
             grid.add({"state", state_of(card)});
-            if (card.__isset.refusal) grid.add({"why", escape(card.refusal)});
+            if (card.__isset.refusal) grid.add({"reason", escape(card.refusal)});
             grid.add({"summary", escape(card.summary)});
             grid.add({"path", escape(card.path)});
-            grid.add({"nodes must agree on it", card.cluster_affecting ? "yes" : "no"});
+            grid.add({"must match on all nodes", card.cluster_affecting ? "yes" : "no"});
             grid.add({"deterministic", card.deterministic ? "yes" : "no"});
             grid.print(session.out);
         }
         found = true;
     }
     if (found) return Exit::ok;
-    Failure missing = failed("the node has no plugin " + wanted.name + ": see ashlar plugin list");
+    Failure missing = failed("the node has no plugin named " + wanted.name +
+                             ". To see the available plugins, run: ashlar plugin list");
     missing.exit = Exit::not_found;
     return session.fail(missing);
 }
@@ -90,10 +91,12 @@ Exit run(const PluginCard& wanted, Session& session) {
 }  // namespace
 
 void add_plugin(Verb& ashlar) {
-    Verb& plugin = ashlar.verb("plugin", "The node's plugins");
-    plugin.verb("list", "Installed and loaded plugins").does<PluginList>(run);
-    Verb& info = plugin.verb("info", "Details of one plugin");
-    info.option("name", &info.does<PluginCard>(run).name, "NAME or KIND/NAME").required().offers(Offers::plugins);
+    Verb& plugin = ashlar.verb("plugin", "Inspect a node's plugins");
+    plugin.verb("list", "List the installed plugins and show which are loaded").does<PluginList>(run);
+    Verb& info = plugin.verb("info", "Show the details of a plugin");
+    info.option("name", &info.does<PluginCard>(run).name, "Plugin, as NAME or KIND/NAME")
+        .required()
+        .offers(Offers::plugins);
 }
 
 }  // namespace ashlar::cli

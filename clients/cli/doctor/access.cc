@@ -92,7 +92,7 @@ std::optional<Barrier> barrier_to(const std::string& directory, const Service& s
     const std::string& home = service.property("ProtectHome");
     const bool is_home = is_below_any(directory, {"/home", "/root", "/run/user"});
     if (is_home && (home == "yes" || home == "tmpfs"))
-        return Barrier{"the service sees nothing below /home (ProtectHome=" + home + ")",
+        return Barrier{"the service cannot access home directories (ProtectHome=" + home + ")",
                        "ProtectHome=tmpfs and BindPaths=" + directory};
     const std::string& system = service.property("ProtectSystem");
     const bool is_closed = (is_home && home == "read-only") || system == "strict" ||
@@ -102,7 +102,8 @@ std::optional<Barrier> barrier_to(const std::string& directory, const Service& s
     std::istringstream made(service.property("StateDirectory"));
     for (std::string one; made >> one;)
         if (is_below(directory, without_links("/var/lib/" + one))) return std::nullopt;
-    return Barrier{"the service may not write there (ProtectSystem=" + system + ")", "ReadWritePaths=" + directory};
+    return Barrier{"the service is not allowed to write there (ProtectSystem=" + system + ")",
+                   "ReadWritePaths=" + directory};
 }
 
 Check check_data_directory(const NodeSettings& settings, const Service& service) {
@@ -114,26 +115,27 @@ Check check_data_directory(const NodeSettings& settings, const Service& service)
     const bool is_made = service.is_installed && data == "/var/lib/ashlar";
     const bool is_there = files::is_directory(data, unknown);
     if (!is_there && files::is_symlink(data, unknown) && !files::exists(data, unknown))
-        return bad(data + " is a link to " + files::read_symlink(data, unknown).string() + ", which is missing",
-                   "mount the disk it is on, or " + install_command(without_links(data), user));
+        return bad(
+            data + " is a symbolic link to " + files::read_symlink(data, unknown).string() + ", which does not exist",
+            "mount the disk that holds it, or run: " + install_command(without_links(data), user));
     if (!is_there && !is_made && !files::is_directory(above, unknown))
-        return bad(above.string() + " does not exist, and the node makes no more than " + data + " itself",
+        return bad(above.string() + " does not exist, and the node does not create the parent directories of " + data,
                    install_command(data, user));
     struct stat facts {};
     if (!is_there && !is_made && ::stat(above.c_str(), &facts) == 0 && !may(service, facts, write | enter))
-        return bad(user + " may not make " + data, install_command(data, user));
+        return bad(user + " is not allowed to create " + data, install_command(data, user));
     for (const std::string& one : {data, data + "/engine"})
         if (const auto barrier = barrier_to(without_links(one), service))
-            return bad(
-                without_links(one) + ": " + barrier->why,
-                "sudo systemctl edit ashlard, with the lines [Service], " + barrier->lines + "; then restart it");
-    if (!is_there) return {"data directory", data + " will be made at the first start", {}, {}};
+            return bad(without_links(one) + ": " + barrier->why,
+                       "run sudo systemctl edit ashlard, add the lines [Service], " + barrier->lines +
+                           ", then restart the service");
+    if (!is_there) return {"data directory", data + " will be created when the node first starts", {}, {}};
     if (::access(data.c_str(), R_OK | X_OK) != 0)
-        return {"data directory", "only root can look into " + data + ": run this as root", {}, {}};
+        return {"data directory", "only root can read " + data + ": run this command as root", {}, {}};
     const bool is_open = ::stat(data.c_str(), &facts) == 0 && may(service, facts, read | write | enter);
     if (const std::string found = is_open ? unusable(service, data) : data; !found.empty())
-        return bad(user + " may not use " + found, "sudo chown -R " + user + ": " + data + "/");
-    return {"data directory", user + " may use all of " + data, {}, {}};
+        return bad(user + " cannot access " + found, "sudo chown -R " + user + ": " + data + "/");
+    return {"data directory", user + " can access everything in " + data, {}, {}};
 }
 
 }  // namespace ashlar::cli::doctor

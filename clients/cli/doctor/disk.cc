@@ -127,15 +127,17 @@ Check check_kind(const Mount& mount) {
     std::string options = mount.options;
     std::replace(options.begin(), options.end(), ',', ' ');
     if (is_one_of(mount.kind, "tmpfs ramfs")) {
-        out.harm = "It is in memory: a reboot loses all data.";
+        out.harm = "The file system is in memory, so a reboot loses all data.";
     } else if (mount.kind == "overlay") {
-        out.harm = "It is the layer of a container, and is removed with it.";
+        out.harm = "The file system is a container's writable layer, so the data is deleted with the container.";
         out.remedy = "mount a volume for node.data_directory";
     } else if (is_one_of(mount.kind, "nfs nfs4 cifs smb3 ceph 9p afs fuse.glusterfs fuse.sshfs")) {
-        out.harm = "Each sync waits for the network, and while its server is away the node hangs.";
+        out.harm =
+            "On a network file system, every sync waits for the network, and the node hangs while the file server is "
+            "unreachable.";
     } else if (is_one_of("nobarrier", options) || is_one_of("barrier=0", options)) {
-        out.harm = "It is mounted with nobarrier: a power cut loses writes that were acknowledged.";
-        out.remedy = "remove nobarrier from its line in /etc/fstab, and mount it again";
+        out.harm = "The file system is mounted with nobarrier, so a power failure can lose acknowledged writes.";
+        out.remedy = "remove nobarrier from its entry in /etc/fstab and remount it";
     } else {
         out.remedy.clear();
     }
@@ -145,11 +147,11 @@ Check check_kind(const Mount& mount) {
 Check check_syncs(const std::string& directory, const Mount& mount) {
     const Syncs syncs = measure_syncs(directory);
     if (!syncs.problem.empty())
-        return {"syncs", "not measured in " + directory + " (" + syncs.problem + "): run this as root", {}, {}};
+        return {"syncs", "not measured in " + directory + " (" + syncs.problem + "): run this command as root", {}, {}};
     const bool rotates = is_on_plates(mount.source);
     Check out{"syncs",
               "median " + std::to_string(syncs.median_us) + " us, slowest " + std::to_string(syncs.slowest_us) +
-                  " us, of " + std::to_string(syncs.count) + " in " + directory +
+                  " us, over " + std::to_string(syncs.count) + " syncs in " + directory +
                   (rotates ? " on a rotating disk" : ""),
               {},
               {}};
@@ -161,13 +163,14 @@ Check check_syncs(const std::string& directory, const Mount& mount) {
     if (!mount.source.starts_with("/dev/")) return out;
     if (syncs.median_us < possible_us) {
         out.harm =
-            "That is quicker than such a disk can be: a cache says that it has stored what it still holds, and a "
-            "power cut loses acknowledged writes. A controller whose cache has a battery may do so.";
-        out.remedy = "turn the write cache off (sudo hdparm -W 0 " + mount.source +
-                     "), or let the host of this virtual machine pass on flushes";
+            "Syncs complete faster than this kind of disk allows, so a cache is acknowledging data that is not yet on "
+            "disk. Unless the cache is battery-backed, a power failure can lose acknowledged writes.";
+        out.remedy = "disable the write cache (sudo hdparm -W 0 " + mount.source +
+                     "), or configure the host of this virtual machine to honour flushes";
     } else if (syncs.median_us > slow_us) {
-        out.harm = "Each write waits for a sync before it is acknowledged (sync.mode: always).";
-        out.remedy = "use a faster disk for engine/ in node.data_directory, or accept sync.mode: interval";
+        out.harm =
+            "Writes will be slow: with sync.mode: always, each write waits for a sync before it is acknowledged.";
+        out.remedy = "put the engine/ subdirectory of node.data_directory on a faster disk, or set sync.mode: interval";
     }
     return out;
 }
@@ -184,13 +187,15 @@ Check check_space(const NodeSettings& settings, const std::string& directory) {
     const std::uint64_t little = std::max(2 * reserve + 64 * mib, reserve + share);
     Check out{"disk space",
               std::to_string(free / mib) + " of " + std::to_string(size / mib) +
-                  " MiB free, and writes are refused below " + std::to_string(reserve / mib) + " MiB",
+                  " MiB free; writes are refused below " + std::to_string(reserve / mib) + " MiB",
               {},
               {}};
     if (free >= little) return out;
-    out.harm = free < reserve ? "The node refuses writes."
-                              : "The disk is nearly full: below the reserve the node refuses writes.";
-    out.remedy = "free space on the disk of " + directory + ", or add some: df -h " + directory;
+    out.harm = free < reserve
+                   ? "The node refuses writes."
+                   : "The disk is nearly full. The node refuses writes once free space falls below the reserve.";
+    out.remedy =
+        "free up space on the disk that holds " + directory + ", or enlarge it; check with: df -h " + directory;
     return out;
 }
 

@@ -21,7 +21,7 @@ std::string mebibytes(std::uint64_t bytes) {
 
 /// How an operator changes the service: by a file beside the unit.
 std::string unit_setting(const std::string& line) {
-    return "sudo systemctl edit ashlard, with the lines [Service] and " + line + "; then restart it";
+    return "run sudo systemctl edit ashlard, add the lines [Service] and " + line + ", then restart the service";
 }
 
 std::uint64_t swap_bytes() {
@@ -62,23 +62,24 @@ Check check_clock() {
         out.measured = "synchronised by chrony, at most " + std::to_string(*off_ms) + " ms off";
         return out;
     }
-    out.measured = "no time service keeps it right: the kernel has it as not synchronised";
-    out.harm = "Clocks decide when values expire, and which write wins with last_write_wins.";
-    out.remedy = "sudo timedatectl set-ntp true (needs systemd-timesyncd or chrony: sudo apt install chrony)";
+    out.measured = "not synchronised, according to the kernel";
+    out.harm = "The clock determines when values expire and, with last_write_wins, which write wins.";
+    out.remedy = "sudo timedatectl set-ntp true (requires systemd-timesyncd or chrony: sudo apt install chrony)";
     return out;
 }
 
 Check check_descriptors(const NodeSettings& settings, const Service& service) {
-    Check out{
-        "descriptors",
-        std::to_string(service.descriptors) + " may be open, " + std::to_string(settings.descriptors) + " are needed",
-        {},
-        {}};
+    Check out{"descriptors",
+              std::to_string(service.descriptors) + " open files allowed, " + std::to_string(settings.descriptors) +
+                  " needed",
+              {},
+              {}};
     if (service.descriptors >= settings.descriptors) return out;
-    out.harm = "The node takes fewer connections than limits.connections says, and opens table files again and again.";
+    out.harm =
+        "The node accepts fewer connections than limits.connections allows and has to reopen SSTables repeatedly.";
     out.remedy = service.is_installed ? unit_setting("LimitNOFILE=" + std::to_string(settings.descriptors))
-                                      : "ulimit -n " + std::to_string(settings.descriptors) +
-                                            " before the start, or LimitNOFILE= in the service's unit";
+                                      : "run ulimit -n " + std::to_string(settings.descriptors) +
+                                            " before starting the node, or set LimitNOFILE= in the service's unit";
     return out;
 }
 
@@ -88,18 +89,18 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
     const char* whose = "the machine has ";
     if (service.memory_bytes != 0 && service.memory_bytes < allowed) {
         allowed = service.memory_bytes;
-        whose = "the service may have ";
+        whose = "the service is limited to ";
     } else if (!service.is_installed && settings.memory_limit.is_of_cgroup) {
         allowed = settings.memory_limit.bytes;
-        whose = "this container may have ";
+        whose = "this container is limited to ";
     }
     Check out{"memory",
-              whose + mebibytes(allowed) + ", the settings allow the node " + mebibytes(settings.memory_bytes),
+              whose + mebibytes(allowed) + "; the node is configured to use up to " + mebibytes(settings.memory_bytes),
               {},
               {}};
     if (settings.memory_bytes <= allowed) return out;
-    out.harm = "The system ends the node when its memory is used up, which happens under load.";
-    out.remedy = "lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes, or give it more memory";
+    out.harm = "Under load, the node can run out of memory and be killed by the kernel.";
+    out.remedy = "lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes, or give the node more memory";
     return out;
 }
 
@@ -110,12 +111,12 @@ Check check_swap(const Service& service) {
     std::ifstream("/proc/sys/vm/swappiness") >> swappiness;
     Check out{"swap", mebibytes(swap) + ", vm.swappiness is " + std::to_string(swappiness), {}, {}};
     if (!service.may_swap) {
-        out.measured += ", and the service does not use it (MemorySwapMax=0)";
+        out.measured += ", but the service does not use swap (MemorySwapMax=0)";
         return out;
     }
     constexpr int swappiness_most = 10;  // what is above moves memory to the disk while some is free
     if (swappiness <= swappiness_most) return out;
-    out.harm = "A node whose memory was moved to the disk takes seconds to answer, and others take it for dead.";
+    out.harm = "A node that has been swapped out can take seconds to respond, so other nodes consider it down.";
     out.remedy = "echo vm.swappiness=1 | sudo tee /etc/sysctl.d/60-ashlar.conf && sudo sysctl --system";
     return out;
 }

@@ -18,11 +18,14 @@ Check check_own_machine(const NodeSettings& settings, const thrift::StatusRespon
     Check out{
         "machine", machine + ": " + std::to_string(up) + " of " + std::to_string(wanted) + " nodes are up", {}, {}};
     if (up < wanted) {
-        out.harm = "Cores of this machine are idle, and keys lack a replica.";
-        out.remedy = "`ashlar machine status` shows which are stopped, `ashlar doctor --node NUMBER` why";
+        out.harm = "Some of this machine's cores are idle, and some keys are missing a replica.";
+        out.remedy =
+            "run `ashlar machine status` to see which nodes are stopped, and `ashlar doctor --node NUMBER` to see why";
     } else if (up > wanted) {
-        out.harm = "Another machine has this name, or this node has not been restarted since more were set up.";
-        out.remedy = "give each machine its own: `ashlar machine setup --name NAME`, and restart its nodes";
+        out.harm =
+            "Either another machine has the same name, or this node has not been restarted since more nodes were set "
+            "up.";
+        out.remedy = "give each machine a unique name with `ashlar machine setup --name NAME`, and restart its nodes";
     }
     return out;
 }
@@ -45,8 +48,8 @@ void check_shared_hosts(const thrift::StatusResponse& status, Checks& checks) {
         }
         if (are_apart)
             checks.push_back({"nodes at " + host, kit::joined(names) + " differ in node.machine or node.rack",
-                              "If they run on one machine, its loss can take several replicas of a key.",
-                              "give them one node.machine and one rack, restart them, and run `ashlar cluster plan "
+                              "If these nodes run on the same machine, losing it can lose several replicas of a key.",
+                              "give them the same node.machine and rack, restart them, and run `ashlar cluster plan "
                               "--join machine:NAME`"});
     }
 }

@@ -58,7 +58,7 @@ Reached reach(const Endpoint& seed, std::uint16_t own_port) {
     addrinfo* found = nullptr;
     if (int unknown = ::getaddrinfo(seed.host.c_str(), std::to_string(seed.port).c_str(), &wanted, &found);
         unknown != 0)
-        return {false, false, std::string("the name has no address: ") + ::gai_strerror(unknown)};
+        return {false, false, std::string("cannot resolve the name: ") + ::gai_strerror(unknown)};
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> all(found, &::freeaddrinfo);
     if (seed.port == own_port && is_local(*found)) return {true, false, {}};
     int problem = 0;
@@ -81,17 +81,17 @@ Check check_clocks(const std::vector<thrift::NodeStanding>& others) {
     });
     const std::int64_t ahead = worst.clock_ahead_ms;
     Check out{"other clocks",
-              "furthest from this one is " + worst.name + ", " + std::to_string(std::abs(ahead)) + " ms " +
+              "the largest offset is on " + worst.name + ", " + std::to_string(std::abs(ahead)) + " ms " +
                   (ahead < 0 ? "behind" : "ahead"),
               {},
               {}};
     if (std::abs(ahead) <= apart_ms) return out;
     out.harm = "Values expire at different times, and last_write_wins may keep the older write.";
-    out.remedy = "`chronyc tracking` on both machines shows which clock is wrong";
+    out.remedy = "run `chronyc tracking` on both machines to see which clock is wrong";
     return out;
 }
 
-constexpr const char* ports = " (7313 and 7314, unless listen.peers and listen.background say otherwise)";
+constexpr const char* ports = " (7313 and 7314, unless changed by listen.peers and listen.background)";
 
 }  // namespace
 
@@ -114,14 +114,15 @@ bool check_seeds(const NodeSettings& settings, Checks& checks) {
         const Reached peers = requests[i].get();
         if (reached.is_self) continue;
         is_any_reached = is_any_reached || (!reached.is_refused && reached.problem.empty());
-        Check out{"seed " + (*seeds)[i].text(), "reached", {}, {}};
-        if (reached.is_refused) out.measured = "its machine answers, but no node listens there";
-        if (!reached.problem.empty()) out.measured = "not reached: " + reached.problem;
+        Check out{"seed " + (*seeds)[i].text(), "reachable", {}, {}};
+        if (reached.is_refused) out.measured = "the host responds, but no node is listening";
+        if (!reached.problem.empty()) out.measured = "unreachable: " + reached.problem;
         if (reached.problem.empty() && !peers.problem.empty())
-            out.measured += ", but not its port " + std::to_string(peers_port) + ": " + peers.problem;
+            out.measured += ", but not on port " + std::to_string(peers_port) + ": " + peers.problem;
         if (!reached.problem.empty() || !peers.problem.empty()) {
-            out.harm = "Nodes send each other requests, gossip, hints and repairs through these ports.";
-            out.remedy = std::string("open the ports of nodes") + ports + " in the firewalls, or correct cluster.seeds";
+            out.harm = "Nodes use these ports for requests, gossip, hinted handoff and anti-entropy.";
+            out.remedy =
+                std::string("open the node-to-node ports") + ports + " in the firewalls, or correct cluster.seeds";
         }
         checks.push_back(out);
     }
@@ -135,10 +136,11 @@ void check_others(const thrift::StatusResponse& status, bool is_seed_reached, Ch
     if (others.empty()) return;
     checks.push_back(check_clocks(others));
     const auto heard = static_cast<std::size_t>(std::count_if(others.begin(), others.end(), is_heard));
-    Check gossip{"other nodes", std::to_string(heard) + " of " + std::to_string(others.size()) + " are heard", {}, {}};
+    Check gossip{
+        "other nodes", std::to_string(heard) + " of " + std::to_string(others.size()) + " are responding", {}, {}};
     if (heard == 0 && is_seed_reached) {
-        gossip.harm = "A seed can be reached from here, and no node reaches this one: it is taken for dead.";
-        gossip.remedy = std::string("open the ports of this machine") + ports + " to the other nodes";
+        gossip.harm = "This node can reach a seed, but no node can reach this one, so the cluster considers it down.";
+        gossip.remedy = std::string("open this machine's node-to-node ports") + ports + " to the other nodes";
     }
     checks.push_back(gossip);
 }
@@ -156,10 +158,11 @@ void check_callers(const NodeSettings& settings, Checks& checks) {
             ways.emplace_back(Endpoint{caller, port}, std::async(std::launch::async, reach, Endpoint{caller, port}, 0));
     for (auto& [to, way] : ways)
         if (const Reached reached = way.get(); !reached.problem.empty())
-            checks.push_back({"way to " + to.text(),
-                              "a node there is connected to this one, and does not answer: " + reached.problem,
-                              "What this node sends to it is lost, as behind a firewall.",
-                              std::string("open the ports") + ports + " of " + to.host + " to this machine"});
+            checks.push_back(
+                {"way to " + to.text(),
+                 "a node on that host has connected to this one, but cannot be reached from here: " + reached.problem,
+                 "Messages from this node to that host are lost, probably because of a firewall.",
+                 std::string("open the ports") + ports + " on " + to.host + " to this machine"});
 }
 
 }  // namespace ashlar::cli::doctor

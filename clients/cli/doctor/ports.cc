@@ -51,11 +51,11 @@ std::string harm_of(const std::string& setting, const NodeSettings& settings) {
 
 Check check_port(const std::string& setting, const Endpoint& at, const NodeSettings& settings, const Service& service,
                  bool is_serving) {
-    Check out{"port " + std::to_string(at.port), setting + " is " + at.text() + ", free", {}, {}};
+    Check out{"port " + std::to_string(at.port), setting + " is " + at.text() + ", available", {}, {}};
     if (!is_here(at.host)) {
-        out.measured = setting + " is " + at.text() + ", and this machine does not have that address";
+        out.measured = setting + " is " + at.text() + ", but this machine does not have that address";
         out.harm = harm_of(setting, settings);
-        out.remedy = "`ip address` lists the addresses it has: correct " + setting;
+        out.remedy = "run `ip address` to list this machine's addresses, and correct " + setting;
         return out;
     }
     for (const Socket& one : tcp_sockets()) {
@@ -63,12 +63,12 @@ Check check_port(const std::string& setting, const Endpoint& at, const NodeSetti
         if (one.local != at.host && !is_any(one.local) && !is_any(at.host)) continue;
         const pid_t owner = owner_of(one.inode);
         if ((owner != 0 && owner == service.process) || (owner == 0 && is_serving)) {
-            out.measured = setting + " is " + at.text() + ", where the node listens";
+            out.measured = setting + " is " + at.text() + ", in use by the node";
             return out;
         }
-        const std::string who = owner == 0 ? "another process (root can see which)"
+        const std::string who = owner == 0 ? "another process (run as root to see which)"
                                            : "process " + std::to_string(owner) + " (" + name_of(owner) + ")";
-        out.measured = setting + " is " + at.text() + ", taken by " + who;
+        out.measured = setting + " is " + at.text() + ", already in use by " + who;
         out.harm = harm_of(setting, settings);
         out.remedy = "stop that process, or set " + setting + " to another port";
         return out;
@@ -78,9 +78,9 @@ Check check_port(const std::string& setting, const Endpoint& at, const NodeSetti
     const bool may_have_any =
         service.user == 0 || service.property("AmbientCapabilities").find("cap_net_bind_service") != std::string::npos;
     if (at.port >= free_from || may_have_any) return out;
-    out.measured = setting + " is " + at.text() + ", a port that only root may open";
+    out.measured = setting + " is " + at.text() + ", a privileged port that only root can open";
     out.harm = harm_of(setting, settings);
-    out.remedy = "set " + setting + " to a port from " + std::to_string(free_from) + " on";
+    out.remedy = "set " + setting + " to port " + std::to_string(free_from) + " or higher";
     return out;
 }
 

@@ -57,13 +57,13 @@ std::string failed_step(std::uint64_t exit) {
         case 200:
             return "its working directory is missing";
         case 203:
-            return "its program is missing or cannot be run";
+            return "its executable is missing or cannot be run";
         case 217:
             return "its user does not exist";
         case 226:
-            return "a directory that its unit names, as in ReadWritePaths= or BindPaths=, does not exist";
+            return "a directory listed in its unit, such as in ReadWritePaths= or BindPaths=, does not exist";
         case 238:
-            return "systemd could not make its data directory (StateDirectory=)";
+            return "systemd could not create its data directory (StateDirectory=)";
         default:
             return {};
     }
@@ -75,9 +75,9 @@ std::string why_failed(const Service& service) {
     const std::string step = failed_step(exit);
     if (!step.empty()) return step + " (" + std::to_string(exit) + ")";
     const std::string& result = service.property("Result");
-    if (result == "oom-kill") return "its memory was used up (MemoryMax=)";
-    if (result == "watchdog") return "it was stuck for longer than WatchdogSec=";
-    if (result == "start-limit-hit") return "it ended again and again" + (status.empty() ? "" : "; " + status);
+    if (result == "oom-kill") return "it ran out of memory (MemoryMax=)";
+    if (result == "watchdog") return "it was unresponsive for longer than WatchdogSec=";
+    if (result == "start-limit-hit") return "it was restarted too many times" + (status.empty() ? "" : "; " + status);
     return status.empty() ? result + ", exit code " + std::to_string(exit) : status;
 }
 
@@ -138,21 +138,21 @@ Check check_service(const Service& service) {
     Check out{"service", "", {}, {}};
     if (!service.is_installed) {
         out.measured = service.process != 0
-                           ? "not one of systemd's; the node runs as process " + std::to_string(service.process)
-                           : "systemd has none, and no node runs";
+                           ? "not managed by systemd; the node is running as process " + std::to_string(service.process)
+                           : "no systemd service is installed, and no node is running";
     } else if (state == "failed") {
         out.measured = "failed: " + why_failed(service);
-        out.harm = "No node runs here.";
-        out.remedy = "mend what it names (more: sudo journalctl -u " + service.unit +
-                     " -n 50), then sudo systemctl restart " + service.unit;
+        out.harm = "The node is not running.";
+        out.remedy = "fix the reported problem (for details: sudo journalctl -u " + service.unit +
+                     " -n 50), then run sudo systemctl restart " + service.unit;
     } else if (state == "activating" && service.property("Result") != "success") {
-        out.measured = "tries again and again: " + why_failed(service);
-        out.harm = "No node serves here.";
-        out.remedy = "mend what it names; the next try is soon";
+        out.measured = "restarting repeatedly: " + why_failed(service);
+        out.harm = "The node is not serving requests.";
+        out.remedy = "fix the reported problem; systemd will retry shortly";
     } else if (state == "inactive") {
-        out.measured = "installed, and stopped: sudo systemctl start " + service.unit;
+        out.measured = "installed but stopped; to start it: sudo systemctl start " + service.unit;
     } else {
-        out.measured = (state == "active" ? "runs" : state) + (status.empty() ? "" : "; " + status);
+        out.measured = (state == "active" ? "running" : state) + (status.empty() ? "" : "; " + status);
     }
     return out;
 }

@@ -70,7 +70,7 @@ std::optional<NodeSettings> read_settings(const std::string& ashlard, const std:
         std::error_code wrong;
         const json::value parsed = json::parse(read.out, wrong);
         if (!wrong) {
-            checks.push_back({"configuration", "ashlard accepts it", {}, {}});
+            checks.push_back({"configuration", "valid", {}, {}});
             return settings_of(parsed.as_object());
         }
     }
@@ -78,12 +78,12 @@ std::optional<NodeSettings> read_settings(const std::string& ashlard, const std:
     while (mistakes.ends_with('\n')) mistakes.pop_back();
     if (read.exit < 0 || mistakes.empty()) {
         checks.push_back({"configuration", "cannot run " + ashlard + ": " + mistakes, "The node cannot start.",
-                          "install it, or name another with --ashlard"});
+                          "install ashlard, or specify its path with --ashlard"});
         return std::nullopt;
     }
     checks.push_back({"configuration", mistakes,
-                      "The node will not start again. What depends on its settings was not checked.",
-                      "correct what is named, until `" + ashlard + " --check-config` says ok"});
+                      "The node cannot start with this configuration. Checks that depend on its settings were skipped.",
+                      "correct the reported errors until `" + ashlard + " --check-config` succeeds"});
     return std::nullopt;
 }
 

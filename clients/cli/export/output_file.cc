@@ -57,7 +57,7 @@ void sync_directory(const std::string& of) {
 
 Failure OutputFile::trouble() const {
     return failed("cannot write " + path_ + ": " + std::strerror(errno) +
-                  (is_full(errno) ? ". Free space there, and run the same command again" : ""));
+                  (is_full(errno) ? ". Free up disk space and run the same command again" : ""));
 }
 
 Result<std::unique_ptr<OutputFile>> OutputFile::open(const std::string& path) {
@@ -95,7 +95,8 @@ Result<Done> OutputFile::open_beside() {
         if (is_full(errno)) return trouble();
         // Such as a single file that is mounted into a container whose own files cannot be changed.
         if (there) return open_over();
-        return failed("cannot write " + path_ + ": no new file can be made beside it (" + std::strerror(errno) + ")");
+        return failed("cannot write " + path_ + ": cannot create a temporary file in its directory (" +
+                      std::strerror(errno) + ")");
     }
     // Many shares and USB disks know no owners and rights, and refuse both.
     if (there) static_cast<void>(::fchown(descriptor_, facts.st_uid, facts.st_gid) == 0);

@@ -70,7 +70,7 @@ TableFacts table_facts(Session& session, const std::string& table, const std::ve
     }
     // The two ports are named apart from each other: they may belong to two clusters.
     if (std::find(nodes.begin(), nodes.end(), described->node) == nodes.end()) {
-        out.why_not = "the node at " + session.admin.where().text() + " (--admin) is none of the cluster at " +
+        out.why_not = "the node at " + session.admin.where().text() + " (--admin) is not part of the cluster at " +
                       session.data.where().text() + " (--endpoints)";
         return out;
     }
@@ -99,13 +99,13 @@ std::string differences(const thrift::TableDescription& table, const json::objec
     for (const auto& [name, value] : settings)
         if (!known.contains(name) && name != "name")
             add("without " + std::string(name) + " " + json::serialize(value) +
-                ", which ashlar " ASHLAR_VERSION " does not know");
+                ", which is unknown to ashlar " ASHLAR_VERSION);
     return out;
 }
 
 Result<TableChange> request_from(const json::object& settings, const std::string& name) {
     auto texts = texts_in(settings, kit::table_settings);
-    if (!texts) return failed("the settings of the table in the file: " + texts.failure().sentence);
+    if (!texts) return failed("invalid table settings in the file: " + texts.failure().sentence);
     std::erase_if(*texts,
                   [](const auto& one) { return kit::setting_named(kit::table_settings, one.first)->is_local(); });
     return TableChange{name, std::move(*texts), true};

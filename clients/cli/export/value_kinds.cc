@@ -168,8 +168,8 @@ Result<std::vector<std::vector<std::string>>> ValueKinds::of(std::vector<thrift:
         if (auto asked = ask(entries, open, out); !asked) return asked.failure();
         if (open.empty()) return out;
         if (round == rounds_max) {
-            return failed("no node tells the kind of " + std::to_string(open.size()) + " values of table " + table_ +
-                          ": its replicas may differ, see ashlar repair");
+            return failed("could not determine the type of " + std::to_string(open.size()) + " values in table " +
+                          table_ + ": the replicas may be out of sync (see ashlar repair)");
         }
         std::this_thread::sleep_for(round_pause);
         for (std::size_t index : open)

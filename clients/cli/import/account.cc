@@ -38,22 +38,24 @@ void print_reasons(const char* word, const Reasons& reasons, Colour colour, Outp
 
 void print_text(const Account& account, const Progress& progress, Output& out) {
     const Tally& tally = account.tally;
-    out.line(out.paint(Colour::bold, "stored  " + grouped(tally.stored)) + " records of " + account.wanted.file +
-             " in table " + escape(account.wanted.table) +
-             (account.before > 0 ? ", " + grouped(account.before) + " of all in earlier runs" : "") + " (" +
-             progress.summary(tally.records() - account.before) + ")");
+    out.line(
+        out.paint(Colour::bold, "stored  " + grouped(tally.stored)) + " records from " + account.wanted.file +
+        " in table " + escape(account.wanted.table) +
+        (account.before > 0 ? ", including " + grouped(account.before) + " records processed in earlier runs" : "") +
+        " (" + progress.summary(tally.records() - account.before) + ")");
     print_reasons("refused ", tally.refused, Colour::yellow, out);
     print_reasons("failed  ", tally.failed, Colour::red, out);
     if (!account.remark.empty()) out.line(account.remark);
     if (account.seen.repeated() > 0) {
         out.line(out.paint(Colour::yellow, (account.seen.full() ? "at least " : "") + grouped(account.seen.repeated()) +
                                                (account.seen.repeated() == 1 ? " key" : " keys") +
-                                               " came more than once") +
-                 ": the last record of each is there, " + grouped(account.seen.repeats()) + " before it are not");
+                                               " appeared more than once") +
+                 ": the last record for each key was kept, replacing " + grouped(account.seen.repeats()) + " earlier " +
+                 (account.seen.repeats() == 1 ? "record" : "records"));
     }
     if (account.as_text > 0) {
-        out.line(grouped(account.as_text) + " values that merge are stored as their text: table " +
-                 escape(account.wanted.table) + " keeps values as they are (its resolver is not crdt)");
+        out.line(grouped(account.as_text) + " CRDT values were stored as plain text, because table " +
+                 escape(account.wanted.table) + " does not use the crdt resolver");
     }
 }
 
@@ -66,7 +68,7 @@ Exit report(const Account& account, const Result<Done>& moved, const Progress& p
         print_text(account, progress, session.out);
     }
     if (interrupted() != 0) {
-        session.out.complain("interrupted: run the same command again to go on from here");
+        session.out.complain("interrupted: run the same command again to resume");
         return interrupted_exit();
     }
     if (!moved) {
@@ -74,7 +76,7 @@ Exit report(const Account& account, const Result<Done>& moved, const Progress& p
         return moved.failure().exit;
     }
     if (!account.tally.failed.empty()) {
-        session.out.complain("some records failed: run the same command again to retry from the first of them");
+        session.out.complain("some records failed: run the same command again to retry from the first failed record");
         return Exit::failed;
     }
     const std::int64_t refused = Tally::total(account.tally.refused);

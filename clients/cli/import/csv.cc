@@ -62,7 +62,7 @@ CsvRows::Cut CsvRows::take_row(CsvRow& row, Found& refusal) {
             // The quote is to blame, not the rows that it took in.
             lines_.give_back(more);
             refusal = refuse("row with broken quotes",
-                             row.open() ? "a quote is never closed" : "text behind a closing quote");
+                             row.open() ? "unterminated quoted field" : "text after a closing quote");
         } else if (row.empty()) {
             continue;
         } else {
@@ -78,7 +78,7 @@ CsvRows::Cut CsvRows::take_row(CsvRow& row, Found& refusal) {
 std::optional<std::string> CsvRows::find_header() {
     Line line;
     while (columns_.header_line > lines_.number())
-        if (!lines_.next(line)) return "it has no line " + std::to_string(columns_.header_line);
+        if (!lines_.next(line)) return "the file has no line " + std::to_string(columns_.header_line);
     const std::string_view sample = lines_.ahead(sample_bytes);
     CsvLayout layout = csv_layout(sample, sample.size() < sample_bytes, columns_.delimiter, columns_.header_line > 0);
     if (!layout.flaw.empty()) return layout.flaw;
@@ -94,7 +94,7 @@ std::optional<std::string> CsvRows::open() {
     Found refusal;
     const Cut cut = take_row(header, refusal);
     if (cut == Cut::end) return "the CSV file is empty: it needs a header line";
-    if (cut == Cut::refused) return "the CSV header is no row: " + refusal.refusal.reason;
+    if (cut == Cut::refused) return "the CSV header is not a valid row: " + refusal.refusal.reason;
     header_line_ = refusal.line;
     return take_names(header.fields());
 }
@@ -105,10 +105,10 @@ std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& n
     while (names_.size() > 1 && names_.back().empty()) names_.pop_back();
     for (std::size_t i = 0; i < names_.size(); ++i) {
         if (find_name(names_, names_[i]) == i) continue;
-        const std::string which = "the CSV header in line " + std::to_string(header_line_);
+        const std::string which = "the CSV header on line " + std::to_string(header_line_);
         return which +
-               (names_[i].empty() ? " has columns without a name" : " names column " + escape(names_[i]) + " twice") +
-               " (--header-line names another line)";
+               (names_[i].empty() ? " has unnamed columns" : " contains column " + escape(names_[i]) + " twice") +
+               " (use --header-line to choose another line)";
     }
     std::string known = "; its columns are: ";
     for (const auto& name : names_) known += (&name == names_.data() ? "" : ", ") + escape(name);
@@ -119,8 +119,8 @@ std::optional<std::string> CsvRows::take_names(const std::vector<std::string>& n
     key_chosen_ = key.has_value();
     const bool said = key_chosen_ || columns_.header_line > 0 || !columns_.value.empty();
     if (!said && std::any_of(names_.begin(), names_.end(), is_value)) {
-        return "its first line looks like a record, and should name the columns. Put a line with names above it: "
-               "(echo id,name; cat FILE) | ashlar import - --format csv; or say --header-line " +
+        return "the first line looks like data rather than a header. Add a header, as in (echo id,name; cat FILE) | "
+               "ashlar import - --format csv, or accept this line as the header with --header-line " +
                std::to_string(header_line_);
     }
     if (!columns_.value.empty()) {
@@ -136,11 +136,11 @@ std::string CsvRows::remark() const {
     std::string out;
     const std::string& key = names_[key_at_];
     if (!key_chosen_)
-        out = "the key is the first column, " + (key.empty() ? "which has no name" : escape(key)) +
-              " (--key-column names another)";
+        out = "the first column was used as the key: " + (key.empty() ? "(unnamed)" : escape(key)) +
+              " (use --key-column to choose another)";
     if (header_line_ > 1) {
-        out += (out.empty() ? "" : "; ") + std::string("the columns are named in line ") +
-               std::to_string(header_line_) + " (--header-line names another)";
+        out += (out.empty() ? "" : "; ") + std::string("the header was read from line ") +
+               std::to_string(header_line_) + " (use --header-line to choose another)";
     }
     // Who named the column of the value knows what that leaves out.
     if (!value_at_ || !columns_.value.empty()) return out;
@@ -148,7 +148,8 @@ std::string CsvRows::remark() const {
     for (std::size_t i = 0; i < names_.size(); ++i)
         if (i != key_at_ && i != *value_at_) others += (others.empty() ? "" : ", ") + escape(names_[i]);
     if (!others.empty())
-        out += (out.empty() ? "" : "; ") + std::string("what is beside key and value was not stored: ") + others;
+        out +=
+            (out.empty() ? "" : "; ") + std::string("columns other than the key and value were not stored: ") + others;
     return out;
 }
 
@@ -162,12 +163,12 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
         return record_of(filled);
     }
     if (fields.size() < names_.size() || more) {
-        return refuse("row with another number of fields than the header",
-                      std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) + " as in line " +
-                          std::to_string(header_line_) + ", which --header-line may name");
+        return refuse("row with a different number of fields than the header",
+                      std::to_string(fields.size()) + " instead of " + std::to_string(names_.size()) +
+                          " as in the header on line " + std::to_string(header_line_) + "; see --header-line");
     }
     if (!columns_.any_bytes && !std::all_of(fields.begin(), fields.end(), is_utf8)) {
-        return refuse("not UTF-8: name the file's encoding, such as --encoding windows-1252");
+        return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");
     }
     Found out;
     out.kind = Found::Kind::record;
@@ -179,7 +180,8 @@ Found CsvRows::record_of(const std::vector<std::string>& fields) const {
     boost::json::object object;
     for (std::size_t i = 0; i < names_.size(); ++i) {
         if (!is_utf8(names_[i]) || !is_utf8(fields[i]))
-            return refuse("row that is not UTF-8, which JSON must be (--value-column stores one column)");
+            return refuse(
+                "row that is not UTF-8 and cannot be stored as JSON (use --value-column to store one column)");
         object[names_[i]] = fields[i];
     }
     out.record.values.push_back({boost::json::serialize(object), {}, false, {}});

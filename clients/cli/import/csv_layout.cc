@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t rows_most = 50;
 constexpr std::size_t title_rows_most = 10;
 constexpr const char* title_doubt =
-    "its first line or the one below the empty line may name the columns: say which with --header-line";
+    "the header could be the first line or the line after the empty line: choose one with --header-line";
 
 struct SampleRow {
     std::size_t at = 0;
@@ -143,8 +143,8 @@ CsvLayout choose(std::vector<Reading> readings) {
     };
     std::stable_sort(readings.begin(), readings.end(), better);
     if (readings.size() > 1 && !better(readings[0], readings[1])) {
-        readings[0].layout.flaw = "its columns may be separated by " + shown(readings[0].layout.delimiter) + " or by " +
-                                  shown(readings[1].layout.delimiter) + ": say which with --delimiter";
+        readings[0].layout.flaw = "the delimiter could be " + shown(readings[0].layout.delimiter) + " or " +
+                                  shown(readings[1].layout.delimiter) + ": choose one with --delimiter";
     }
     return readings[0].layout;
 }
@@ -213,8 +213,7 @@ CsvLayout csv_layout(std::string_view sample, bool whole, char delimiter, bool a
     if (!plain.empty()) return choose(std::move(plain));
     if (!titled.empty()) return choose(std::move(titled));
     if (delimiter != 0) out.delimiter = delimiter;
-    if (table && !at_header)
-        out.flaw = "no line above its rows names their columns for certain: say which does with --header-line";
+    if (table && !at_header) out.flaw = "cannot tell which line is the header: specify it with --header-line";
     return out;
 }
 

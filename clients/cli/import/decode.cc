@@ -190,7 +190,9 @@ Decoded decoded(ByteSource source, const std::string& encoding) {
     const std::string from = encoding.empty() ? encoding_of(look_at(source, sniffed_bytes)) : encoding;
     if (!from.empty() && from != "UTF-8") {
         auto converter = std::make_shared<Converter>(std::move(source), from);
-        if (!converter->known()) out.flaw = "--encoding " + encoding + " is none that this system knows: see iconv -l";
+        if (!converter->known())
+            out.flaw =
+                "--encoding " + encoding + " is not supported on this system: see iconv -l for the available encodings";
         if (!out.flaw.empty()) return out;
         out.converted = true;
         source = [converter](char* into, std::size_t size) { return converter->read(into, size); };

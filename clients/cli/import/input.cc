@@ -65,7 +65,7 @@ Result<std::unique_ptr<Input>> Input::open(const std::string& file) {
     if (descriptor < 0) return trouble("open", standard ? "standard input" : file);
     std::unique_ptr<Input> out(new Input(descriptor, standard ? "standard input" : file));
     struct stat facts {};
-    if (::fstat(descriptor, &facts) != 0) return trouble("look at", out->file_);
+    if (::fstat(descriptor, &facts) != 0) return trouble("inspect", out->file_);
     if (S_ISDIR(facts.st_mode)) return failed(file + " is a directory");
     out->regular_ = S_ISREG(facts.st_mode) && !standard;
     out->size_ = S_ISREG(facts.st_mode) ? static_cast<std::uint64_t>(facts.st_size) : 0;

@@ -74,7 +74,7 @@ std::optional<std::string> key_of(const json::value& value, std::string_view spe
                                   Refusal& why) {
     if (value.is_string()) return std::string(value.get_string());
     if (value.is_int64() || value.is_uint64()) return std::string(member_text(spelled, name).value_or(""));
-    why.reason = "member " + name + " is neither a string nor a whole number";
+    why.reason = "member " + name + " is not a string or an integer";
     return std::nullopt;
 }
 
@@ -85,7 +85,7 @@ bool add_value(const json::object& from, std::string_view spelled, Record& recor
     value.bytes = std::move(*bytes);
     if (const json::value* expires = from.if_contains("expires_us")) {
         if (!expires->is_int64()) {
-            why.reason = "expires_us is not a whole number";
+            why.reason = "expires_us is not an integer";
             return false;
         }
         value.expires_us = expires->get_int64();
@@ -126,8 +126,7 @@ Found exported(const json::object& object, std::string_view spelled) {
     const json::value* key = object.if_contains("key");
     auto bytes = key != nullptr ? key_of(*key, spelled, "key", why) : bytes_of(object, spelled, "key", why);
     if (!bytes) {
-        if (why.reason == "no key")
-            why = {"no member key: name the one that is the key with --key-field", names_of(object)};
+        if (why.reason == "no key") why = {"no member named key: choose the key with --key-field", names_of(object)};
         return refuse(why.reason, why.detail);
     }
     out.record.key = std::move(*bytes);
@@ -135,7 +134,8 @@ Found exported(const json::object& object, std::string_view spelled) {
     const bool added = siblings == nullptr ? add_value(object, spelled, out.record, why)
                                            : add_siblings(*siblings, spelled, out.record, why);
     if (!added) {
-        if (why.reason == "no value") why = {"no member value: --key-field key stores whole objects", names_of(object)};
+        if (why.reason == "no value")
+            why = {"no member named value: use --key-field key to store whole objects", names_of(object)};
         return refuse(why.reason, why.detail);
     }
     note_unused(object, out.unused);
@@ -147,7 +147,7 @@ Found exported(const json::object& object, std::string_view spelled) {
 
 Found whole(const json::object& object, const std::string& key_field, std::string_view spelled) {
     const json::value* key = object.if_contains(key_field);
-    if (key == nullptr) return refuse("no member " + key_field, names_of(object));
+    if (key == nullptr) return refuse("no member named " + key_field, names_of(object));
     Found out;
     Refusal why;
     auto bytes = key_of(*key, spelled, key_field, why);
@@ -165,7 +165,7 @@ Found with_ttl(Found found, const json::object& object, const std::string& ttl_f
     constexpr std::int64_t most = 3'200'000'000;  // as the API has it
     std::erase(found.unused, ttl_field);
     if (!ttl->is_int64() || ttl->get_int64() > most)
-        return refuse("member " + ttl_field + " is no number of seconds", json::serialize(*ttl));
+        return refuse("member " + ttl_field + " is not a valid number of seconds", json::serialize(*ttl));
     for (Value& value : found.record.values) {
         value.never_expires = ttl->get_int64() <= 0;
         if (!value.never_expires) value.expires_us = now_us() + ttl->get_int64() * 1'000'000;
@@ -179,7 +179,8 @@ Found record_of(std::string_view text, const std::string& key_field, const std::
     boost::system::error_code error;
     // The nesting bound of Boost.JSON (32 deep) holds: hostile depth is an error, not a stack.
     const json::value value = json::parse(text, error);
-    if (error && !is_utf8(text)) return refuse("not UTF-8: name the file's encoding, such as --encoding windows-1252");
+    if (error && !is_utf8(text))
+        return refuse("not UTF-8: specify the file's encoding, for example --encoding windows-1252");
     if (error) return refuse("not valid JSON", error.message());
     if (!value.is_object()) return refuse("not a JSON object");
     const json::object& object = value.get_object();

@@ -71,12 +71,12 @@ std::string JsonRecords::remark() const {
     for (const std::string& name : unused_)
         if (name != "ttl") others += (others.empty() ? "" : ", ") + escape(name);
     if (unused_.contains("ttl"))
-        out = "the member ttl was not used: --ttl-field ttl takes it for the seconds that a value lives";
+        out = "the member ttl was ignored: use --ttl-field ttl to apply it as the TTL in seconds";
     if (!ttl_field_.empty() && met_record_ && !met_ttl_)
         out = "no object has the member " + escape(ttl_field_) + ", so --ttl-field had no effect";
     if (!others.empty())
-        out += (out.empty() ? "" : "; ") + std::string("what is beside key and value was not stored: ") + others +
-               " (--key-field key stores whole objects)";
+        out += (out.empty() ? "" : "; ") + std::string("members other than the key and value were not stored: ") +
+               others + " (use --key-field key to store whole objects)";
     return out;
 }
 
@@ -131,7 +131,7 @@ Found JsonRecords::take_object() {
     if (whole) {
         take_line_end();
     } else if (skip_broken(too_long ? std::string_view() : std::string_view(text), indent)) {
-        out.refusal.reason += ", nor is what stands behind it in its line";
+        out.refusal.reason += "; the rest of the line was skipped";
     }
     return out;
 }

@@ -12,14 +12,15 @@ constexpr std::size_t block_bytes = 64 * 1024;
 
 /// Some of them come from what unpacks and decodes a file, not from the system.
 std::string reason_of(int error) {
-    if (error == EBADMSG) return "its compressed data is damaged or cut off";
+    if (error == EBADMSG) return "the compressed data is damaged or truncated";
     if (error == EFBIG)
-        return "it was compressed with a window above 128 MiB: zstd --long=31 -dc FILE | ashlar import - --format "
-               "FORMAT";
-    if (error == EILSEQ) return "it holds bytes that its encoding does not have (--encoding names another)";
+        return "the file was compressed with a window larger than 128 MiB. Decompress it first: zstd --long=31 -dc "
+               "FILE | ashlar import - --format FORMAT";
+    if (error == EILSEQ)
+        return "the file contains bytes that are invalid in its encoding (use --encoding to choose another)";
     if (error == EUCLEAN)
-        return "it is not UTF-8. Name its encoding, such as --encoding windows-1252 (binary: take any bytes as they "
-               "are). What was stored before is plain ASCII, which is the same in all of them";
+        return "the input is not UTF-8. Specify its encoding, for example --encoding windows-1252, or use --encoding "
+               "binary to accept any bytes. The records stored so far are plain ASCII and are not affected";
     return std::strerror(error);
 }
 

@@ -4,7 +4,8 @@ namespace ashlar::cli {
 
 std::optional<Failure> finish_import(Import& import, const std::string& delimiter, const std::string& column) {
     if (!column.empty()) {
-        if (!import.key_field.empty()) return misused("--key-field is for JSON and --key-column for CSV: give one");
+        if (!import.key_field.empty())
+            return misused("--key-field (JSON) and --key-column (CSV) cannot be used together");
         import.key_field = column;
     }
     if (!import.format.empty() && import.format != "json" && import.format != "csv" && import.format != "control") {
@@ -14,7 +15,7 @@ std::optional<Failure> finish_import(Import& import, const std::string& delimite
     if (import.file.ends_with(".tsv")) import.delimiter = '\t';
     if (!delimiter.empty()) import.delimiter = delimiter == "\\t" ? '\t' : delimiter[0];
     if (import.delimiter == '"' || import.delimiter == '\n' || import.delimiter == '\r') {
-        return misused("--delimiter must not be a quote or a line end");
+        return misused("--delimiter must not be a quote or a line break");
     }
     return std::nullopt;
 }

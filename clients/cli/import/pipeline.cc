@@ -145,7 +145,7 @@ Result<Done> Pipeline::refused_whole(Flight& flight, const Which& which, const F
 Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::MultiPutResponse& answer) {
     endpoints_.answered();
     if (answer.items.size() != which.size()) {
-        return failed("the node answered for " + std::to_string(answer.items.size()) + " of " +
+        return failed("the node returned results for " + std::to_string(answer.items.size()) + " of " +
                       std::to_string(which.size()) + " records");
     }
     flight.again.clear();
@@ -192,7 +192,7 @@ Result<Done> Pipeline::send_again(Flight& flight) {
     }
     if (!flight.again.empty() && interrupted() != 0) return failed("interrupted");
     for (std::size_t index : flight.again) {
-        flight.batch.tally.fail("not taken after " + std::to_string(Patience::attempts_max) + " attempts",
+        flight.batch.tally.fail("not accepted after " + std::to_string(Patience::attempts_max) + " attempts",
                                 preview(flight.batch.records[index].key, example_bytes) + ": " + flight.why);
     }
     return Done{};

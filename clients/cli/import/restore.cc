@@ -35,7 +35,7 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
         auto operations =
             operations_for(value.kind, value.bytes, limit == 0 ? std::string::npos : limit - record.key.size());
         if (!operations) {
-            why = {"value is no " + value.kind, preview(value.bytes, example_bytes)};
+            why = {"value is not a valid " + value.kind, preview(value.bytes, example_bytes)};
             return false;
         }
         for (std::string& bytes : *operations)
@@ -213,7 +213,7 @@ Result<Done> Restorer::store(Batch& batch) {
         if (any) patience = Patience();
         if (any || patience.wait(not_before_ms) || interrupted() != 0) continue;
         for (const Course* course : open) {
-            batch.tally.fail("not taken after " + std::to_string(Patience::attempts_max) + " attempts",
+            batch.tally.fail("not accepted after " + std::to_string(Patience::attempts_max) + " attempts",
                              preview(batch.records[course->index].key, example_bytes) + ": " + course->why);
         }
         return Done{};

@@ -35,8 +35,8 @@ Result<std::unique_ptr<SourceText>> SourceText::open(const Import& wanted) {
     out->format_ = wanted.format.empty() ? guess_format(wanted.file) : wanted.format;
     if (out->format_.empty()) out->format_ = format_of(look_at(out->text_, format_bytes));
     if (out->format_.empty()) {
-        return misused("neither the name " + wanted.file +
-                       " nor how it begins says its format: add --format json, csv or control");
+        return misused("cannot detect the format of " + wanted.file +
+                       " from its name or contents: specify --format json, csv or control");
     }
     if (auto known = out->check_encoding(); !known) return known.failure();
     return out;
@@ -77,20 +77,19 @@ Result<Done> SourceText::check_encoding() {
     const bool is_ascii = std::ranges::all_of(lines, [](char c) { return (c & 0x80) == 0; });
     if (!whole && !input_->regular() && is_ascii) text_ = until_code_page(std::move(text_));
     if (line == 0) return Done{};
-    return failed(
-        "cannot import " + wanted_.file + ": line " + std::to_string(line) +
-        " is not UTF-8. Name the encoding of the file, such as --encoding windows-1252 (binary: take any bytes "
-        "as they are)");
+    return failed("cannot import " + wanted_.file + ": line " + std::to_string(line) +
+                  " is not UTF-8. Specify the file's encoding, for example --encoding windows-1252, or use --encoding "
+                  "binary to accept any bytes");
 }
 
 Result<Done> SourceText::open_reader(std::size_t entry_bytes_max) {
     const std::size_t bound =
         wanted_.record_bytes_max > 0 ? wanted_.record_bytes_max : record_bytes_least + bytes_spelled * entry_bytes_max;
     if (!wanted_.ttl_field.empty() && format_ != "json")
-        return misused("--ttl-field is for JSON, and " + wanted_.file + " is read as " + format_ +
-                       ": give all of its records one TTL with --ttl");
+        return misused("--ttl-field applies only to JSON, but " + wanted_.file + " is being read as " + format_ +
+                       ": use --ttl to set one TTL for all records");
     if (!wanted_.value_column.empty() && wanted_.value_column != "value" && format_ != "csv")
-        return misused("--value-column is for CSV, and " + wanted_.file + " is read as " + format_);
+        return misused("--value-column applies only to CSV, but " + wanted_.file + " is being read as " + format_);
     lines_ = std::make_unique<Lines>(std::move(text_), bound);
     if (format_ == "json") reader_ = std::make_unique<JsonRecords>(*lines_, wanted_.key_field, wanted_.ttl_field);
     if (format_ == "control") reader_ = std::make_unique<ControlParagraphs>(*lines_);

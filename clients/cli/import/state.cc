@@ -34,7 +34,7 @@ std::string text_of(const json::object& from, std::string_view name) {
 
 Failure note_trouble(const char* what, const std::string& path) {
     return failed(std::string("cannot ") + what + " " + path + ": " + std::strerror(errno) +
-                  " (--state names another file)");
+                  " (use --state to choose another file)");
 }
 
 std::vector<std::string> texts_of(const json::object& from, std::string_view name) {
@@ -113,7 +113,8 @@ Result<NoteFile> NoteFile::open(const std::string& path) {
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(file.gcount()));
     if (!text.empty() && !text.starts_with("{\"" + std::string(mark) + "\":")) {
-        return failed(path + " is there, and is no note of an import: it stays as it is (--state names another file)");
+        return failed(
+            path + " exists and is not a progress file, so it was left unchanged (use --state to choose another file)");
     }
     out.is_ours_ = !text.empty();
     out.noted_ = state_from(text);

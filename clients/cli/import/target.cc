@@ -39,7 +39,7 @@ Result<Done> Target::prepare(const std::string& settings) {
     const json::value* name = object.if_contains("name");
     const bool same_name = name != nullptr && *name == json::value(wanted_.table);
     if (!facts_.told) {
-        if (wanted_.create_table) return failed("cannot look for the table: " + facts_.why_not);
+        if (wanted_.create_table) return failed("cannot look up the table: " + facts_.why_not);
         return Done{};
     }
     if (facts_.table) {
@@ -47,8 +47,8 @@ Result<Done> Target::prepare(const std::string& settings) {
         return Done{};
     }
     if (wanted_.create_table || same_name) return make(object);
-    Failure missing = failed("there is no table " + wanted_.table + ": --create-table makes it" +
-                             (name != nullptr ? " with the settings that are in the file" : ""));
+    Failure missing = failed("table " + wanted_.table + " does not exist: use --create-table to create it" +
+                             (name != nullptr ? " with the settings from the file" : ""));
     missing.exit = Exit::not_found;
     return missing;
 }
@@ -58,7 +58,7 @@ void Target::compare(const json::object& settings) {
     const std::string differing = differences(*facts_.table, settings);
     if (!differing.empty()) {
         session_.out.remark("(table " + escape(wanted_.table) +
-                            " is there with other settings than in the file, and keeps them: " + escape(differing) +
+                            " already exists and keeps its settings, which differ from the file: " + escape(differing) +
                             ")");
     }
 }
@@ -76,17 +76,18 @@ Result<Done> Target::make(const json::object& settings) {
     auto made = set_table(session_, *request);
     if (!made) {
         Failure why = made.failure();
-        why.sentence = "cannot make table " + wanted_.table + (settings.empty() ? "" : " as the file says") + ": " +
-                       why.sentence + " (ashlar table create makes it in another way)";
+        why.sentence = "cannot create table " + wanted_.table +
+                       (settings.empty() ? "" : " with the settings from the file") + ": " + why.sentence +
+                       " (to use different settings, create it first with ashlar table create)";
         return why;
     }
     facts_.table = made->table;
     place_.table_id = made->table.id;
     // An older node passes over what it does not know, too.
     const std::string differing = settings.empty() ? "" : differences(made->table, settings);
-    session_.out.remark("made table " + escape(wanted_.table) +
-                        (settings.empty() ? "" : " with the settings that are in the file") +
-                        (differing.empty() ? "" : ", but for these: " + escape(differing)));
+    session_.out.remark("created table " + escape(wanted_.table) +
+                        (settings.empty() ? "" : " with its original settings") +
+                        (differing.empty() ? "" : ", except for: " + escape(differing)));
     tell_notes(made->confirmation, session_);
     return wait_until_served();
 }

@@ -19,14 +19,14 @@ struct Mark {
     std::string_view begins, what;
 };
 constexpr std::array<Mark, 6> others = {{
-    {"PK\x03\x04", "it is a spreadsheet or a zip archive: save the sheet as CSV, or unzip it first"},
-    {"\xD0\xCF\x11\xE0", "it is an old spreadsheet: save it as CSV"},
+    {"PK\x03\x04", "it is a spreadsheet or a zip archive. Save the sheet as CSV, or unzip the archive first"},
+    {"\xD0\xCF\x11\xE0", "it is a spreadsheet in a legacy format. Save it as CSV first"},
     {"\xFD"
      "7zXZ",
-     "it is compressed with xz: xz -dc FILE | ashlar import - --format FORMAT"},
-    {"BZh", "it is compressed with bzip2: bzip2 -dc FILE | ashlar import - --format FORMAT"},
-    {"SQLite format 3", "it is a database of SQLite: export a table as CSV"},
-    {"PAR1", "it is a Parquet file: convert it to CSV or JSON"},
+     "it is compressed with xz. Decompress it first: xz -dc FILE | ashlar import - --format FORMAT"},
+    {"BZh", "it is compressed with bzip2. Decompress it first: bzip2 -dc FILE | ashlar import - --format FORMAT"},
+    {"SQLite format 3", "it is an SQLite database. Export a table as CSV first"},
+    {"PAR1", "it is a Parquet file. Convert it to CSV or JSON first"},
 }};
 
 /// Packed bytes at hand, and the end of them.

@@ -27,7 +27,7 @@ bool is_there(const FilePath& path) {
 /// With these rights whatever the umask: the user of the service must get through.
 Result<Done> make_folder(const std::string& path, mode_t mode) {
     if (is_there(path)) return Done{};
-    if (::mkdir(path.c_str(), mode) != 0 || ::chmod(path.c_str(), mode) != 0) return keys::trouble("make", path);
+    if (::mkdir(path.c_str(), mode) != 0 || ::chmod(path.c_str(), mode) != 0) return keys::trouble("create", path);
     return Done{};
 }
 
@@ -41,6 +41,12 @@ Result<Done> write_whole(const FilePath& path, const std::string& text, bool is_
 std::optional<std::string> text_if_there(const std::string& path) {
     const auto text = keys::text_of(path);
     return text ? std::optional(*text) : std::nullopt;
+}
+
+/// A node's file without the comment at its top, whose wording is no reason to restart the node.
+std::string_view below_heading(std::string_view text) {
+    while (text.starts_with('#') && text.find('\n') != std::string_view::npos) text.remove_prefix(text.find('\n') + 1);
+    return text;
 }
 
 /// Beside its name and this machine's own addresses.
@@ -58,7 +64,7 @@ Result<Done> bring_bundle(const NodeFile& node, const Installed& installed, cons
     const std::string made = folder + "/node-" + node.name + ".pem";
     if (!is_there(made)) {
         const auto authority = keys::KeyFolder::open(folder);
-        if (!authority) return failed(made + " is missing, and cannot be made: " + authority.failure().sentence);
+        if (!authority) return failed(made + " is missing and cannot be issued: " + authority.failure().sentence);
         std::vector<std::string> addresses = hosts_of(node, installed);
         addresses.insert(addresses.end(), {node.name, "localhost", "127.0.0.1", "::1"});
         if (const auto issued = authority->issue({keys::Role::node, {}, node.name, addresses, 0}); !issued)
@@ -73,8 +79,8 @@ Result<Done> run_systemctl(std::vector<std::string> words) {
     words.insert(words.begin(), "systemctl");
     const doctor::Printed printed = doctor::run_program(words);
     if (printed.exit == 0) return Done{};
-    return failed("the files are written, but systemctl " + words[1] +
-                  " has failed: " + std::string(trimmed(printed.error)) + ". Mend that, and run this again");
+    return failed("the configuration files were written, but systemctl " + words[1] +
+                  " failed: " + std::string(trimmed(printed.error)) + ". Fix the problem and run this command again");
 }
 
 }  // namespace
@@ -92,8 +98,9 @@ Result<Done> check_ports_free(const MachinePlan& plan, const Installed& installe
                        (host.empty() || socket.local == host || socket.local == "0.0.0.0" || socket.local == "::");
             };
             if (std::ranges::any_of(sockets, is_in_the_way))
-                return failed("node " + std::to_string(node.number) + " would have " + address + " as " + setting +
-                              ", where another process listens: stop that, or give the first node other ports");
+                return failed(
+                    "node " + std::to_string(node.number) + " would use " + address + " for " + setting +
+                    ", but another process is listening there. Stop that process, or change the first node's ports");
         }
     }
     return Done{};
@@ -116,22 +123,25 @@ Result<Done> provide_keys(const MachinePlan& plan, const Installed& installed, c
             if (auto brought = bring_bundle(node, installed, folder); !brought) return brought;
             continue;
         }
-        commands += " `ashlar keys node " + quoted_word(node.name);
+        commands += " `ashlar cert node " + quoted_word(node.name);
         for (const std::string& host : hosts_of(node, installed)) commands += " --address " + host;
         commands += "`";
     }
     if (!missing.empty())
-        return failed("each node needs a certificate of your authority in its own name. These files are missing: " +
-                      kit::joined(missing));
+        return failed(
+            "each node needs a certificate from your CA, issued in the node's own name. These files are missing: " +
+            kit::joined(missing));
     if (commands.empty()) return Done{};
-    return failed("each node needs keys of its own. Where the authority is, run" + commands +
-                  ". Bring the files into a folder here, and name that by --from");
+    return failed("each node needs its own certificate. On the machine that holds the CA, run" + commands +
+                  ". Copy the resulting files to a directory on this machine and pass it to --from");
 }
 
 std::vector<unsigned> changed_nodes(const MachinePlan& plan, const MachineFiles& files) {
     std::vector<unsigned> out;
-    for (const NodeFile& node : plan.nodes)
-        if (text_if_there(files.file_of(node.number)) != node.written()) out.push_back(node.number);
+    for (const NodeFile& node : plan.nodes) {
+        const auto text = text_if_there(files.file_of(node.number));
+        if (!text || below_heading(*text) != below_heading(node.written())) out.push_back(node.number);
+    }
     return out;
 }
 
@@ -190,7 +200,9 @@ std::vector<std::string> unit_remarks(const MachinePlan& plan, const Installed& 
     std::vector<std::string> out;
     if (plan.nodes.size() == 1 || is_there("/etc/systemd/system/ashlard@.service.d")) return out;
     if (is_there("/etc/systemd/system/ashlard.service.d"))
-        out.emplace_back("The unit ashlard was edited. Give the others the same: sudo systemctl edit ashlard@");
+        out.emplace_back(
+            "The ashlard unit has overrides. Apply the same overrides to the other nodes: sudo systemctl edit "
+            "ashlard@");
     std::set<std::string> outside;
     for (const NodeFile& node : plan.nodes) {
         const FilePath directory = node.text(installed, "node.data_directory");
@@ -198,8 +210,8 @@ std::vector<std::string> unit_remarks(const MachinePlan& plan, const Installed& 
             outside.insert(directory.parent_path());
     }
     for (const std::string& directory : outside)
-        out.push_back("Let the nodes write to " + directory +
-                      ": sudo systemctl edit ashlard@, with the lines [Service] and ReadWritePaths=" + directory);
+        out.push_back("Allow the nodes to write to " + directory +
+                      ": run sudo systemctl edit ashlard@ and add the lines [Service] and ReadWritePaths=" + directory);
     return out;
 }
 

@@ -21,10 +21,11 @@ Result<std::string> ask_ashlard(const MachineFiles& files, unsigned node, const 
     while (printed.error.ends_with('\n')) printed.error.pop_back();
     if (printed.exit != 2)
         return failed("cannot run " + files.ashlard + ": " + printed.error +
-                      ". Install ashlar-server, or name the program with --ashlard");
+                      ". Install ashlar-server, or specify the path of ashlard with --ashlard");
     if (printed.error.find("'--node'") != std::string::npos)
-        return failed(files.ashlard + " is of a version that knows no machines of several nodes: upgrade it first");
-    return failed((node == 0 ? "ashlard refuses the configuration: " : "ashlard refuses node " + number + ": ") +
+        return failed(files.ashlard + " is too old to run several nodes on one machine: upgrade it first");
+    return failed((node == 0 ? "ashlard rejected the configuration: "
+                             : "ashlard rejected the configuration of node " + number + ": ") +
                   printed.error);
 }
 
@@ -42,7 +43,8 @@ Result<InstalledNode> read_node(const MachineFiles& files, unsigned node, std::u
     if (!printed) return printed.failure();
     std::error_code wrong;
     const boost::json::value read = boost::json::parse(*printed, wrong);
-    if (wrong) return failed(files.ashlard + " --config-json prints no JSON: name the right program with --ashlard");
+    if (wrong)
+        return failed(files.ashlard + " --config-json did not print JSON: specify the path of ashlard with --ashlard");
     InstalledNode out;
     const std::string own = files.file_of(node) + ":";
     for (const auto& setting : read.at("settings").as_object()) {

@@ -93,19 +93,22 @@ private:
         for (const auto& [number, node] : installed_.nodes) {
             if (number <= count_ || !node.has_data) continue;
             return failed("node " + std::to_string(number) + " (" + node.text("node.name") + ") has data in " +
-                          node.text("node.data_directory") + ", and " + std::to_string(count_) +
-                          " nodes leave no room for it. Let it leave (ashlar cluster plan --leave " +
-                          node.text("node.name") + "), stop it, move that directory away, and run this again");
+                          node.text("node.data_directory") + ", so the number of nodes cannot be reduced to " +
+                          std::to_string(count_) + ". Remove the node from the cluster (ashlar cluster plan --leave " +
+                          node.text("node.name") + "), stop it, move that directory away, and run this command again");
         }
         if (count_ > 1 && memory_each() < node_memory_least)
-            return failed(std::to_string(count_) + " nodes would have " + std::to_string(memory_each() / one_mebibyte) +
-                          " MiB of memory each, and need 128 at least: take fewer");
+            return failed(std::to_string(count_) + " nodes would have only " +
+                          std::to_string(memory_each() / one_mebibyte) +
+                          " MiB of memory each, but a node needs at least 128 MiB: use fewer nodes");
         if (count_ > 1 && shared_.text("cluster.seeds").empty() && port_of(shared_.text("listen.background")) == 0)
-            return failed("listen.background has port 0, so the nodes could not find each other: give it a port");
+            return failed(
+                "listen.background uses port 0, so the nodes would not be able to find each other: set a fixed port");
         const bool founds = !has_ring_ && shared_.text("cluster.join") == "no";
         if (founds && wanted_.initial_size != 0 && wanted_.initial_size < count_)
-            return misused("--initial-size " + std::to_string(wanted_.initial_size) + " counts the nodes of all " +
-                           "machines, and this one alone has " + std::to_string(count_));
+            return misused("--initial-size " + std::to_string(wanted_.initial_size) +
+                           " is too small: it counts the nodes of all machines, and this machine alone has " +
+                           std::to_string(count_));
         return Done{};
     }
 
@@ -164,9 +167,9 @@ private:
             const unsigned port = port_of(address);
             if (port == 0 || shift == 0) continue;
             if (port + shift > last_port)
-                return failed("node " + std::to_string(node.number) + " would have port " +
-                              std::to_string(port + shift) + " as " + name +
-                              ": lower that setting, or take fewer nodes");
+                return failed("node " + std::to_string(node.number) + " would need port " +
+                              std::to_string(port + shift) + " for " + name +
+                              ": choose a lower port for that setting, or use fewer nodes");
             node.settings[name] = address.substr(0, address.rfind(':') + 1) + std::to_string(port + shift);
         }
         return Done{};
@@ -247,9 +250,10 @@ const std::string& NodeFile::text(const Installed& installed, const std::string&
 }
 
 std::string NodeFile::written() const {
-    std::string out = "# Node " + std::to_string(number) +
-                      " of this machine: what differs from ../ashlar.yaml and ../conf.d. `ashlar machine setup` writes "
-                      "it.\n# Settings that you add here stay; ports, keys and shares are worked out anew each time.\n";
+    std::string out =
+        "# Node " + std::to_string(number) +
+        " of this machine: overrides for ../ashlar.yaml and ../conf.d, written by `ashlar machine setup`.\n"
+        "# Settings that you add here are kept; ports, certificate paths, cores and memory are recomputed each time.\n";
     // JSON's strings are YAML's, too.
     for (const auto& [setting, value] : settings)
         out += setting + ": " + boost::json::serialize(boost::json::string_view(value)) + "\n";

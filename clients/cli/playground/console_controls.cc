@@ -56,7 +56,7 @@ std::optional<double> ConsoleControls::look(double rate) {
             };
             if (is_meant(order.kill) && daemons_.kill(i)) note(noted_at_, name + " was killed");
             if (is_meant(order.start) && daemons_.launch_again(i))
-                note(noted_at_, name + " is back, and gets what it missed");
+                note(noted_at_, name + " was restarted and is catching up on missed writes");
         }
     }
     return rate_;
@@ -68,11 +68,11 @@ void ConsoleControls::note(double now, const std::string& sentence) {
 }
 
 std::string ConsoleControls::scene(const std::vector<std::string>& dead) const {
-    if (dead.empty()) return "Every node answers.";
+    if (dead.empty()) return "All nodes are up.";
     return listed(dead) +
            (dead.size() == 1
-                ? " is dead. The others answer, and store hints: the writes that it misses."
-                : " are dead. The others answer what they can, and store hints: the writes that these miss.");
+                ? " is down. The other nodes keep serving requests and store hints for the writes that it misses."
+                : " are down. The other nodes serve the requests that they can and store hints for the missed writes.");
 }
 
 void ConsoleControls::tell(double now, const Figures& figures) {

@@ -161,8 +161,8 @@ void ConsoleServer::serve(int socket) {
         client.shutdown(asio::ip::tcp::socket::shutdown_send, bad);
     };
     if (bad == http::error::header_limit) {
-        send({431, "the header of the request has more than " + std::to_string(host::http_header_bytes) +
-                       " bytes: delete the cookies of this address\n"});
+        send({431, "the request header is larger than " + std::to_string(host::http_header_bytes) +
+                       " bytes: delete the cookies for this address\n"});
         // Closing with unread input would take back the answer.
         for (bad = {}; !bad; client.read_some(buffer.prepare(body_max), bad)) {
         }
@@ -171,7 +171,7 @@ void ConsoleServer::serve(int socket) {
     if (bad) return;
     const auto& request = parser.get();
     const auto target = host::read_target(view_of(request.target()));
-    if (!target) return send({400, "the address of a request begins with a slash or http://\n"});
+    if (!target) return send({400, "the request target must start with a slash or http://\n"});
     host::HttpRequest asked;
     asked.is_post = request.method() == http::verb::post;
     asked.path = target->path;
@@ -203,7 +203,7 @@ ConsoleServer::Answer ConsoleServer::playground(bool is_post, const std::string&
     if (is_post) {
         beast::error_code bad;
         const json::value asked = json::parse(body, bad);
-        if (bad || !asked.is_object()) return {400, error_text("the body is no JSON object")};
+        if (bad || !asked.is_object()) return {400, error_text("the request body is not a JSON object")};
         ConsoleOrder order;
         const json::object& words = asked.get_object();
         for (const auto& [word, node] : {std::pair{"kill", &order.kill}, {"start", &order.start}})
@@ -268,7 +268,7 @@ ConsoleServer::Answer ConsoleServer::ask_nodes(const std::string& target, bool i
             return {found->result_int(), is_overview ? with_playground(found->body()) : found->body()};
         }
     }
-    return {503, error_text("no node answers")};
+    return {503, error_text("no node is reachable")};
 }
 
 }  // namespace ashlar::cli::play

@@ -177,9 +177,9 @@ std::vector<Daemons::End> Daemons::stop() {
 
 std::string how_it_ended(int status) {
     if (WIFSIGNALED(status)) {
-        return "by signal " + std::to_string(WTERMSIG(status)) + " (" + ::strsignal(WTERMSIG(status)) + ")";
+        return "on signal " + std::to_string(WTERMSIG(status)) + " (" + ::strsignal(WTERMSIG(status)) + ")";
     }
-    return "with exit code " + std::to_string(WEXITSTATUS(status));
+    return "with code " + std::to_string(WEXITSTATUS(status));
 }
 
 std::string last_words(const NodePlace& node, std::size_t lines) {
@@ -189,7 +189,7 @@ std::string last_words(const NodePlace& node, std::size_t lines) {
         kept.push_back(line);
         if (kept.size() > lines) kept.pop_front();
     }
-    if (kept.empty()) return " and said nothing";
+    if (kept.empty()) return " without logging anything";
     std::string out = ":";
     for (const std::string& line : kept) out += "\n" + line;
     return out;

@@ -33,15 +33,15 @@ std::optional<Failure> pause(const Layout& layout, Daemons& daemons, Interrupts&
                              const std::string& why, Clock::time_point end) {
     for (const auto& gone : daemons.ended()) {
         const NodePlace& node = layout.nodes[gone.node];
-        return failed(node.name + " ended " + how_it_ended(gone.status) + " while waiting for " + what +
+        return failed(node.name + " exited " + how_it_ended(gone.status) + " while waiting for " + what +
                       last_words(node, 5));
     }
     if (interrupts.wait(pause_ms)) {
-        Failure stopped = failed("stopped while waiting for " + what);
+        Failure stopped = failed("interrupted while waiting for " + what);
         stopped.exit = static_cast<Exit>(interrupts.exit_code());
         return stopped;
     }
-    if (Clock::now() > end) return failed("waited in vain for " + what + ": " + why);
+    if (Clock::now() > end) return failed("timed out waiting for " + what + ": " + why);
     return std::nullopt;
 }
 
@@ -74,7 +74,7 @@ Result<std::int64_t> wait_for_ring(const Layout& layout, Daemons& daemons, Inter
     const auto end = Clock::now() + form_patience;
     for (std::string why;;) {
         if (auto epoch = ready(why)) return *epoch;
-        if (auto vain = pause(layout, daemons, interrupts, "the ring", why, end)) return *vain;
+        if (auto vain = pause(layout, daemons, interrupts, "the cluster to form", why, end)) return *vain;
     }
 }
 
@@ -97,7 +97,7 @@ Result<thrift::TableDescription> wait_for_table(const Layout& layout, Daemons& d
         for (const NodePlace& node : layout.nodes) {
             if (node.waits) continue;
             auto tables = ask(keys, node, &Client::describe_tables, thrift::DescribeTablesRequest());
-            why = node.name + ": " + (tables ? "does not know it yet" : tables.failure().sentence);
+            why = node.name + ": " + (tables ? "has not seen the table yet" : tables.failure().sentence);
             if (!tables) return std::nullopt;
             auto at = std::find_if(tables->tables.begin(), tables->tables.end(),
                                    [](const Table& table) { return table.name == table_name; });

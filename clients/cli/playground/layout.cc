@@ -100,8 +100,7 @@ std::string config_of(const Layout& layout, const NodePlace& node,
         set(tree, "listen.background", node.background.text());
     }
     // JSON's objects and strings are YAML's, too.
-    std::string out =
-        "# Written anew at each start of the playground. Change settings by `ashlar playground --set NAME=VALUE`.\n";
+    std::string out = "# Regenerated at every start. To change a setting, use `ashlar playground --set NAME=VALUE`.\n";
     for (const auto& section : tree) out += std::string(section.key()) + ": " + json::serialize(section.value()) + "\n";
     return out;
 }

@@ -30,7 +30,11 @@ std::string environment_of(const Layout& layout, const std::string& client) {
     out += "export ASHLAR_TABLE=";
     out += table_name;
     out += "\nexport PLAYGROUND=" + quoted_word(layout.directory) + "\n";
-    if (!layout.keys.empty()) out += "export ASHLAR_KEYS=" + quoted_word(layout.keys + operator_folder) + "\n";
+    if (!layout.keys.empty()) {
+        const std::string directory = quoted_word(layout.keys + operator_folder);
+        out += "export ASHLAR_TLS_DIR=" + directory + "\n";
+        out += "export ASHLAR_KEYS=" + directory + "\n";  // the only name that older client libraries read
+    }
     for (const std::string& folder : {folder_of(layout.program), folder_of(client)}) {
         if (!folder.empty()) out += "PATH=" + quoted_word(folder) + ":$PATH\n";
     }
@@ -77,7 +81,7 @@ Result<Done> write_layout(const Layout& layout, const std::vector<std::pair<std:
     std::error_code bad;
     for (const NodePlace& node : layout.nodes) {
         files::create_directories(node.directory, bad);
-        if (bad) return failed("cannot make " + node.directory + ": " + bad.message());
+        if (bad) return failed("cannot create " + node.directory + ": " + bad.message());
         if (!write(node.config, config_of(layout, node, settings))) return unwritten(node.config);
     }
     files::path client = files::read_symlink("/proc/self/exe", bad);
@@ -110,10 +114,11 @@ Result<std::optional<Layout>> read_layout(const std::string& directory) {
     boost::system::error_code bad;
     auto value = boost::json::parse(text.str(), bad);
     auto layout = bad ? std::nullopt : parse_layout(value);
-    if (!layout) return failed(directory + layout_file + " is not what a playground leaves: take another directory");
+    if (!layout) return failed(directory + layout_file + " is not a valid playground file: choose another directory");
     // It may have been moved since.
     if (layout->directory != directory)
-        return failed(directory + " was made as " + layout->directory + ": move it back");
+        return failed(directory + " was created as " + layout->directory +
+                      " and cannot be used from a different path: move it back");
     return layout;
 }
 

@@ -58,7 +58,7 @@ void Load::note(const bench::Tally& tally) {
     const bench::StepTally all = tally.all();
     const bench::Checks& checks = tally.checks;
     std::string trouble = tally.reasons().empty() ? "" : tally.reasons().begin()->first;
-    if (!checks.bad_key.empty()) trouble = "key " + checks.bad_key + " has not the value that was last acknowledged";
+    if (!checks.bad_key.empty()) trouble = "key " + checks.bad_key + " does not have the last acknowledged value";
     const std::lock_guard guard(lock_);
     count_.add({all.answered, tally.of(bench::Step::modify).answered.count(), checks.proven, all.failed,
                 checks.wrong + checks.outdated + checks.missing, trouble});

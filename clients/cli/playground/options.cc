@@ -11,8 +11,9 @@ std::optional<Failure> finish_playground(const TypedPlayground& typed, Playgroun
     // Whoever only says --open sees the cluster grow and shrink, as far as there is room.
     const bool shows_all = typed.open && !typed.waiting && typed.addresses.empty() && typed.datacentres > 0;
     if (typed.machines != 0 && (typed.nodes < typed.machines || typed.nodes % typed.machines != 0))
-        return misused("--machines " + std::to_string(typed.machines) + " cannot share " + std::to_string(typed.nodes) +
-                       " nodes evenly: say --nodes " + std::to_string(2 * typed.machines));
+        return misused("--machines " + std::to_string(typed.machines) + " does not divide " +
+                       std::to_string(typed.nodes) + " nodes evenly: try --nodes " +
+                       std::to_string(2 * typed.machines));
     const int together = typed.machines == 0 ? 1 : typed.nodes / typed.machines;
     const int shown_waiting = std::max(3, together);
     const int waiting =
@@ -20,22 +21,26 @@ std::optional<Failure> finish_playground(const TypedPlayground& typed, Playgroun
             ? std::clamp(playground_nodes_max / typed.datacentres - typed.nodes, 0, shown_waiting) / together * together
             : typed.waiting.value_or(0);
     if (waiting % together != 0)
-        return misused("--waiting counts nodes, and each machine has " + std::to_string(together) +
-                       ": take a multiple");
+        return misused("--waiting must be a multiple of " + std::to_string(together) +
+                       ", the number of nodes on each machine");
     const std::int64_t each = std::int64_t{typed.nodes} + waiting;
     if (typed.nodes < 1 || typed.datacentres < 1 || waiting < 0 || each > playground_nodes_max ||
         each * typed.datacentres > playground_nodes_max) {
-        return misused("--nodes and --waiting, times --dcs, must be 1 to " + std::to_string(playground_nodes_max) +
-                       " nodes in all");
+        return misused("the total number of nodes, (--nodes + --waiting) times --dcs, must be from 1 to " +
+                       std::to_string(playground_nodes_max));
     }
-    if (typed.prepare && typed.keep.empty()) return misused("--prepare needs --keep: what it wrote must stay");
+    if (typed.prepare && typed.keep.empty())
+        return misused("--prepare requires --keep, the directory to write the files to");
     if (typed.prepare && (typed.load || !typed.scale.empty()))
-        return misused("--prepare starts nothing: leave out --load and --scale");
+        return misused("--prepare does not start any nodes, so it cannot be combined with --load or --scale");
     if (typed.open && (typed.prepare || typed.secure))
-        return misused("--open shows a playground that runs, without --secure: a browser has no certificate for it");
-    if (!typed.scale.empty() && typed.scale != "auto") return misused("--scale " + typed.scale + " is not auto");
+        return misused(
+            "--open cannot be combined with --prepare or --secure: it needs running nodes that a browser can reach "
+            "without a certificate");
+    if (!typed.scale.empty() && typed.scale != "auto")
+        return misused("--scale " + typed.scale + " is not valid: the only mode is auto");
     if (!typed.scale.empty() && waiting == 0)
-        return misused("--scale auto needs nodes that can be taken in: --waiting 3");
+        return misused("--scale auto requires spare nodes to add, for example --waiting 3");
     std::string_view rest = typed.addresses;
     while (!rest.empty()) {
         std::string_view one = rest.substr(0, rest.find(','));
@@ -43,23 +48,24 @@ std::optional<Failure> finish_playground(const TypedPlayground& typed, Playgroun
         one = trimmed(one);
         out.addresses.emplace_back(one);
         bool again = std::count(out.addresses.begin(), out.addresses.end(), one) > 1;
-        if (one.empty() || again) return misused("--addresses must name another address for each node");
+        if (one.empty() || again) return misused("--addresses must list a different address for each node");
     }
     const auto all = static_cast<std::size_t>(each * typed.datacentres);
     if (!out.addresses.empty() && out.addresses.size() != all) {
-        return misused("--addresses names " + std::to_string(out.addresses.size()) + ", there are " +
+        return misused("--addresses lists " + std::to_string(out.addresses.size()) + ", but there are " +
                        std::to_string(all) + " nodes");
     }
     for (const std::string& setting : typed.settings) {
         auto sign = setting.find('='), dot = setting.find('.');
         if (sign == std::string::npos || dot == std::string::npos || dot == 0 || dot > sign || dot + 1 == sign) {
-            return misused("--set " + setting + " is not like sync.mode=interval");
+            return misused("--set " + setting + " is not of the form NAME=VALUE (example: sync.mode=interval)");
         }
         std::string name = setting.substr(0, sign);
         for (std::string_view own : {"cluster.seeds", "cluster.initial_size", "cluster.expect", "node.name",
                                      "node.data_directory", "node.datacentre", "node.rack", "node.machine",
                                      "listen.clients", "listen.admin", "listen.peers", "listen.background"}) {
-            if (name == own) return misused("--set " + name + ": the playground itself decides it for each node");
+            if (name == own)
+                return misused("--set " + name + " is not allowed: the playground chooses this setting for each node");
         }
         out.settings.emplace_back(name, setting.substr(sign + 1));
     }

@@ -77,7 +77,7 @@ public:
     void look() {
         for (const auto& gone : daemons_.ended()) {
             const NodePlace& node = layout_.nodes[gone.node];
-            out_.remark(node.name + " ended " + how_it_ended(gone.status) + "; again: " + layout_.program +
+            out_.remark(node.name + " exited " + how_it_ended(gone.status) + "; to restart it: " + layout_.program +
                         " --config " + node.config + " &");
         }
         if (scaling_) look_at_scaling();
@@ -113,8 +113,9 @@ public:
         if (!total_.trouble.empty()) tell("trouble", total_.trouble);
         const bool has_followed = !is_over() || (has_grown_ && size_.is_least);
         if (!has_followed)
-            tell("trouble", "the cluster did not follow its load: it has " + std::to_string(nodes_) +
-                                " nodes, and had " + (has_grown_ ? "" : "never ") + "all. The last advice says why");
+            tell("trouble", "the cluster did not scale with its load: it has " + std::to_string(nodes_) +
+                                " nodes and " + (has_grown_ ? "had used" : "never used") +
+                                " all of the spare nodes. The last advice above explains why");
         out_.flush();
         return total_.failed + total_.lost == 0 && has_followed ? Exit::ok : Exit::failed;
     }
@@ -206,19 +207,19 @@ std::size_t text_width(const Output& out) {
 
 std::string scene_of(const Playground& wanted) {
     const std::string all = std::to_string((wanted.nodes + wanted.waiting) * wanted.datacentres);
-    const std::string rules =
-        " It counts requests, since the nodes share one machine: " + std::to_string(requests_each) +
-        " a second for each node. And it waits for " + std::to_string(short_for_s) +
-        " seconds, not for minutes, before it takes nodes in or lets one go.";
-    if (!wanted.load) return "`ashlar cluster autoscale` takes in those that wait as you use the others." + rules;
-    const std::string load = "Applications write, and read back what they wrote: ";
-    if (!wanted.scales) return load + "more and less, until you end it.";
-    const std::string follows = " `ashlar cluster autoscale` follows." + rules;
-    if (wanted.open) return load + "more and less, until you end it." + follows;
+    const std::string rules = " Because the nodes share one machine, it scales by request rate (" +
+                              std::to_string(requests_each) + " req/s per node), and it waits " +
+                              std::to_string(short_for_s) +
+                              " seconds rather than minutes before adding or removing nodes.";
+    if (!wanted.load) return "`ashlar cluster autoscale` adds the spare nodes as your load grows." + rules;
+    const std::string load = "Simulated clients write values and read them back. ";
+    if (!wanted.scales) return load + "The load rises and falls until you press Ctrl-C.";
+    const std::string follows = " `ashlar cluster autoscale` resizes the cluster to match." + rules;
+    if (wanted.open) return load + "The load rises and falls until you press Ctrl-C." + follows;
     const bool is_soon_over = wanted.waiting * wanted.datacentres <= soon_shown_nodes;
-    return load + "more and more until all " + all + " nodes are needed, then less." + follows +
-           (is_soon_over ? " This ends by itself within three minutes."
-                         : " This ends by itself once the cluster has shrunk again.");
+    return load + "The load rises until all " + all + " nodes are needed, then falls." + follows +
+           (is_soon_over ? " The demo ends within three minutes."
+                         : " The demo ends once the cluster has shrunk again.");
 }
 
 Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Interrupts& interrupts, Session& session) {
@@ -230,7 +231,7 @@ Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Int
         if (session.json)
             session.document({{"console", console->link()}});
         else
-            session.out.line("The console: " + console->link());
+            session.out.line("Console: " + console->link());
         session.out.flush();
         open_in_browser(console->link());
     }
@@ -240,7 +241,7 @@ Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Int
     // Before the threads of the load are waited for, which may ask a node that hangs.
     for (const auto& bad : daemons.stop()) {
         const NodePlace& node = layout.nodes[bad.node];
-        session.out.complain(node.name + " ended " + how_it_ended(bad.status) + last_words(node, 5));
+        session.out.complain(node.name + " exited " + how_it_ended(bad.status) + last_words(node, 5));
         out = Exit::failed;
     }
     return out;

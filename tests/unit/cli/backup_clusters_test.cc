@@ -92,7 +92,7 @@ TEST_F(Place, ANewClusterFindsThatOfTheSameMachinesOrAsks) {
     add(made("20260101-000000", orders_id, n1));
     add(made("20260102-000000", wiki_id, n2));
     auto again = cluster("00000000000000cc", n3);
-    EXPECT_NE(found(again).find("say which backup"), std::string::npos);
+    EXPECT_NE(found(again).find("specify which backup to use"), std::string::npos);
     EXPECT_NE(found(again).find(std::string("--cluster ") + wiki_id), std::string::npos) << found(again);
     again.node_names = {"n-01"};
     EXPECT_EQ(found(again), "20260101-000000");
@@ -235,7 +235,7 @@ TEST_F(Place, ARestoreAsksAboutAPredecessorButNotAboutANeighbour) {
     add(counted("20260103-000000", orders_id, n1, 3, 900));
     EXPECT_EQ(restored(), "20260102-000000") << "the two clusters run side by side";
     add(counted("20260104-000000", wiki_id, n2, 4, 49));
-    EXPECT_NE(restored(wiki_id).find("500 entries: older"), std::string::npos) << restored(wiki_id);
+    EXPECT_NE(restored(wiki_id).find("500 entries: an older backup"), std::string::npos) << restored(wiki_id);
     add(counted("20260105-000000", wiki_id, n2, 5, 50));
     EXPECT_EQ(restored(), "20260105-000000");
     write("20260106-000000.backup", "{\"ashlar_backup\":");

@@ -148,8 +148,8 @@ TEST(BenchReport, ThePictureHasARowForEachStepOfLatency) {
     EXPECT_EQ(rows[4], "  300 us |..# ");
     EXPECT_EQ(rows[5], "  100 us |### ");
     EXPECT_EQ(rows[6], "   30 us |### ");
-    EXPECT_NE(rows[7].find("a column: 1 s"), std::string::npos);
-    EXPECT_NE(picture(seconds, 2).back().find("a column: 2 s"), std::string::npos);
+    EXPECT_NE(rows[7].find("each column is 1 s"), std::string::npos);
+    EXPECT_NE(picture(seconds, 2).back().find("each column is 2 s"), std::string::npos);
     EXPECT_TRUE(picture({}, 40).empty());
 }
 

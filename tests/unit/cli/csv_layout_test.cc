@@ -23,8 +23,7 @@ TEST(CsvLayout, TheSeparatorIsTheOneThatExplainsAllRows) {
 }
 
 TEST(CsvLayout, InDoubtItNamesTheOption) {
-    EXPECT_EQ(layout("a,b;c\n1,2;3\n"),
-              "its columns may be separated by \",\" or by \";\": say which with --delimiter");
+    EXPECT_EQ(layout("a,b;c\n1,2;3\n"), "the delimiter could be \",\" or \";\": choose one with --delimiter");
     EXPECT_EQ(layout("a,b;c\n1,2;3\n", ';'), "; 0");
     EXPECT_EQ(layout("a,b;c\n1,2\n", 0), ", 0") << "one of them does not fit the second row";
 }

@@ -71,8 +71,8 @@ TEST(Csv, SaysWhichColumnItTookForTheKey) {
     CsvRows reader(lines, {});
     ASSERT_FALSE(reader.open());
     EXPECT_EQ(reader.remark(),
-              "the key is the first column, country (--key-column names another); the columns are named in line 3 "
-              "(--header-line names another)");
+              "the first column was used as the key: country (use --key-column to choose another); "
+              "the header was read from line 3 (use --header-line to choose another)");
     Lines named(text_source("key,city\nFR,Paris\n"), 4096);
     CsvRows plain(named, {});
     ASSERT_FALSE(plain.open());
@@ -80,7 +80,7 @@ TEST(Csv, SaysWhichColumnItTookForTheKey) {
     Lines more(text_source("key,owner,value\na,x,1\n"), 4096);
     CsvRows both(more, {});
     ASSERT_FALSE(both.open());
-    EXPECT_EQ(both.remark(), "what is beside key and value was not stored: owner");
+    EXPECT_EQ(both.remark(), "columns other than the key and value were not stored: owner");
 }
 
 TEST(Csv, QuotedFieldsSpanLines) {
@@ -89,12 +89,12 @@ TEST(Csv, QuotedFieldsSpanLines) {
 
 TEST(Csv, RowsAndColumnsWithoutContentAreNothing) {
     EXPECT_EQ(read_csv("key,value,,\na,1,,\n,,,\n\nb,2,,\n"), (Texts{"a=1", "b=2"}));
-    EXPECT_EQ(read_csv("key,value,\na,1,x\n"), (Texts{"!row with another number of fields than the header"}));
+    EXPECT_EQ(read_csv("key,value,\na,1,x\n"), (Texts{"!row with a different number of fields than the header"}));
 }
 
 TEST(Csv, SpreadsheetsLeaveOutTheLastEmptyCells) {
     EXPECT_EQ(read_csv("id,town,remark\n1,Bern,x\n2,Basel\n3,Zug\nTotal\n", {"", "town"}),
-              (Texts{"1=Bern", "2=Basel", "3=Zug", "!row with another number of fields than the header"}));
+              (Texts{"1=Bern", "2=Basel", "3=Zug", "!row with a different number of fields than the header"}));
     EXPECT_EQ(read_csv("id,town,remark\n2,Basel\n"), (Texts{"2={\"id\":\"2\",\"town\":\"Basel\",\"remark\":\"\"}"}));
 }
 
@@ -102,13 +102,13 @@ TEST(Csv, ColumnsThatAreNotThereAreNamed) {
     EXPECT_EQ(read_csv("a,b\n1,2\n", {"c", ""}), (Texts{"?the CSV file has no column c; its columns are: a, b"}));
     EXPECT_EQ(read_csv("a,b\n1,2\n", {"a", "v"}), (Texts{"?the CSV file has no column v; its columns are: a, b"}));
     EXPECT_EQ(read_csv("a,a\n"),
-              (Texts{"?the CSV header in line 1 names column a twice (--header-line names another line)"}));
+              (Texts{"?the CSV header on line 1 contains column a twice (use --header-line to choose another line)"}));
     EXPECT_EQ(read_csv(""), (Texts{"?the CSV file is empty: it needs a header line"}));
 }
 
 TEST(Csv, ARecordIsNoHeader) {
-    EXPECT_NE(read_csv("1,tea,2.50\n2,cup,3.00\n")[0].find("looks like a record"), std::string::npos);
-    EXPECT_NE(read_csv("ann,Ann Smith,31\nbob,Bob Jones,28\n")[0].find("looks like a record"), std::string::npos);
+    EXPECT_NE(read_csv("1,tea,2.50\n2,cup,3.00\n")[0].find("looks like data"), std::string::npos);
+    EXPECT_NE(read_csv("ann,Ann Smith,31\nbob,Bob Jones,28\n")[0].find("looks like data"), std::string::npos);
     EXPECT_EQ(read_csv("key,2019\na,12\n"), (Texts{"a={\"key\":\"a\",\"2019\":\"12\"}"})) << "one is named key";
     EXPECT_EQ(read_csv("1,tea\n2,cup\n", {"", "tea", 0, 1}), (Texts{"2=cup"})) << "it was said";
     EXPECT_EQ(read_csv("country,2019\nFR,12\n", {"", "2019"}), (Texts{"FR=12"}));
@@ -116,11 +116,11 @@ TEST(Csv, ARecordIsNoHeader) {
 
 TEST(Csv, BadRowsAreRefusedAndOthersGoOn) {
     EXPECT_EQ(read_csv("key,value\nok,1\na\na,1,2\na,\"b\"c\nok,2\n"),
-              (Texts{"ok=1", "!row with another number of fields than the header",
-                     "!row with another number of fields than the header", "!row with broken quotes", "ok=2"}));
+              (Texts{"ok=1", "!row with a different number of fields than the header",
+                     "!row with a different number of fields than the header", "!row with broken quotes", "ok=2"}));
     const std::string latin = "id,x\na,\xe9\n";
     EXPECT_EQ(read_csv(latin, {"", "x"}),
-              (Texts{"!not UTF-8: name the file's encoding, such as --encoding windows-1252"}));
+              (Texts{"!not UTF-8: specify the file's encoding, for example --encoding windows-1252"}));
     EXPECT_EQ(read_csv(latin, {"", "x", 0, 0, true}), (Texts{"a=\xe9"})) << "any bytes were asked for";
 }
 

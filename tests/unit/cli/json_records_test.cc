@@ -73,8 +73,9 @@ TEST(JsonRecords, WhatIsNotStoredIsNamed) {
     const std::string more =
         R"({"key":"a","value":"1","ttl":5,"owner":"x"}{"key":"b","siblings":[{"value":"1","dot":"d","age":1}]})";
     EXPECT_EQ(remark(more, "", "ttl"),
-              "what is beside key and value was not stored: age, owner (--key-field key stores whole objects)");
-    EXPECT_TRUE(remark(more, "", "").starts_with("the member ttl was not used: --ttl-field ttl takes it"));
+              "members other than the key and value were not stored: age, owner "
+              "(use --key-field key to store whole objects)");
+    EXPECT_TRUE(remark(more, "", "").starts_with("the member ttl was ignored: use --ttl-field ttl to apply it"));
     EXPECT_EQ(remark(R"({"key":"a","owner":"x"})", "key", ""), "");
     EXPECT_EQ(remark(R"({"key":"a","value":"1","expires":"never","table":{"name":"t"}})", "", ""), "");
 }
@@ -101,15 +102,15 @@ TEST(JsonRecords, ObjectsSpanLinesAndStandInArrays) {
 }
 
 TEST(JsonRecords, RefusesWithAReasonAndGoesOn) {
-    EXPECT_EQ(
-        read_json("nonsense\n[1]\n{\"value\":\"1\"}\n{\"key\":\"a\"}\n{\"key\":\"a\",\"value_base64\":\"?\"}\n{"
-                  "\"key\":\"ok\",\"value\":\"1\"}\n"),
-        (Texts{"!not valid JSON", "!not a JSON object", "!no member key: name the one that is the key with --key-field",
-               "!no member value: --key-field key stores whole objects", "!value_base64 is not base64", "ok=1"}));
+    EXPECT_EQ(read_json("nonsense\n[1]\n{\"value\":\"1\"}\n{\"key\":\"a\"}\n{\"key\":\"a\",\"value_base64\":\"?\"}\n{"
+                        "\"key\":\"ok\",\"value\":\"1\"}\n"),
+              (Texts{"!not valid JSON", "!not a JSON object", "!no member named key: choose the key with --key-field",
+                     "!no member named value: use --key-field key to store whole objects",
+                     "!value_base64 is not base64", "ok=1"}));
     EXPECT_EQ(read_json("{\"key\":\"a\",\"siblings\":[]}\n"), (Texts{"!siblings is not a list of values"}));
     EXPECT_EQ(read_json("{\"key\":\"a\",\"value\":\"1\",\"kind\":\"tree\"}\n"), (Texts{"!unknown kind of value"}));
     EXPECT_EQ(read_json("{\"a\":1}\n{\"id\":1.5}\n", "id"),
-              (Texts{"!no member id", "!member id is neither a string nor a whole number"}));
+              (Texts{"!no member named id", "!member id is not a string or an integer"}));
 }
 
 TEST(JsonRecords, WhatIsBrokenCostsItself) {
@@ -124,7 +125,7 @@ TEST(JsonRecords, WhatIsBrokenCostsItself) {
     EXPECT_EQ(read_json("[\n  {\n    \"id\": 1,,\n    \"in\":\n    {\"id\": 9}\n  },\n  {\"id\": 2}\n]\n", "id"),
               (Texts{"!not valid JSON", "2={\"id\": 2}"}));
     EXPECT_EQ(read_json("[{\"id\":1},{\"id\":},{\"id\":3}]\n", "id"),
-              (Texts{"1={\"id\":1}", "!not valid JSON, nor is what stands behind it in its line"}));
+              (Texts{"1={\"id\":1}", "!not valid JSON; the rest of the line was skipped"}));
 }
 
 TEST(JsonRecords, HostileInputIsBounded) {
@@ -133,7 +134,7 @@ TEST(JsonRecords, HostileInputIsBounded) {
     EXPECT_EQ(read_json("{\"key\":\"" + std::string(5000, 'x') + "\",\"value\":\"1\"}\n" + ok),
               (Texts{"!record over 4096 bytes", "ok=1"}));
     EXPECT_EQ(read_json("{\"key\":\"\xff\",\"value\":\"1\"}\n"),
-              (Texts{"!not UTF-8: name the file's encoding, such as --encoding windows-1252"}));
+              (Texts{"!not UTF-8: specify the file's encoding, for example --encoding windows-1252"}));
 }
 
 TEST(JsonRecords, SaysWhereEachRecordEnds) {

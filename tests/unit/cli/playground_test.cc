@@ -223,10 +223,10 @@ TEST(PlaygroundScene, PromisesAnEndWithinMinutesOnlyForFewNodes) {
     wanted.waiting = 3;
     EXPECT_TRUE(says("within three minutes"));
     wanted.datacentres = 2;
-    EXPECT_TRUE(says("ends by itself once the cluster has shrunk again"));
+    EXPECT_TRUE(says("The demo ends once the cluster has shrunk again"));
     wanted.open = true;
-    EXPECT_TRUE(says("until you end it"));
-    EXPECT_FALSE(says("by itself"));
+    EXPECT_TRUE(says("until you press Ctrl-C"));
+    EXPECT_FALSE(says("The demo ends"));
 }
 
 TEST(PlaygroundLayout, IsReadBackAsItWasWritten) {

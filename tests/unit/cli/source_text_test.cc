@@ -139,19 +139,20 @@ TEST(SourceText, ACodePageIsRefusedUntilItIsNamed) {
     for (const char* page : {"ISO-8859-1", "WINDOWS-1252", "CP850"}) {
         std::ofstream(file, std::ios::binary) << converted("id,name\n1,café\n2,tea\n", page);
         ASSERT_EQ(records(file).size(), 1u);
-        EXPECT_NE(records(file)[0].find("line 2 is not UTF-8. Name the encoding"), std::string::npos);
+        EXPECT_NE(records(file)[0].find("line 2 is not UTF-8. Specify the file's encoding"), std::string::npos);
         Import named;
         named.encoding = page;
         EXPECT_EQ(records(file, named),
                   (Texts{"1={\"id\":\"1\",\"name\":\"café\"}", "2={\"id\":\"2\",\"name\":\"tea\"}"}));
     }
     std::ofstream(file, std::ios::binary) << "id,name\n1,caf\xe9\n2,café\n";
-    EXPECT_EQ(records(file), (Texts{"!not UTF-8: name the file's encoding, such as --encoding windows-1252",
+    EXPECT_EQ(records(file), (Texts{"!not UTF-8: specify the file's encoding, for example --encoding windows-1252",
                                     "2={\"id\":\"2\",\"name\":\"café\"}"}))
         << "the flaw of one line";
     Import unknown;
     unknown.encoding = "klingon";
-    EXPECT_EQ(records(file, unknown), (Texts{"?--encoding klingon is none that this system knows: see iconv -l"}));
+    EXPECT_EQ(records(file, unknown),
+              (Texts{"?--encoding klingon is not supported on this system: see iconv -l for the available encodings"}));
 }
 
 TEST(SourceText, ACodePageIsFoundWhereverItsFirstLetterStands) {
@@ -161,7 +162,7 @@ TEST(SourceText, ACodePageIsFoundWhereverItsFirstLetterStands) {
     for (const auto& pack : {Change([](const std::string& text) { return text; }), Change(gzipped)}) {
         std::ofstream(folder / "late.csv", std::ios::binary) << pack(rows + "x,Z\xfcrich\n");
         ASSERT_EQ(records(folder / "late.csv").size(), 1u);
-        EXPECT_NE(records(folder / "late.csv")[0].find("line 200002 is not UTF-8. Name the encoding"),
+        EXPECT_NE(records(folder / "late.csv")[0].find("line 200002 is not UTF-8. Specify the file's encoding"),
                   std::string::npos);
         std::ofstream(folder / "late.csv", std::ios::binary) << pack(rows + "x,Z\xfcrich\ny,Zürich\n");
         EXPECT_EQ(records(folder / "late.csv").size(), 200'002u) << "the flaw of one line";
@@ -208,12 +209,12 @@ TEST(SourceText, WhatIsDamagedOrNoTextIsSaid) {
     for (int i = 0; i < 50'000; ++i) rows += std::to_string(i) + ",name " + std::to_string(i * 7919 % 10'007) + "\n";
     for (const auto& packed : {gzipped(rows), zstd_packed(rows)}) {
         std::ofstream(folder / "cut.csv", std::ios::binary) << packed.substr(0, packed.size() / 2);
-        EXPECT_EQ(records(folder / "cut.csv").back(), "?its compressed data is damaged or cut off");
+        EXPECT_EQ(records(folder / "cut.csv").back(), "?the compressed data is damaged or truncated");
         std::ofstream(folder / "whole.csv", std::ios::binary) << packed;
         EXPECT_EQ(records(folder / "whole.csv").size(), 50'000u);
     }
     std::ofstream(folder / "sheet.csv", std::ios::binary) << "PK\x03\x04 and more";
-    EXPECT_NE(records(folder / "sheet.csv")[0].find("save the sheet as CSV"), std::string::npos);
+    EXPECT_NE(records(folder / "sheet.csv")[0].find("Save the sheet as CSV"), std::string::npos);
     std::ofstream(folder / "letter") << "dear reader\n";
     EXPECT_NE(records(folder / "letter")[0].find("--format"), std::string::npos);
 }

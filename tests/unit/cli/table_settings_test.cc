@@ -46,7 +46,8 @@ TEST(TableSettings, EveryDifferenceIsNamedInBothDirections) {
 TEST(TableSettings, WhatThisVersionDoesNotKnowIsNamed) {
     json::object later = json_settings(table());
     later["compression"] = "zstd";
-    EXPECT_NE(differences(table(), later).find("without compression \"zstd\", which ashlar"), std::string::npos);
+    EXPECT_NE(differences(table(), later).find("without compression \"zstd\", which is unknown to ashlar"),
+              std::string::npos);
     EXPECT_TRUE(request_from(later, "orders"));
 }
 
