@@ -29,7 +29,7 @@ int main(int count, char** arguments) {
         out.complain(out.trouble());
     } catch (const std::exception& problem) {
         // Out of memory, or a flaw of ours: say so and fail, with what was printed before it flushed.
-        out.complain(std::string("stopped: ") + problem.what());
+        out.complain(std::string("unexpected error: ") + problem.what());
     }
     return static_cast<int>(Exit::failed);
 }

@@ -23,15 +23,16 @@ struct ClusterSettings {
 
 inline constexpr Setting<ClusterSettings> cluster_settings[] = {
     {"readers", &ClusterSettings::readers, 700, "Users who may read all tables", 1024},
-    {"writers", &ClusterSettings::writers, 700, "Users who may change all tables", 1024},
-    {"status", &ClusterSettings::status, 700, "Users who may see status, metrics, rights and who changed what", 1024},
-    {"operate", &ClusterSettings::operate, 700, "Users who may change the ring and begin repairs", 1024},
-    {"backup", &ClusterSettings::backup, 700, "Users who may make backups, and so see all values", 1024},
-    {"administrators", &ClusterSettings::admin, 700, "Users who may do everything", 1024},
-    {"named-only", &ClusterSettings::named_only, 700, "Refuse operators and monitoring who were not granted it"},
+    {"writers", &ClusterSettings::writers, 700, "Users who may write to all tables", 1024},
+    {"status", &ClusterSettings::status, 700, "Users who may view status, metrics, permissions and the change history",
+     1024},
+    {"operate", &ClusterSettings::operate, 700, "Users who may add and remove nodes and start repairs", 1024},
+    {"backup", &ClusterSettings::backup, 700, "Users who may create backups, which exposes all values to them", 1024},
+    {"administrators", &ClusterSettings::admin, 700, "Users who have all permissions", 1024},
+    {"named-only", &ClusterSettings::named_only, 700, "Require a grant for administration and monitoring"},
     {"tables-named-only", &ClusterSettings::tables_named_only, 700,
-     "All tables, new ones too, refuse users who were not granted them"},
-    {"revoked", &ClusterSettings::revoked, 700, "Certificates that are refused: serial:HEX, name:USER", 4096},
+     "Require a grant to read or write any table, including tables created later"},
+    {"revoked", &ClusterSettings::revoked, 700, "Revoked certificates, each as serial:HEX or name:USER", 4096},
 };
 
 static_assert(member_count<ClusterSettings>() == std::size(cluster_settings), "a member without a row");

@@ -41,7 +41,7 @@ std::optional<Failure> finish_common(const TypedCommon& typed, Common& out) {
         timeout_ms = parse_milliseconds(typed.timeout).value_or(0);
         if (timeout_ms < 1 || timeout_ms > 86'400'000) {
             return misused("--timeout " + typed.timeout +
-                           " is not a time between 1ms and 1d, such as 500ms, 2s or 1m30s");
+                           " is not a duration between 1ms and 1d, such as 500ms, 2s or 1m30s");
         }
     }
     out.clients = {*clients, "--endpoints or ASHLAR_ENDPOINTS", timeout_ms};
@@ -61,7 +61,7 @@ std::optional<Failure> finish_common(const TypedCommon& typed, Common& out) {
 }
 
 std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::RequestOptions& out) {
-    if (!typed.level.empty() && typed.replicas) return misused("--level and --replicas exclude each other");
+    if (!typed.level.empty() && typed.replicas) return misused("--level and --replicas cannot be used together");
     if (typed.replicas && *typed.replicas < 1) return misused("--replicas must be at least 1");
     thrift::Consistency wanted;
     if (!typed.level.empty()) {
@@ -83,7 +83,7 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
         const auto id = from_hex(typed.request_id);
         if (!id || id->size() != 16)
             return misused("--request-id " + typed.request_id +
-                           " is not 16 bytes in hex, such as openssl rand -hex 16 gives");
+                           " is not 16 bytes in hex (32 digits); `openssl rand -hex 16` generates a valid ID");
         out.__set_request_id(*id);
     }
     const auto& is = thrift::g_ashlar_constants;
@@ -102,14 +102,15 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
 std::optional<Failure> finish_ttl(const std::string& typed, std::optional<std::int64_t>& out) {
     if (typed.empty()) return std::nullopt;
     out = parse_seconds(typed);
-    if (!out) return misused("--ttl " + typed + " is not a time in whole seconds, such as 30s, 1h30m or 7d");
+    if (!out) return misused("--ttl " + typed + " is not a duration in whole seconds, such as 30s, 1h30m or 7d");
     return std::nullopt;
 }
 
 std::optional<Failure> finish_context(const std::string& typed, std::string& out) {
     auto bytes = from_base64(typed);
     if (!bytes)
-        return misused("\"" + typed + "\" is not base64: give it as `ashlar get --show-context` or --json printed it");
+        return misused("\"" + typed +
+                       "\" is not valid base64: pass it exactly as `ashlar get --show-context` or --json printed it");
     out = *bytes;
     return std::nullopt;
 }

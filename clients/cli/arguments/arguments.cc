@@ -1,8 +1,10 @@
 #include "arguments/arguments.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
+#include "arguments/aliases.h"
 #include "arguments/command_words.h"
 #include "arguments/duration.h"
 #include "arguments/grammar.h"
@@ -12,8 +14,15 @@ namespace ashlar::cli {
 namespace {
 
 constexpr const char* exit_codes =
-    "Exit codes: 0 done, 1 failed, 2 usage, 3 not reachable, 4 not enough replicas, 5 not found,\n"
-    "6 siblings with --strict or a condition that did not hold, 130 Ctrl-C. See ashlar(1).";
+    "Exit codes: 0 success, 1 failure, 2 usage error, 3 no node reachable, 4 not enough replicas, 5 not found,\n"
+    "6 condition not met or siblings found with --strict, 130 interrupted. See ashlar(1).";
+constexpr const char* tls_variable = "ASHLAR_TLS_DIR";
+
+std::string with_examples(std::string footer, const Verb& verb) {
+    if (!verb.examples.empty()) footer += verb.examples.size() == 1 ? "\n\nExample:" : "\n\nExamples:";
+    for (const std::string& example : verb.examples) footer += "\n  " + example;
+    return footer;
+}
 
 template <class Text>
 CLI::Option* bound(CLI::App& app, const Option& option, Text* target) {
@@ -41,42 +50,44 @@ CLI::Option* bound(CLI::App& app, const Option& option, const Option::Take& take
 
 }  // namespace
 
-Grammar::Grammar() : app_("Client of the key-value store Ashlar.", "ashlar") {
-    app_.footer(exit_codes);
+Grammar::Grammar() : app_("Command-line client for Ashlar, a distributed key-value store.", "ashlar") {
     app_.require_subcommand(1);
     app_.fallthrough();
     app_.set_version_flag("-V,--version", "ashlar " ASHLAR_VERSION);
-    app_.add_option("-e,--endpoints", common_.endpoints, "Nodes to try in turn: host:port[,host:port...]")
+    app_.add_option("-e,--endpoints", common_.endpoints,
+                    "Client addresses of the nodes, tried in order: host:port[,host:port...]")
         ->envname("ASHLAR_ENDPOINTS")
         ->capture_default_str();
-    app_.add_option(
-            "--admin", common_.admin,
-            "Admin ports to try in turn (key, status, ring, plugin, table, config), or all to ask (repair, verify, "
-            "scrub, job)")
+    app_.add_option("--admin", common_.admin,
+                    "Admin addresses of the nodes, tried in order; repair, verify, scrub, job and backup create use "
+                    "all of them")
         ->envname("ASHLAR_ADMIN")
         ->capture_default_str();
     app_.add_option(
             "--timeout", common_.timeout,
-            "Longest time for one request: 500ms, 2s, 1m30s (a bare number: ms); default 5s, to agree on tables 10s")
+            "Request timeout, such as 500ms or 1m30s; a plain number means ms (default: 5s; 10s for metadata changes)")
         ->envname("ASHLAR_TIMEOUT");
-    app_.add_option("--keys", common_.keys,
-                    "Use TLS, with the certificates of this folder (`ashlar keys client` makes it)")
-        ->envname("ASHLAR_KEYS");
-    app_.add_flag("--json", common_.json, "Answer in JSON (no byte is lost: base64 beside UTF-8)");
-    app_.add_flag("--hex", common_.hex, "Keys are given, keys and values are shown, in hex");
+    app_.add_option("--tls-dir", common_.keys,
+                    "Connect with TLS, using the certificates in this directory (see `ashlar cert client`)")
+        ->envname(tls_variable);
+    app_.add_flag("--json", common_.json, "Print JSON; binary keys and values are encoded in base64");
+    app_.add_flag("--hex", common_.hex, "Read keys in hex, and print keys and values in hex");
     add_verbs(verbs_);
-    for (const Verb& one : verbs_.verbs) add(app_, one);
+    app_.footer(with_examples(exit_codes, verbs_));
+    for (const Verb& one : verbs_.verbs) add(app_, one, exit_codes);
 }
 
-void Grammar::add(CLI::App& parent, const Verb& verb) {
+void Grammar::add(CLI::App& parent, const Verb& verb, const std::string& inherited_footer) {
     CLI::App* app = parent.add_subcommand(verb.name, verb.about);
-    if (!verb.footer.empty()) app->footer(verb.footer);
+    const std::string& footer = verb.footer.empty() ? inherited_footer : verb.footer;
+    app->footer(with_examples(footer, verb));
+    app->group(verb.group.empty() ? "Subcommands" : verb.group);
     if (verb.run)
         app->callback([this, &verb] { chosen_ = &verb; });
     else
         app->require_subcommand(1);
     for (const Option& option : verb.options) add(*app, option);
-    for (const Verb& below : verb.verbs) add(*app, below);
+    for (const Verb& below : verb.verbs) add(*app, below, footer);
 }
 
 void Grammar::add(CLI::App& app, const Option& option) {
@@ -108,6 +119,9 @@ Reading Grammar::read(int count, char** arguments) {
         }
         return misread(misused(plain.verb() + ": " + error.what() + ". See " + plain.verb() + " --help"));
     }
+    if (const char* released = std::getenv(released_name(tls_variable).c_str());
+        released != nullptr && common_.keys.empty())
+        common_.keys = released;
     if (auto bad = finish_common(common_, order_.common)) return misread(*bad);
     order_.common.clients.is_usual = app_.count("--endpoints") == 0;
     order_.common.admin.is_usual = app_.count("--admin") == 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "arguments/aliases.h"
 #include "arguments/nearest.h"
 #include "kit/joined.h"
 
@@ -13,15 +14,26 @@ struct Alias {
     std::string_view parent, word, verb;
 };
 
-/// What other stores, shells and earlier versions call them. The help shows one name for each.
-constexpr std::array<Alias, 19> aliases{{
-    {"ashlar", "set", "put"},      {"ashlar", "write", "put"},     {"ashlar", "read", "get"},
-    {"ashlar", "del", "remove"},   {"ashlar", "delete", "remove"}, {"ashlar", "rm", "remove"},
-    {"ashlar", "ls", "scan"},      {"ashlar", "list", "scan"},     {"table", "ls", "list"},
-    {"table", "show", "describe"}, {"table", "info", "describe"},  {"table", "rm", "drop"},
-    {"table", "remove", "drop"},   {"table", "delete", "drop"},    {"plugin", "ls", "list"},
-    {"plugin", "show", "info"},    {"job", "ls", "list"},          {"job", "stop", "cancel"},
-    {"ashlar", "errand", "job"},
+/// What other stores and shells call them. The help shows one name for each.
+constexpr std::array<Alias, 18> aliases{{
+    {"ashlar", "set", "put"},
+    {"ashlar", "write", "put"},
+    {"ashlar", "read", "get"},
+    {"ashlar", "del", "remove"},
+    {"ashlar", "delete", "remove"},
+    {"ashlar", "rm", "remove"},
+    {"ashlar", "ls", "scan"},
+    {"ashlar", "list", "scan"},
+    {"table", "ls", "list"},
+    {"table", "show", "describe"},
+    {"table", "info", "describe"},
+    {"table", "rm", "drop"},
+    {"table", "remove", "drop"},
+    {"table", "delete", "drop"},
+    {"plugin", "ls", "list"},
+    {"plugin", "show", "info"},
+    {"job", "ls", "list"},
+    {"job", "stop", "cancel"},
 }};
 
 struct Elsewhere {
@@ -63,7 +75,7 @@ std::vector<std::string> names_of(CLI::App& app) {
 std::string verb_of(const CLI::App& app, const std::string& word) {
     for (const Alias& alias : aliases)
         if (alias.parent == app.get_name() && alias.word == word) return std::string(alias.verb);
-    return word;
+    return app.get_parent() == nullptr ? current_name(word) : word;
 }
 
 /// With the words that stand for them.
@@ -109,22 +121,23 @@ Result<std::vector<std::string>> Words::read(const std::vector<std::string>& typ
     }
     if (help_) out_.emplace_back("--help");
     if (told_ || help_ || verbs_of(*app_).empty()) return out_;
-    return misused("which verb? There are " + kit::joined(names_of(*app_)) + ": see " + called(*app_) + " --help");
+    return misused("a command is required: " + kit::joined(names_of(*app_)) + ". See " + called(*app_) + " --help");
 }
 
 std::optional<Failure> Words::take_long(const std::vector<std::string>& typed, std::size_t& at) {
     const std::string& word = typed[at];
     const auto sign = word.find('=');
-    const std::string name = word.substr(0, sign);
+    std::string name = word.substr(0, sign);
     const CLI::Option* option = find(name);
     if (option == nullptr) return unknown_option(name);
+    if (find_declared(name) == nullptr) name = current_name(name);
     several_ = option->get_items_expected_max() > 1;
     if (option->get_items_expected_max() == 0) {
         told_ = told_ || name == "--help" || name == "--version";
-        out_.push_back(word);
+        out_.push_back(sign == std::string::npos ? name : name + word.substr(sign));
         return std::nullopt;
     }
-    if (is_again(*option)) return misused(name + " is given twice");
+    if (is_again(*option)) return misused(name + " was given twice");
     out_.push_back(name);
     if (sign == std::string::npos) return take_next(name, typed, at);
     return take_value(name, word.substr(sign + 1));
@@ -141,7 +154,7 @@ std::optional<Failure> Words::take_short(const std::vector<std::string>& typed, 
         out_.push_back(name);
         told_ = told_ || name == "-h" || name == "-V";
         if (option->get_items_expected_max() == 0) continue;
-        if (is_again(*option)) return misused(name + " is given twice");
+        if (is_again(*option)) return misused(name + " was given twice");
         if (i + 1 == word.size()) return take_next(name, typed, at);
         return take_value(name, word.substr(i + 1));
     }
@@ -156,15 +169,14 @@ bool Words::is_again(const CLI::Option& option) {
 
 std::optional<Failure> Words::take_next(const std::string& name, const std::vector<std::string>& typed,
                                         std::size_t& at) {
-    if (at + 1 == typed.size()) return misused(name + " needs a value behind it");
+    if (at + 1 == typed.size()) return misused(name + " requires a value");
     return take_value(name, typed[++at]);
 }
 
 std::optional<Failure> Words::take_value(const std::string& name, const std::string& value) {
     if (value.empty() && std::ranges::find(may_be_empty, name) == may_be_empty.end()) {
-        return misused(
-            name + " is given with an empty value: say which, or leave " + name + " out" +
-            (name == "--context" ? " (what a read prints is never empty, also where it found nothing)" : ""));
+        return misused(name + " has an empty value: give it a value or omit the option" +
+                       (name == "--context" ? " (a read never returns an empty context, even for a missing key)" : ""));
     }
     out_.push_back(value);
     return std::nullopt;
@@ -179,8 +191,8 @@ std::optional<Failure> Words::take_word(const std::string& word) {
         const bool list = std::ranges::any_of(
             options, [](const CLI::Option* one) { return one->get_positional() && one->get_items_expected_max() > 1; });
         if (!several_ && !list && ++values_ > takes) {
-            return misused(called(*app_) + " has no place for \"" + word +
-                           "\": words that belong together are quoted, and options stand behind their names. See " +
+            return misused("unexpected argument \"" + word +
+                           "\": a value with spaces must be quoted, and an option's value must follow its name. See " +
                            called(*app_) + " --help");
         }
         out_.push_back(word);
@@ -199,6 +211,7 @@ std::optional<Failure> Words::take_word(const std::string& word) {
     for (CLI::App* verb : verbs) {
         if (verb->get_name() != wanted) continue;
         app_ = verb;
+        typed_verb_ = lowercase(word);
         out_.push_back(wanted);
         return std::nullopt;
     }
@@ -206,12 +219,18 @@ std::optional<Failure> Words::take_word(const std::string& word) {
     if (!meant.empty()) meant = called(*app_) + " " + verb_of(*app_, meant);
     for (const Elsewhere& other : elsewhere)
         if (app_->get_parent() == nullptr && other.word == wanted) meant = other.instead;
-    if (meant.empty() && app_->get_name() == "keys") meant = "ashlar scan --keys-only";  // as Redis' KEYS
-    return misused("\"" + word + "\" is no verb of " + called(*app_) + ": " +
-                   (meant.empty() ? "there are " + kit::joined(names_of(*app_)) : "did you mean " + meant + "?"));
+    if (meant.empty() && typed_verb_ == "keys") meant = "ashlar scan --keys-only";  // as Redis' KEYS
+    return misused(
+        "\"" + word + "\" is not a command of " + called(*app_) + ": " +
+        (meant.empty() ? "the commands are " + kit::joined(names_of(*app_)) : "did you mean " + meant + "?"));
 }
 
 CLI::Option* Words::find(const std::string& name) const {
+    CLI::Option* option = find_declared(name);
+    return option != nullptr ? option : find_declared(current_name(name));
+}
+
+CLI::Option* Words::find_declared(const std::string& name) const {
     for (CLI::App* app = app_; app != nullptr; app = app->get_parent())
         if (CLI::Option* option = app->get_option_no_throw(name)) return option;
     return nullptr;
@@ -219,13 +238,14 @@ CLI::Option* Words::find(const std::string& name) const {
 
 Failure Words::unknown_option(const std::string& name) const {
     const std::string of = called(*app_);
+    const std::string current = current_name(name);
     for (CLI::App* verb : verbs_of(*app_)) {
-        if (verb->get_option_no_throw(name) != nullptr)
-            return misused(name + " stands behind its verb, as in: " + called(*verb) + " " + name);
+        if (verb->get_option_no_throw(current) != nullptr)
+            return misused(current + " must come after its command, as in: " + called(*verb) + " " + current);
     }
     if (!name.starts_with("--")) {
         return misused(of + " has no option " + name +
-                       "; a key or a value that begins with a dash is written behind --, as in: ashlar get -- -key");
+                       "; put -- before a key or value that begins with a dash, as in: ashlar get -- -key");
     }
     std::vector<std::string> known;
     for (const CLI::App* app = app_; app != nullptr; app = app->get_parent())

@@ -25,10 +25,11 @@ public:
     /// "ashlar table create", once they are read.
     std::string verb() const;
     const CLI::App& app() const { return *app_; }
-    /// An option of the verb, or of what stands above it.
+    /// An option of the verb, or of what stands above it, by its current or its released name.
     CLI::Option* find(const std::string& name) const;
 
 private:
+    CLI::Option* find_declared(const std::string& name) const;
     std::optional<Failure> take_long(const std::vector<std::string>& typed, std::size_t& at);
     std::optional<Failure> take_short(const std::vector<std::string>& typed, std::size_t& at);
     std::optional<Failure> take_word(const std::string& word);
@@ -40,7 +41,8 @@ private:
     Failure unknown_option(const std::string& name) const;
     Failure unknown_verb(const std::string& word) const;
 
-    CLI::App* app_;  ///< the verb so far
+    CLI::App* app_;           ///< the verb so far
+    std::string typed_verb_;  ///< the word that chose it, in lower case
     std::vector<std::string> out_;
     std::set<const CLI::Option*> given_;
     bool several_ = false;     ///< the last option takes further words, too

@@ -28,7 +28,8 @@ public:
     int complete(const std::vector<std::string>& typed, Output& out);
 
 private:
-    void add(CLI::App& parent, const Verb& verb);
+    /// A verb without a footer of its own shows `inherited_footer`. Examples are not inherited.
+    void add(CLI::App& parent, const Verb& verb, const std::string& inherited_footer);
     void add(CLI::App& app, const Option& option);
 
     CLI::App app_;

@@ -46,7 +46,8 @@ Option::Take Verb::whole_number(std::function<void(std::int64_t)> take, std::int
 Option::Take Verb::byte_count(std::function<void(std::int64_t)> take) {
     return [take = std::move(take)](const std::string& typed) {
         const auto value = parse_bytes(typed);
-        if (!value || *value == 0) return typed + " is not a size of at least 1 byte, such as 500, 64k or 4M";
+        if (!value || *value == 0)
+            return typed + " is not a valid size: expected at least 1 byte, such as 500, 64k or 4M";
         take(*value);
         return std::string();
     };
@@ -70,7 +71,7 @@ Option& Verb::base64(std::string names, std::optional<std::string>& target, std:
 
 void Verb::table(std::string& target) {
     target = "default";
-    option("-t,--table", &target, "Table").or_variable("ASHLAR_TABLE").shows_default().offers(Offers::tables);
+    option("-t,--table", &target, "Table name").or_variable("ASHLAR_TABLE").shows_default().offers(Offers::tables);
 }
 
 void Verb::key(std::string& target) {
@@ -85,18 +86,20 @@ void Verb::request_options(thrift::RequestOptions& target, Requests kind) {
     auto& typed = keep<TypedOptions>();
     const bool writes = kind != Requests::read;
     option("--level", &typed.level,
-           std::string("Replicas that must answer: one two three quorum all local_one local_quorum each_quorum") +
-               (writes ? " any" : ""))
+           std::string("Consistency level: one, two, three, quorum, all, local_one, local_quorum, each_quorum") +
+               (writes ? ", any" : ""))
         .offers(Offers::listed);
     // As much as the field of a request holds; the node says what it has.
-    number("--replicas", typed.replicas, "The same as a number", 1, std::numeric_limits<std::int32_t>::max());
-    option("--owners-only", &typed.owners_only, "Only owners count, not stand-ins (default: as the table says)");
+    number("--replicas", typed.replicas, "Number of replicas that must respond, instead of --level", 1,
+           std::numeric_limits<std::int32_t>::max());
+    option("--owners-only", &typed.owners_only,
+           "Use a strict quorum, without fallback nodes (default: the table's setting)");
     if (writes)
-        option("--sync", &typed.sync, "When a write counts as stored: always, interval, never").offers(Offers::listed);
+        option("--sync", &typed.sync, "When replicas sync the write to disk: always, interval, never")
+            .offers(Offers::listed);
     if (kind == Requests::write_one_key)
         option("--request-id", &typed.request_id,
-               "Id of this write, 32 hex digits: repeat it with the same id, and nodes that have made it do not make "
-               "it again");
+               "Request ID, 32 hex digits; nodes that have applied a write ignore a retry with the same ID");
     check([&](const Common& common) {
         target.__set_timeout_ms(static_cast<std::int32_t>(common.clients.timeout_ms));
         return finish_consistency(typed, target);

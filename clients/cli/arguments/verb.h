@@ -115,13 +115,15 @@ struct Verb {
     void key(std::string& target);
     /// --ashlard
     void daemon(std::string& target,
-                std::string description = "The daemon's program (default: beside this one, or in PATH)");
+                std::string description = "Path of ashlard (default: next to this program, or in PATH)");
     enum class Requests : std::uint8_t { read, write, write_one_key };
     /// --level and its like, and the deadline.
     void request_options(thrift::RequestOptions& target, Requests kind);
 
     std::string name = {}, about = {};
     std::string footer = {};                  ///< of its help
+    std::string group = {};                   ///< the heading under which the help lists a top-level command
+    std::vector<std::string> examples = {};   ///< whole command lines, with which its help ends
     std::int64_t timeout_ms = usual_time_ms;  ///< of a request, unless --timeout says otherwise
     std::list<Option> options = {};
     std::list<Verb> verbs = {};

@@ -26,7 +26,7 @@ std::vector<MachineCommands::Ended> MachineCommands::ended() {
             out.push_back({one.node, one.adds, well, one.child.how() + " after " + time_text(after.count())});
         } else if (after >= longest_) {
             one.child = backup::Child();  // ends it, with all that it has started
-            out.push_back({one.node, one.adds, false, "because it still ran after " + time_text(after.count())});
+            out.push_back({one.node, one.adds, false, "with a timeout after " + time_text(after.count())});
         } else {
             continue;
         }

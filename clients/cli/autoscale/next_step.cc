@@ -28,7 +28,7 @@ Step remove_step(const Seen& seen, const std::string& name) {
     Step out;
     out.kind = Step::Kind::remove;
     out.nodes = {name};
-    out.sentence = name + " has left";
+    out.sentence = name + " has left the cluster";
     std::int64_t newest = -1;
     for (const thrift::NodeStanding& node : seen.nodes) {
         if (node.name != name || node.epoch <= newest) continue;
@@ -81,7 +81,7 @@ std::vector<std::string> Autoscale::find_waiting(const thrift::CapacityAdvice& a
         const std::vector<std::string> others(std::next(twins.nodes.begin()), twins.nodes.end());
         waiting.push_back(first);
         say(out, advice.datacentre,
-            "several nodes are called " + name + ": takes in " + first + ". Stop " + kit::joined(others));
+            "several nodes are named " + name + ": adding " + first + ". Stop " + kit::joined(others));
     }
     return waiting;
 }
@@ -148,8 +148,8 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
     // The next one would end up there, too.
     if (const thrift::NodeStanding* node = find_misplaced(seen, advice.datacentre)) {
         say(out, advice.datacentre,
-            node->name + " was asked for in " + advice.datacentre + ", and is in " + node->datacentre +
-                ": mend its node.datacentre, or stop it. Until then no more machines are asked for");
+            node->name + " was requested in " + advice.datacentre + " but started in " + node->datacentre +
+                ": fix its node.datacentre or stop it. No more machines will be requested until then");
         return false;
     }
     std::size_t coming = machines_.count_coming(seen, advice.datacentre);
@@ -172,7 +172,7 @@ bool Autoscale::order(const Seen& seen, const thrift::CapacityAdvice& advice, co
         step.datacentre = where->first;
         step.rack = where->second;
         step.nodes = {name};
-        step.sentence = name_of(advice) + " " + lack.why + ": asks for " + name + " in rack " + where->second;
+        step.sentence = name_of(advice) + " " + lack.why + ": requesting " + name + " in rack " + where->second;
         out.push_back(std::move(step));
     }
     return coming != 0;
@@ -200,9 +200,10 @@ std::optional<std::vector<std::string>> Autoscale::find_newcomers(const Seen& se
 }
 
 void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std::int64_t now, std::vector<Step>& out) {
-    const std::string needs = "needs " + units_text(advice, advice.wanted) + ", has " + std::to_string(advice.have);
+    const std::string needs = "needs " + units_text(advice, advice.wanted) + " and has " + std::to_string(advice.have);
     if (advice.wanted > rules_.most)
-        say(out, advice.datacentre, name_of(advice) + " " + needs + ", and --most is " + std::to_string(rules_.most));
+        say(out, advice.datacentre,
+            name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most));
     const std::int32_t missing = std::min(advice.wanted, rules_.most) - advice.have;
     if (missing <= 0) return;
     Lack lack;
@@ -216,14 +217,15 @@ void Autoscale::grow(const Seen& seen, const thrift::CapacityAdvice& advice, std
     if (!newcomers) return;
     if (newcomers->size() < lack.nodes && lack.machines < lack.nodes && rules_.adds)
         say(out, advice.datacentre,
-            name_of(advice) + " " + needs + ", and --most is " + std::to_string(rules_.most) +
-                ". Machines of nodes that have left run on: stop " + kit::joined(idle));
-    if (newcomers->empty()) return say(out, advice.datacentre, name_of(advice) + " " + needs + ", and no node waits");
+            name_of(advice) + " " + needs + ", but --max-nodes is " + std::to_string(rules_.most) +
+                ". The machines of removed nodes are still running and count towards it: stop " + kit::joined(idle));
+    if (newcomers->empty())
+        return say(out, advice.datacentre, name_of(advice) + " " + needs + ", but no node is waiting to join");
     Step step;
     step.kind = Step::Kind::join;
     step.datacentre = advice.datacentre;
     step.nodes = *newcomers;
-    step.sentence = name_of(advice) + " " + needs + ": takes in " + kit::joined(step.nodes);
+    step.sentence = name_of(advice) + " " + needs + ": adding " + kit::joined(step.nodes);
     out.push_back(std::move(step));
 }
 
@@ -236,7 +238,7 @@ void Autoscale::shrink(const Seen& seen, const thrift::CapacityAdvice& advice, s
     step.datacentre = advice.datacentre;
     step.nodes = {advice.leave};
     const std::int32_t enough = std::max(advice.wanted, rules_.least);
-    step.sentence = units_text(advice, enough) + " would do in " + name_of(advice) + ": " + advice.leave + " leaves";
+    step.sentence = name_of(advice) + " needs only " + units_text(advice, enough) + ": removing " + advice.leave;
     out.push_back(std::move(step));
 }
 
@@ -268,20 +270,21 @@ void Autoscale::replace_dead(const Seen& seen, const thrift::CapacityAdvice& adv
     step.kind = Step::Kind::join;
     step.datacentre = advice.datacentre;
     step.dead = dead->name;
-    step.sentence = dead->name + " is down while it leaves: gives it up";
+    step.sentence = dead->name + " went down while it was leaving: force-removing it";
     if (std::ranges::count(advice.leaving, dead->name) == 0) {
         // Under another name: a command that finds the machine of the dead node would start none.
         const auto room = static_cast<std::size_t>(std::max(rules_.most - advice.have, 0) + 1);
-        const Lack lack{1, room, Place{dead->datacentre, dead->rack}, "lacks " + dead->name + ", which is down"};
+        const Lack lack{1, room, Place{dead->datacentre, dead->rack},
+                        "needs a replacement for " + dead->name + ", which is down"};
         const auto newcomers = find_newcomers(seen, advice, lack, now, out);
         if (!newcomers) return;
         if (newcomers->empty())
-            return say(out, advice.datacentre, dead->name + " is down, and no node waits to take its place");
+            return say(out, advice.datacentre, dead->name + " is down, and no node is waiting to replace it");
         step.nodes = *newcomers;
-        step.sentence = dead->name + " is down: takes in " + step.nodes.front() + " in its place";
+        step.sentence = dead->name + " is down: replacing it with " + step.nodes.front();
     }
     step.sentence +=
-        ". The machine of " + dead->name + " is left to you: never start the node on its old data directory again";
+        ". Release the machine of " + dead->name + " yourself, and never restart the node with its old data directory";
     out.push_back(std::move(step));
 }
 
@@ -297,11 +300,11 @@ std::map<std::string, std::string> Autoscale::troubles(const Seen& seen, std::in
     for (const thrift::CapacityAdvice& advice : seen.advice) {
         std::vector<std::string> parts = machines_.troubles(seen, advice.datacentre, now);
         if (rules_.replace_dead_after != 0 && dead.size() > 1 && std::ranges::any_of(advice.down, is_overdue))
-            parts.push_back("replaces none of " + kit::joined(dead) +
-                            ", since several nodes that are down look like a network that is cut: start them, or give "
-                            "them up");
+            parts.push_back(
+                "will not replace " + kit::joined(dead) +
+                ", because several nodes being down may indicate a network partition: restart or force-remove them");
         if (const auto refusal = refusals_.find(advice.datacentre); refusal != refusals_.end())
-            parts.push_back("is refused: " + refusal->second);
+            parts.push_back("had a plan rejected: " + refusal->second);
         for (const std::string& part : parts) {
             std::string& sentence = out[advice.datacentre];
             sentence += (sentence.empty() ? "autoscale " : "; it ") + part;
@@ -316,7 +319,7 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
     // A node that has not heard of the last step would ask for it again, and takes who has joined for one that has
     // left.
     if (seen.epoch < epoch_) {
-        say(out, "", "waits: the node that answers has not heard of the last change of the ring");
+        say(out, "", "waiting: the node that responded has not received the latest ring change yet");
         return out;
     }
     epoch_ = seen.epoch;
@@ -326,7 +329,7 @@ std::vector<Step> Autoscale::next(const Seen& seen, std::int64_t now) {
         out.push_back(std::move(step));
     }
     for (const auto& [name, where] : machines_.to_return(now))
-        out.push_back({Step::Kind::remove, where.first, where.second, {name}, "", true, "returns the machine " + name});
+        out.push_back({Step::Kind::remove, where.first, where.second, {name}, "", true, "releasing machine " + name});
     look_for_twins(seen, now);
     note_silent(seen, now);
     let_go(seen, now, out);

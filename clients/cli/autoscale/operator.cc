@@ -84,11 +84,11 @@ std::optional<Seen> Operator::look() {
             continue;
         }
         next_.returned(ended.node, ended.well, now());
-        say("the command that returns " + ended.node + " ended " + ended.how);
+        say("the remove command for " + ended.node + " ended " + ended.how);
     }
     auto seen = see(session_, wanted_.rules);
     if (!seen) {
-        say("cannot ask the cluster: " + seen.failure().sentence);
+        say("cannot query the cluster: " + seen.failure().sentence);
         return std::nullopt;
     }
     if (!wanted_.dry_run && !std::exchange(has_recalled_, true)) recall();
@@ -164,7 +164,7 @@ void Operator::carry_out(const Step& step) {
             thrift::ChangeRingRequest request;
             request.action = "cancel";
             const auto done = change(session_, request);
-            if (!done) return say("cannot cancel: " + done.failure().sentence);
+            if (!done) return say("cannot cancel the removal: " + done.failure().sentence);
             return next_.agreed(done->epoch);
         }
         case Step::Kind::join:
@@ -174,13 +174,13 @@ void Operator::carry_out(const Step& step) {
 }
 
 void Operator::run_command(const std::string& command, bool adds, const Step& step) {
-    if (command.empty()) return say(step.nodes.front() + " may be stopped");
+    if (command.empty()) return say(step.nodes.front() + " can now be stopped");
     const auto started = commands_.start(command, adds, step.nodes.front(), step.datacentre, step.rack);
     if (started) return;
-    const std::string how = "at once: " + started.failure().sentence;
+    const std::string how = "immediately: " + started.failure().sentence;
     if (adds) return say(next_.added(step.nodes.front(), false, how, now()).sentence);
     next_.returned(step.nodes.front(), false, now());
-    say("the command that returns " + step.nodes.front() + " ended " + how);
+    say("the remove command for " + step.nodes.front() + " ended " + how);
 }
 
 void Operator::change_members(const Step& step) {
@@ -198,7 +198,9 @@ void Operator::change_members(const Step& step) {
         planned = change(session_, request);
     }
     const std::string& node = step.nodes.empty() ? step.dead : step.nodes.front();
-    const char* refused = leaves ? " stays: " : step.nodes.empty() ? " cannot be given up: " : " cannot be taken in: ";
+    const char* refused = leaves               ? " cannot be removed: "
+                          : step.nodes.empty() ? " cannot be force-removed: "
+                                               : " cannot be added: ";
     if (!planned) {
         // What passes by itself, such as the plan of a second autoscale, is nothing for the status.
         const std::string sentence = node + refused + planned.failure().sentence;

@@ -90,9 +90,9 @@ std::string OrderedMachines::fail(const Memory::Order& order, std::string why, s
     rack.failed = now;
     rack.why = std::move(why);
     rack.is_hopeless = rack.is_hopeless || rack.tries >= tries_most || now - order.since >= slow_try_s;
-    const std::string tried = " (try " + std::to_string(rack.tries) + " in rack " + order.where.second + "): ";
-    const std::string again = "next try there in " + time_text(pause_after(rack.tries));
-    return tried + (rack.is_hopeless ? "other racks are asked first, or else " + again : again);
+    const std::string tried = " (attempt " + std::to_string(rack.tries) + " in rack " + order.where.second + "): ";
+    const std::string again = "retrying this rack in " + time_text(pause_after(rack.tries));
+    return tried + (rack.is_hopeless ? "trying other racks first, otherwise " + again : again);
 }
 
 std::string OrderedMachines::ended(const std::string& node, bool well, const std::string& how, std::int64_t now) {
@@ -102,7 +102,7 @@ std::string OrderedMachines::ended(const std::string& node, bool well, const std
         order->second = {order->second.where, now, false};
         return "";
     }
-    const std::string why = "the command for " + node + " ended " + how;
+    const std::string why = "the add command for " + node + " ended " + how;
     std::string out = why + fail(order->second, why, now);
     memory_.orders.erase(order);
     return out;
@@ -121,9 +121,8 @@ std::vector<std::string> OrderedMachines::look(const Seen& seen, std::int64_t no
             memory_.racks.erase(order.where);
         } else {
             const std::string why =
-                name + " does not wait to be taken in, " + time_text(patience_s) + " after its command";
-            out.push_back(why + fail(order, why, now) +
-                          (returns_ ? "" : ". See the log of that machine, and then stop it"));
+                name + " is still not waiting to join " + time_text(patience_s) + " after its add command";
+            out.push_back(why + fail(order, why, now) + (returns_ ? "" : ". Check that machine's log, then stop it"));
             // Due to be returned at once.
             memory_.broken[name] = {order.where, BrokenState::runs_on, now - retry_most_s};
         }
@@ -198,13 +197,14 @@ std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::
     }
     if (last != nullptr) {
         const bool has_others = racks.size() < count_nodes(seen, datacentre).size();
-        out.push_back("gets no nodes in " + std::string(racks.size() == 1 ? "rack " : "racks ") + kit::joined(racks) +
-                      " (" + last->why + "), and " +
-                      (has_others ? "asks in the others first" : "has no other rack: see its log"));
+        out.push_back(
+            "cannot start nodes in " + std::string(racks.size() == 1 ? "rack " : "racks ") + kit::joined(racks) + " (" +
+            last->why + ") and " +
+            (has_others ? "is trying the other racks first" : "has no other rack to try: see the autoscaler's log"));
     }
     for (const std::string& name : unreturned(datacentre))
         if (!is_given_back(name)) left.push_back(name);
-    if (!left.empty()) out.push_back("has not returned machines that never joined: stop " + kit::joined(left));
+    if (!left.empty()) out.push_back("has not released machines that never joined: stop " + kit::joined(left));
     return out;
 }
 

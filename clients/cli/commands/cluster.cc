@@ -133,11 +133,11 @@ void print_hot_keys(const thrift::ChangeRingResponse& ring, Session& session) {
         std::string nodes;
         for (const std::string& name : hot.nodes) nodes += (nodes.empty() ? "" : ", ") + escape(name);
         const bool whole = !hot.key_goes_on || hot.key.size() > shown;
-        session.out.line("hot key: '" + preview(hot.key, shown) + (whole ? "" : "...") + "' of table " +
-                         escape(hot.table) + " has " + std::to_string(hot.share_milli / 10) +
-                         " % of the requests to its partition, and that has " +
-                         std::to_string(hot.partition_milli / 10) + " % of those to " + nodes +
-                         ". No other node would serve it better");
+        session.out.line("hot key: '" + preview(hot.key, shown) + (whole ? "" : "...") + "' in table " +
+                         escape(hot.table) + " receives " + std::to_string(hot.share_milli / 10) +
+                         " % of the requests to its partition, which receives " +
+                         std::to_string(hot.partition_milli / 10) + " % of the requests to " + nodes +
+                         ". Moving it to another node would not help");
     }
 }
 
@@ -155,17 +155,18 @@ std::string moved(const thrift::ChangeRingResponse& ring) {
 
 /// What is safe meanwhile, and how to begin.
 void print_ending(const thrift::ChangeRingResponse& ring, Session& session) {
-    session.out.line("survives the loss of: " + survives(ring.before) + "; meanwhile " + survives(ring.during) +
-                     "; then " + survives(ring.after));
+    session.out.line("survives the loss of: " + survives(ring.before) + " now; " + survives(ring.during) +
+                     " while rebalancing; " + survives(ring.after) + " afterwards");
     for (const std::string& warning : ring.warnings) session.out.line("warning: " + escape(warning));
     session.out.line("");
-    session.out.line(ring.plan.empty() ? "this only shows what would be: ashlar cluster plan names real nodes"
-                                       : "begin with: ashlar cluster commit " + ring.plan);
+    session.out.line(ring.plan.empty()
+                         ? "this is only a simulation: use ashlar cluster plan with real nodes to make the change"
+                         : "to apply this plan, run: ashlar cluster commit " + ring.plan);
 }
 
 void print_balance(const thrift::ChangeRingResponse& ring, Session& session) {
     const MachineColumn machines(ring.nodes, 2);
-    Grid grid(machines.head({"NODE", "RACK", "REQUESTS NOW", "THEN", "DISK USED NOW", "THEN", "RECEIVES"}));
+    Grid grid(machines.head({"NODE", "RACK", "REQUESTS NOW", "AFTER", "DISK USED NOW", "AFTER", "RECEIVES"}));
     for (const auto& node : ring.nodes)
         grid.add(
             machines.row({escape(node.name), escape(node.datacentre) + "/" + escape(node.rack),
@@ -174,21 +175,21 @@ void print_balance(const thrift::ChangeRingResponse& ring, Session& session) {
                          node.machine));
     grid.print(session.out);
     session.out.line("");
-    session.out.line("requests to replicas: " + grouped(ring.requests_a_minute) +
-                     " a minute; busiest node over mean: " + ratio_text(ring.load_busiest_now_milli) + " now, " +
-                     ratio_text(ring.load_busiest_then_milli) + " then");
+    session.out.line("replica requests: " + grouped(ring.requests_a_minute) +
+                     " per minute; busiest node relative to the mean: " + ratio_text(ring.load_busiest_now_milli) +
+                     " now, " + ratio_text(ring.load_busiest_then_milli) + " afterwards");
     print_hot_keys(ring, session);
     if (ring.no_gain.empty()) {
-        session.out.line(moved(ring) + ", in about " + minutes(ring.seconds) + ", to even out the " + ring.evens_out);
+        session.out.line(moved(ring) + " in about " + minutes(ring.seconds) + " to even out the " + ring.evens_out);
         return print_ending(ring, session);
     }
     for (const std::string& warning : ring.warnings) session.out.line("warning: " + escape(warning));
-    session.out.line("nothing to gain: " + escape(ring.no_gain));
+    session.out.line("rebalancing would not help: " + escape(ring.no_gain));
 }
 
 void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
     const MachineColumn machines(ring.nodes, 2);
-    Grid grid(machines.head({"NODE", "RACK", "HOLDS NOW", "THEN", "RECEIVES", "GIVES", "DISK USED MEANWHILE"}));
+    Grid grid(machines.head({"NODE", "RACK", "STORES NOW", "AFTER", "RECEIVES", "GIVES UP", "PEAK DISK USE"}));
     for (const auto& node : ring.nodes) {
         grid.add(machines.row({escape(node.name), escape(node.datacentre) + "/" + escape(node.rack),
                                share(node.held_now_ppm), share(node.held_then_ppm), received(node),
@@ -197,10 +198,10 @@ void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
     }
     grid.print(session.out);
     session.out.line("");
-    session.out.line(moved(ring) + ", " + ratio_text(ring.moved_milli) + " times the least possible, in about " +
+    session.out.line(moved(ring) + " (" + ratio_text(ring.moved_milli) + " times the minimum) in about " +
                      minutes(ring.seconds));
-    session.out.line("busiest node over mean: " + ratio_text(ring.busiest_now_milli) + " now, " +
-                     ratio_text(ring.busiest_then_milli) + " then");
+    session.out.line("busiest node relative to the mean: " + ratio_text(ring.busiest_now_milli) + " now, " +
+                     ratio_text(ring.busiest_then_milli) + " afterwards");
     print_ending(ring, session);
 }
 
@@ -212,22 +213,23 @@ void print_autoscale(const thrift::ChangeRingResponse& ring, Session& session) {
 void print_status(const thrift::ChangeRingResponse& ring, Session& session) {
     const std::string epoch = " (epoch " + std::to_string(ring.epoch) + ")";
     if (ring.partitions_moving == 0 && ring.plan.empty()) {
-        session.out.line("nothing moves" + epoch);
+        session.out.line("no rebalancing in progress" + epoch);
     } else {
-        session.out.line(std::to_string(ring.partitions_moving) + " partitions are still to move, " +
-                         std::to_string(ring.partitions_joint) + " of them are changing owners" + epoch +
-                         (ring.paused ? "; paused: ashlar cluster resume" : ""));
-        if (!ring.waits_for.empty()) session.out.line("waits: " + escape(ring.waits_for));
+        session.out.line("rebalancing: " + std::to_string(ring.partitions_moving) + " partitions left to move, " +
+                         std::to_string(ring.partitions_joint) + " of them in transfer" + epoch +
+                         (ring.paused ? "; paused, continue with: ashlar cluster resume" : ""));
+        if (!ring.waits_for.empty()) session.out.line("waiting: " + escape(ring.waits_for));
     }
     for (const std::string& name : ring.waiting)
-        session.out.line(escape(name) + " waits to be taken in: ashlar cluster plan --join " + escape(name));
+        session.out.line(escape(name) + " is waiting to join: ashlar cluster plan --join " + escape(name));
     print_autoscale(ring, session);
     print_hot_keys(ring, session);
 }
 
 void print_advice(const thrift::ChangeRingResponse& ring, Session& session) {
     for (const thrift::CapacityAdvice& one : ring.advice) session.out.line(escape(one.sentence));
-    if (ring.advice.empty()) session.out.line("no advice yet: this node has just heard of its ring, or there is none");
+    if (ring.advice.empty())
+        session.out.line("no advice yet: the cluster has not formed, or this node has only just received the ring");
     print_autoscale(ring, session);
 }
 
@@ -243,7 +245,7 @@ void time_option(Verb& verb, const std::string& name, std::int32_t& out, const c
     const auto parse = [&out, name, hours_most](const std::string& typed) -> std::optional<Failure> {
         const auto seconds = parse_seconds(typed);
         if (!seconds || *seconds > hours_most * 3600)
-            return misused(name + " " + typed + " is not a time of at most " + std::to_string(hours_most) +
+            return misused(name + " " + typed + " is not a duration of at most " + std::to_string(hours_most) +
                            " hours, such as 90s, 30m or 24h");
         out = static_cast<std::int32_t>(*seconds);
         return std::nullopt;
@@ -257,7 +259,7 @@ std::optional<Failure> finish_pairs(const std::vector<std::string>& typed, const
     for (const std::string& text : typed) {
         const std::size_t sign = text.find('=');
         if (sign == std::string::npos || sign == 0 || sign + 1 == text.size())
-            return misused(std::string(option) + " " + text + " is not like " + example);
+            return misused(std::string(option) + " " + text + " is not valid: expected a pair such as " + example);
         thrift::NodeSetting one;
         one.node = text.substr(0, sign);
         one.value = text.substr(sign + 1);
@@ -273,20 +275,24 @@ void describe_plan(Verb& plan, thrift::ChangeRingRequest& request) {
         plan.option(name, &typed, about);
         plan.check([&typed, &out, name, example](const Common&) { return finish_pairs(typed, name, example, out); });
     };
-    plan.footer = "In the place of a node, machine:NAME stands for all nodes of that machine.";
+    plan.footer =
+        "Options that name a node can be repeated, and accept machine:NAME for all nodes of a machine.\n"
+        "Nothing changes until you apply the plan with ashlar cluster commit.";
     auto& balance = plan.keep<std::string>();
-    plan.option("balance", &balance, "Move load off the busiest nodes, by the requests of the last minutes")
+    plan.option("balance", &balance, "Move load off the busiest nodes, based on the last few minutes of traffic")
         .one_of({"balance"});
-    plan.option("--join", &request.join, "A new node that waits (may repeat, as all of these)");
-    plan.option("--leave", &request.leave, "A member that shall leave, with its data moved to others first");
-    plan.option("--dead", &request.dead, "A member that is down and never comes back");
-    pairs("--replace", request.replace, "n3=n7", "OLD=NEW: a new node takes the place of a member");
-    pairs("--capacity", request.capacity, "n3=2", "NODE=WEIGHT: 2 holds twice as much as 1");
-    pairs("--rack", request.rack, "n3=r2", "NODE=RACK: where the node stands now");
-    pairs("--datacentre", request.datacentre, "n3=west", "NODE=DATACENTRE: where the node stands now");
+    plan.option("--join", &request.join, "Add a node that is waiting to join");
+    plan.option("--leave", &request.leave, "Decommission a node: move its data to other nodes, then remove it");
+    plan.option("--dead", &request.dead, "Force-remove a node that is down and will never return");
+    pairs("--replace", request.replace, "n3=n7", "OLD=NEW: replace a node with one that is waiting to join");
+    pairs("--capacity", request.capacity, "n3=2",
+          "NODE=WEIGHT: set a node's capacity; weight 2 stores twice as much as weight 1");
+    pairs("--rack", request.rack, "n3=r2", "NODE=RACK: record that a node is now in another rack");
+    pairs("--datacentre", request.datacentre, "n3=west",
+          "NODE=DATACENTRE: record that a node is now in another data centre");
     plan.option("--replicator", &request.replicator,
-                "The plugin that shall place keys: datacentre_aware, simple or another one");
-    plan.option("--allow", &request.allow, "A risk that a refused plan named");
+                "Switch to another replicator plugin, such as datacentre_aware or simple");
+    plan.option("--allow", &request.allow, "Accept a risk, using the name that the rejected plan reported");
     plan.check([&](const Common&) -> std::optional<Failure> {
         request.__isset.datacentre = !request.datacentre.empty();
         request.__isset.replicator = !request.replicator.empty();
@@ -295,11 +301,11 @@ void describe_plan(Verb& plan, thrift::ChangeRingRequest& request) {
                               request.replace.empty() && request.capacity.empty() && request.rack.empty() &&
                               request.datacentre.empty();
         if (is_empty && request.replicator.empty() && balance.empty())
-            return misused("cluster plan needs a change, such as --join n4 or --leave n1, or the word balance");
+            return misused("cluster plan requires a change, such as --join n4, --leave n1 or balance");
         if (!request.replicator.empty() && (!is_empty || !balance.empty()))
-            return misused("cluster plan --replicator changes nothing else: make two plans, one after the other");
+            return misused("cluster plan --replicator cannot be combined with other changes: use two separate plans");
         if (!is_empty && !balance.empty())
-            return misused("cluster plan balance changes no members: make two plans, one after the other");
+            return misused("cluster plan balance cannot be combined with membership changes: use two separate plans");
         return std::nullopt;
     });
 }
@@ -324,33 +330,37 @@ Exit change_ring(const thrift::ChangeRingRequest& asked, Session& session) {
 }
 
 void capacity_options(Verb& verb, thrift::CapacityRules& rules) {
-    verb.number("--target-load", rules.load_percent, "How busy a node shall be, in percent (default: 60)", 1, 100);
-    verb.number("--target-disk", rules.disk_percent, "How full its disk shall be, in percent (default: 70)", 1, 100);
-    verb.number("--target-requests", rules.requests, "A second, of one node as a replica (default: any number)", 1,
-                1'000'000'000);
-    verb.number("--least", rules.least, "Nodes that stay in any case (default: as many as replicas)", 1, 4096);
-    time_option(verb, "--short-for", rules.short_for_s, "For so long more nodes must be needed (default: 3m)", 24);
-    time_option(verb, "--ample-for", rules.ample_for_s, "For so long fewer nodes must do (default: 30m)", 48);
-    time_option(verb, "--machine-time", rules.machine_time_s, "Until a new machine runs a node (default: 5m)", 24);
+    verb.number("--target-load", rules.load_percent, "Target utilisation of a node, in percent (default: 60)", 1, 100);
+    verb.number("--target-disk", rules.disk_percent, "Target disk usage of a node, in percent (default: 70)", 1, 100);
+    verb.number("--target-requests", rules.requests,
+                "Target replica requests per second for each node (default: no target)", 1, 1'000'000'000);
+    verb.number("--min-nodes", rules.least, "Minimum number of nodes per data centre (default: the replication factor)",
+                1, 4096);
+    time_option(verb, "--scale-up-after", rules.short_for_s,
+                "How long the cluster must be short of nodes before it scales up (default: 3m)", 24);
+    time_option(verb, "--scale-down-after", rules.ample_for_s,
+                "How long the cluster must have spare nodes before it scales down (default: 30m)", 48);
+    time_option(verb, "--machine-time", rules.machine_time_s,
+                "Time needed to provision a machine and start its node (default: 5m)", 24);
 }
 
 void add_cluster(Verb& ashlar) {
-    Verb& cluster = ashlar.verb("cluster", "Nodes join, leave and are replaced");
-    request_of(cluster.verb("status", "How far data has moved, and which new nodes wait"));
+    Verb& cluster = ashlar.verb("cluster", "Add, remove and replace nodes, and manage cluster permissions");
+    request_of(cluster.verb("status", "Show rebalancing progress and the nodes that are waiting to join"));
 
-    Verb& plan = cluster.verb("plan", "What a change would do; nothing changes");
+    Verb& plan = cluster.verb("plan", "Plan a membership change and preview its effects");
     describe_plan(plan, request_of(plan));
 
-    Verb& commit = cluster.verb("commit", "Begin a planned change");
+    Verb& commit = cluster.verb("commit", "Apply a plan and start rebalancing");
     auto& committed = request_of(commit);
     committed.__isset.plan = true;
-    commit.option("plan", &committed.plan, "As `ashlar cluster plan` named it").required();
+    commit.option("plan", &committed.plan, "Plan ID, as printed by `ashlar cluster plan`").required();
 
-    request_of(cluster.verb("pause", "Nothing more sets out; what is half moved ends"));
-    request_of(cluster.verb("resume", "Go on"));
-    request_of(cluster.verb("cancel", "What has moved goes back"));
+    request_of(cluster.verb("pause", "Pause rebalancing after the transfers in progress finish"));
+    request_of(cluster.verb("resume", "Resume paused rebalancing"));
+    request_of(cluster.verb("cancel", "Cancel the current change and move the data back"));
 
-    Verb& advice = cluster.verb("advice", "How many nodes the traffic needs");
+    Verb& advice = cluster.verb("advice", "Recommend a number of nodes for the current load");
     auto& advised = request_of(advice);
     advised.__isset.rules = true;
     capacity_options(advice, advised.rules);

@@ -18,8 +18,8 @@ Exit run(const autoscale::Wanted& wanted, Session& session) {
         session.out.flush();
     };
     autoscale::Operator at(wanted, session, say);
-    say("keeps as many nodes as the traffic needs, at most " + std::to_string(wanted.most) + " in each data centre" +
-        (wanted.dry_run ? "; only says what it would do" : ""));
+    say("autoscaling started with --max-nodes " + std::to_string(wanted.most) + " per data centre" +
+        (wanted.dry_run ? "; this is a dry run, so nothing will change" : ""));
     while (import::interrupted() == 0) {
         at.look();
         const auto next = std::chrono::steady_clock::now() + std::chrono::seconds(wanted.look_every_s);
@@ -32,28 +32,31 @@ Exit run(const autoscale::Wanted& wanted, Session& session) {
 }  // namespace
 
 void add_cluster_autoscale(Verb& ashlar) {
-    Verb& verb = ashlar.verb("cluster").verb("autoscale", "Run on, and keep as many nodes as the traffic needs");
+    Verb& verb =
+        ashlar.verb("cluster").verb("autoscale", "Add and remove nodes as the load changes, until interrupted");
     auto& asked = verb.does<autoscale::Wanted>(run);
-    verb.number("--most", asked.most, "Nodes in each data centre, never passed; machines, where these run several", 1,
-                4096)
+    verb.number("--max-nodes", asked.most,
+                "Maximum number of nodes per data centre (of machines, if each runs several nodes)", 1, 4096)
         .required();
     capacity_options(verb, asked.rules);
     verb.check([&asked](const Common&) -> std::optional<Failure> {
-        if (asked.rules.least > asked.most) return misused("--least must not be above --most");
+        if (asked.rules.least > asked.most) return misused("--min-nodes must not exceed --max-nodes");
         return std::nullopt;
     });
     verb.option("--add-command", &asked.add_command,
-                "Starts a machine with a node named $ASHLAR_NODE, in $ASHLAR_DATACENTRE and $ASHLAR_RACK");
+                "Shell command that starts a machine with node $ASHLAR_NODE in $ASHLAR_DATACENTRE and $ASHLAR_RACK");
     verb.option("--remove-command", &asked.remove_command,
-                "Returns a machine that was asked for, once its node $ASHLAR_NODE has left");
+                "Shell command that releases a machine from --add-command after its node $ASHLAR_NODE has left");
     const auto replace_after = [&asked](const std::string& typed) -> std::optional<Failure> {
         asked.replace_dead_after_s = parse_seconds(typed).value_or(0);
         if (asked.replace_dead_after_s != 0) return std::nullopt;
-        return misused("--replace-dead-after " + typed + " is not a time, such as 30m");
+        return misused("--replace-dead-after " + typed + " is not a duration, such as 30m");
     };
-    verb.parsed("--replace-dead-after", replace_after, "A node that is down for so long is replaced").called("TIME");
-    verb.number("--every", asked.look_every_s, "Seconds between two looks (default: 15)", 1, 3600);
-    verb.option("--dry-run", &asked.dry_run, "Only say what it would do");
+    verb.parsed("--replace-dead-after", replace_after,
+                "Replace a node that has been down for this long (default: never)")
+        .called("TIME");
+    verb.number("--every", asked.look_every_s, "Seconds between checks (default: 15)", 1, 3600);
+    verb.option("--dry-run", &asked.dry_run, "Print the actions without performing them");
 }
 
 }  // namespace ashlar::cli

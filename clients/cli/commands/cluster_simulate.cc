@@ -66,20 +66,21 @@ using Figures = std::map<std::string, std::int64_t>;
 void print_simulation(const RingSimulation& wanted, Figures& found, const std::string& lost, Output& out) {
     const auto share = [&](const char* name) { return share_text(static_cast<double>(found[name])); };
     const auto ratio = [&](const char* name) { return ratio_text(found[name]); };
-    out.line("each node holds " + share("least_held_ppm") + " to " + share("most_held_ppm") + " of the keys, in " +
+    out.line("each node stores " + share("least_held_ppm") + " to " + share("most_held_ppm") + " of the keys, in " +
              std::to_string(found["partitions"]) + " partitions");
-    out.line("busiest node over mean: " + ratio("busiest_over_mean_milli"));
+    out.line("busiest node relative to the mean: " + ratio("busiest_over_mean_milli"));
     out.line("survives the loss of: " + loss_text(found["survives_nodes"], found["survives_racks"]));
     if (wanted.join + wanted.leave > 0)
-        out.line("to get there, " + share("moved_ppm") + " of the data moves, " + ratio("moved_over_least_milli") +
-                 " times the least possible");
+        out.line("the change moves " + share("moved_ppm") + " of the data (" + ratio("moved_over_least_milli") +
+                 " times the minimum)");
     if (!lost.empty())
-        out.line("without " + lost + ": " + share("reads_refused_ppm") + " of the keys refuse reads, " +
-                 share("writes_refused_ppm") + " refuse writes");
+        out.line("without " + lost + ": reads fail for " + share("reads_refused_ppm") +
+                 " of the keys, and writes for " + share("writes_refused_ppm"));
 }
 
 Exit simulate_today(const RingSimulation& wanted, Session& session) {
-    if (wanted.join + wanted.leave == 0) return session.fail(misused("--today needs a change: --join 3 or --leave 1"));
+    if (wanted.join + wanted.leave == 0)
+        return session.fail(misused("--today requires a change, such as --join 3 or --leave 1"));
     thrift::ChangeRingRequest request;
     request.action = "plan";
     request.__set_imagined_join(wanted.join);
@@ -99,7 +100,7 @@ Exit run(const RingSimulation& wanted, Session& session) {
     for (std::string more = child->read(piece); !more.empty(); more = child->read(piece)) told += more;
     if (!child->finish())
         return session.fail(
-            failed(program + " ended " + child->how() + "; if it could not be found, name it with --ashlard"));
+            failed(program + " ended " + child->how() + "; if it was not found, give its path with --ashlard"));
     Figures found;
     std::string lost;
     for (std::size_t at = 0; at < told.size();) {
@@ -128,29 +129,30 @@ Exit run(const RingSimulation& wanted, Session& session) {
 
 void add_cluster_simulate(Verb& ashlar) {
     Verb& verb =
-        ashlar.verb("cluster").verb("simulate", "What a cluster would be like, described or with other nodes than now");
+        ashlar.verb("cluster").verb("simulate", "Estimate the balance and fault tolerance of a hypothetical cluster");
     auto& asked = verb.does<RingSimulation>(run);
     verb.timeout_ms = ring_agree_ms;
     constexpr std::int64_t nodes_max = 1000;
-    verb.option("--today", &asked.today, "Begin with the running cluster, not with a described one");
-    verb.number("--nodes", asked.nodes, "In all data centres together", 1, nodes_max).excludes("--today");
-    verb.number("--dcs", asked.datacentres, "Data centres", 1, nodes_max).excludes("--today");
-    verb.number("--racks", asked.racks, "In each data centre", 1, nodes_max).excludes("--today");
-    verb.number("--join", asked.join, "So many nodes are added", 0, nodes_max);
-    verb.number("--leave", asked.leave, "So many leave", 0, nodes_max);
-    verb.number("--replicas", asked.replicas, "Of each key; with several data centres, in each", 1, nodes_max)
+    verb.option("--today", &asked.today, "Start from the running cluster instead of a hypothetical one");
+    verb.number("--nodes", asked.nodes, "Total number of nodes in all data centres", 1, nodes_max).excludes("--today");
+    verb.number("--dcs", asked.datacentres, "Number of data centres", 1, nodes_max).excludes("--today");
+    verb.number("--racks", asked.racks, "Number of racks per data centre", 1, nodes_max).excludes("--today");
+    verb.number("--join", asked.join, "Number of nodes to add", 0, nodes_max);
+    verb.number("--leave", asked.leave, "Number of nodes to remove", 0, nodes_max);
+    verb.number("--replicas", asked.replicas, "Replication factor, per data centre if there are several", 1, nodes_max)
         .excludes("--today");
     const auto level = [&asked](const std::string& typed) -> std::optional<Failure> {
         asked.level = level_of(typed).value_or(0);
         if (asked.level != 0) return std::nullopt;
-        return misused("--level " + typed + " is not one two three quorum all local_one local_quorum each_quorum");
+        return misused("--level " + typed +
+                       " is not one of one, two, three, quorum, all, local_one, local_quorum, each_quorum");
     };
-    verb.parsed("--level", level, "At which clients read and write (default: quorum)").excludes("--today");
-    verb.option("--lose", &asked.lose, "What fails: node, rack or dc")
+    verb.parsed("--level", level, "Consistency level of reads and writes (default: quorum)").excludes("--today");
+    verb.option("--lose", &asked.lose, "Failure to simulate: node, rack or dc")
         .one_of({"node", "rack", "dc"})
         .excludes("--today")
         .offers(Offers::listed);
-    verb.option("--set", &asked.settings, "A setting, such as partitioner.use=ordered (may repeat)");
+    verb.option("--set", &asked.settings, "Override a node setting, such as partitioner.use=ordered (repeatable)");
     verb.daemon(asked.daemon);
 }
 

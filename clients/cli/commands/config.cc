@@ -25,7 +25,7 @@ struct ConfigCheck {
 Exit run(const ConfigShow& wanted, Session& session) {
     auto answer = ask_admin(session, Repeat::elsewhere, &Client::config, thrift::ConfigRequest());
     if (!answer) return session.fail(answer.failure());
-    Grid grid({"SETTING", "VALUE", "FROM"});
+    Grid grid({"SETTING", "VALUE", "SOURCE"});
     boost::json::array settings;
     for (const auto& entry : answer->entries) {
         if (!entry.name.starts_with(wanted.prefix)) continue;
@@ -55,18 +55,18 @@ Exit run(const ConfigCheck& check, Session& session) {
     // Becomes the daemon's check: its messages (file:line: reason) and its exit code are the answer.
     ::execlp(program.c_str(), "ashlard", "--check-config", check.file.c_str(), static_cast<char*>(nullptr));
     return session.fail(failed("cannot run " + program + ": " + std::strerror(errno) +
-                               ". Name the daemon with --ashlard, or run: ashlard --check-config " + check.file));
+                               ". Give its path with --ashlard, or run: ashlard --check-config " + check.file));
 }
 
 }  // namespace
 
 void add_config(Verb& ashlar) {
-    Verb& config = ashlar.verb("config", "Configuration");
-    Verb& show = config.verb("show", "The node's settings and where each comes from");
-    show.option("prefix", &show.does<ConfigShow>(run).prefix, "Only settings that begin with it");
-    Verb& check = config.verb("check", "Check a file as ashlard --check-config does");
+    Verb& config = ashlar.verb("config", "Show a node's settings or check a configuration file");
+    Verb& show = config.verb("show", "Show the node's effective settings and the source of each");
+    show.option("prefix", &show.does<ConfigShow>(run).prefix, "Show only settings whose names begin with this prefix");
+    Verb& check = config.verb("check", "Validate a configuration file, like ashlard --check-config");
     auto& asked = check.does<ConfigCheck>(run);
-    check.option("file", &asked.file, "File").required().offers(Offers::files);
+    check.option("file", &asked.file, "Configuration file").required().offers(Offers::files);
     check.daemon(asked.daemon);
 }
 

@@ -35,19 +35,20 @@ Exit run(const ConsoleOpen&, Session& session) {
     }
     session.out.line(link);
     if (is_loopback(at.host) && !is_loopback(asked))
-        session.out.remark("(that is on " + escape(asked) + ": ssh -L " + std::to_string(at.port) + ":" + at.text() +
-                           " " + escape(asked) + " brings it here)");
+        session.out.remark("(the console listens on the loopback interface of " + escape(asked) +
+                           "; to reach it, run: ssh -L " + std::to_string(at.port) + ":" + at.text() + " " +
+                           escape(asked) + ")");
     if (answer->needs_tls)
         session.out.remark(
-            "(the browser needs the certificate of a client: import client.p12, see ashlar keys client)");
-    session.out.remark("(whoever has the link may change the cluster, for 12 hours)");
+            "(your browser needs a client certificate: import the client.p12 from `ashlar cert client`)");
+    session.out.remark("(the link is valid for 12 hours, and anyone who has it can change the cluster)");
     return Exit::ok;
 }
 
 }  // namespace
 
 void add_console(Verb& ashlar) {
-    ashlar.verb("console", "Print a link to the console, which shows the cluster in a browser").does<ConsoleOpen>(run);
+    ashlar.verb("console", "Print a login link for the web console").does<ConsoleOpen>(run);
 }
 
 }  // namespace ashlar::cli

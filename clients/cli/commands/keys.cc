@@ -39,8 +39,8 @@ Result<std::vector<std::string>> called_by(const std::string& name, const std::v
     for (const std::string& address : typed) {
         const bool has_port = std::ranges::count(address, ':') == 1;
         if (!is_host_word(address) || has_port) {
-            return misused("--address " + address + " is no host name or IP address" +
-                           (has_port ? ": leave out the port" : ""));
+            return misused("--address " + address + " is not a host name or IP address" +
+                           (has_port ? ": omit the port" : ""));
         }
         out.push_back(address);
     }
@@ -71,8 +71,8 @@ Exit tell_issued(const keys::KeyFolder& folder, const keys::Issued& issued, Sess
 void warn_of_others(const keys::KeyFolder& folder, Session& session) {
     if (folder.is_open_to_others())
         session.out.complain(escape(folder.directory()) +
-                             ": whoever reaches this folder can read the keys in it, since its file system knows no "
-                             "rights. Keep it to yourself");
+                             ": its file system does not support file permissions, so anyone with access to it can "
+                             "read the private keys. Store it securely");
 }
 
 /// Clients may still call the node as its last certificate said.
@@ -86,8 +86,9 @@ void warn_of_lost(const std::string& directory, const std::string& name, const s
         words += " --address " + quoted_word(one);
     }
     if (lost.empty()) return;
-    session.out.complain(escape("the last certificate of " + name + " was also for " + kit::joined(lost) +
-                                ". If clients call it so, make one for all: " + keys::command_for(directory, words)));
+    session.out.complain(escape("the previous certificate of " + name + " was also valid for " + kit::joined(lost) +
+                                ". If clients still connect that way, issue a certificate for all addresses: " +
+                                keys::command_for(directory, words)));
 }
 
 std::string any_text(const std::vector<std::string>& words) {
@@ -109,10 +110,10 @@ Exit run(const KeysInit& wanted, Session& session) {
     return tell_issued(
         *folder, *admin, session,
         {"",
-         directory + " has the authority of the cluster " + escape(wanted.cluster) +
-             ". Whoever has it can let in anybody: keep it off the nodes, and keep a copy.",
+         directory + " contains the CA of cluster " + escape(wanted.cluster) +
+             ". Anyone with its private key can issue certificates, so keep it off the nodes, and back it up.",
          "Next, for each node:  " + escape(keys::command_for(wanted.directory, "node NAME --address ADDRESS")),
-         "Then this opens it:   `ashlar --keys " + escape(admin->path) + " status`"});
+         "Then connect with:    `ashlar --tls-dir " + escape(admin->path) + " status`"});
 }
 
 Exit run(const KeysNode& wanted, Session& session) {
@@ -128,15 +129,17 @@ Exit run(const KeysNode& wanted, Session& session) {
     if (!issued) return session.fail(issued.failure());
     if (last) warn_of_lost(wanted.directory, wanted.name, last->addresses, issued->addresses, session);
     const std::string file = escape("node-" + wanted.name + ".pem");
-    std::vector<std::string> next{"Clients may call it " + escape(any_text(issued->addresses)) + ".", ""};
+    std::vector<std::string> next{"Clients can connect to the node as " + escape(any_text(issued->addresses)) + ".",
+                                  ""};
     if (last)
-        next.insert(next.end(),
-                    {"Copy it over the old one, which keeps its owner and mode. The node takes it within a minute:",
-                     "  cp " + file + " /etc/ashlar/node.pem"});
+        next.insert(
+            next.end(),
+            {"Copy the file over the old one, which preserves its owner and mode. The node reloads it within a minute:",
+             "  cp " + file + " /etc/ashlar/node.pem"});
     else
-        next.insert(next.end(), {"Copy it to the node and put it where its service can read it:",
+        next.insert(next.end(), {"Copy the file to the node and install it where the service can read it:",
                                  "  install -o ashlar -m 600 " + file + " /etc/ashlar/node.pem",
-                                 "and name it in /etc/ashlar/ashlar.yaml:", "  security:", "    mode: required",
+                                 "Then configure it in /etc/ashlar/ashlar.yaml:", "  security:", "    mode: required",
                                  "    bundle: /etc/ashlar/node.pem"});
     return tell_issued(*folder, *issued, session, next);
 }
@@ -149,26 +152,27 @@ Exit run(const KeysClient& wanted, Session& session) {
     if (!issued) return session.fail(issued.failure());
     return tell_issued(
         *folder, *issued, session,
-        {"client.key, client.crt and authority.crt are for most languages, client.p12 for Java (password \"" +
+        {"Most languages use client.key, client.crt and authority.crt; Java uses client.p12 (password \"" +
          std::string(keys::java_password) + "\")."});
 }
 
 }  // namespace
 
 void add_keys(Verb& ashlar) {
-    Verb& keys = ashlar.verb("keys", "Certificates that admit nodes and clients");
+    Verb& keys = ashlar.verb("cert", "Issue, renew and revoke TLS certificates for nodes and clients");
 
-    Verb& init = keys.verb("init", "Make the authority of a new cluster, and a first client");
+    Verb& init = keys.verb("init", "Create the CA for a new cluster and a certificate for the user admin");
     auto& made = init.does<KeysInit>(run);
-    init.option("--cluster", &made.cluster, "As cluster.name of its nodes").shows_default();
+    init.option("--cluster", &made.cluster, "Cluster name; must match the nodes' cluster.name").shows_default();
     keys::folder_option(init, made.directory);
     keys::days_option(init, made.days, "365");
 
-    Verb& node = keys.verb("node", "Make the file by which a node is known");
+    Verb& node = keys.verb("node", "Issue a TLS certificate for a node");
     auto& of_node = node.does<KeysNode>(run);
-    node.option("name", &of_node.name, "Its node.name").required();
-    node.option("--address", &of_node.addresses, "Host name or IP address at which clients reach it (may repeat)");
-    node.option("--renew", &of_node.renew, "Replace the last one, and keep its addresses");
+    node.option("name", &of_node.name, "Node name; must match its node.name").required();
+    node.option("--address", &of_node.addresses,
+                "Host name or IP address that clients use to reach the node (repeatable)");
+    node.option("--renew", &of_node.renew, "Replace the node's current certificate, keeping its addresses");
     keys::folder_option(node, of_node.directory);
     keys::days_option(node, of_node.days);
     node.check([&of_node](const Common&) -> std::optional<Failure> {
@@ -179,10 +183,10 @@ void add_keys(Verb& ashlar) {
         return std::nullopt;
     });
 
-    Verb& client = keys.verb("client", "Make the files by which a client is known");
+    Verb& client = keys.verb("client", "Issue a TLS certificate for a client");
     auto& of_client = client.does<KeysClient>(run);
-    client.option("name", &of_client.name, "Its name: the user that rights are granted to").required();
-    client.option("--renew", &of_client.renew, "Replace the last one");
+    client.option("name", &of_client.name, "User name, to which permissions can be granted").required();
+    client.option("--renew", &of_client.renew, "Replace the client's current certificate");
     keys::folder_option(client, of_client.directory);
     keys::days_option(client, of_client.days);
 }

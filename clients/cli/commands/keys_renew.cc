@@ -37,7 +37,7 @@ std::vector<IssuedLine> without_revoked(std::vector<IssuedLine> lines, const Key
     for (const IssuedLine& line : lines)
         if (line.is_revoked)
             session.out.remark(escape(std::string(word_of(line.role)) + " " + line.name +
-                                      " is revoked and gets no new files. To admit it again: " +
+                                      " is revoked and was not renewed. To restore its access, run " +
                                       keys::command_for(wanted.directory, "renew " + quoted_word(line.name))));
     std::erase_if(lines, [](const IssuedLine& line) { return line.is_revoked; });
     return lines;
@@ -56,8 +56,8 @@ Result<std::vector<IssuedLine>> chosen(const KeysRenew& wanted, const std::vecto
         for (const Role role : {Role::node, Role::client})
             if (auto last = keys::last_of(all, role, name)) out.push_back(*last);
         if (out.size() == before)
-            return failed(wanted.directory + " has issued nothing for " + quoted_word(name) + ": " +
-                          keys::command_for(wanted.directory, "status") + " lists what it has");
+            return failed(wanted.directory + " has no record of a certificate for " + quoted_word(name) + ": " +
+                          keys::command_for(wanted.directory, "status") + " lists the issued certificates");
     }
     return out;
 }
@@ -72,18 +72,20 @@ std::string joined_lines(const std::vector<std::string>& all) {
 Result<Done> may_go_on(const KeysRenew& wanted, const KeyFolder& folder, const std::vector<IssuedLine>& all,
                        const Session& session) {
     if (keys::step_of(folder) == ChangeStep::none || wanted.allow_missing) return Done{};
-    const std::string despite = "\nTo go on all the same, add --allow-missing: who lacks them is refused then.";
+    const std::string despite =
+        "\nTo continue anyway, add --allow-missing; nodes and clients without those files will be locked out.";
     const keys::FilesInUse used = keys::files_in_use(session, folder.directory());
     if (!used.is_asked)
         return failed(
-            "no node could be asked whether all have the files of the last step. Name their admin ports with "
+            "cannot check that the files from the previous step are in use, because no node responded. Give the nodes' "
+            "admin addresses with "
             "--admin or ASHLAR_ADMIN." +
             joined_lines(used.silent) + despite);
     const auto left = keys::without_last_files(folder, all, used);
     if (left.empty()) return Done{};
-    return failed("not everybody has the files of the last step yet:" + joined_lines(left) +
-                  "\nCopy them there, restart clients that stay connected, and run this again. " +
-                  keys::command_for(folder.directory(), "status") + " shows how far it is." + despite);
+    return failed("some nodes or clients are not using the files from the previous step yet:" + joined_lines(left) +
+                  "\nInstall the files, restart clients with long-lived connections, and run this command again. " +
+                  keys::command_for(folder.directory(), "status") + " shows the progress." + despite);
 }
 
 Result<std::vector<keys::Issued>> renew(const KeyFolder& folder, const std::vector<IssuedLine>& lines, int days) {
@@ -110,7 +112,7 @@ Exit tell(const std::vector<keys::Issued>& renewed, const std::string& before, c
     for (const keys::Issued& one : renewed) session.out.line(escape(one.path) + ", valid until " + one.until);
     if (renewed.empty()) return Exit::ok;
     session.out.line("");
-    session.out.line("Copy each over the old one where it is used. Nodes take theirs within a minute.");
+    session.out.line("Copy the new files over the old ones wherever they are used. Nodes reload them within a minute.");
     if (!after.empty()) session.out.line(after);
     return Exit::ok;
 }
@@ -120,7 +122,7 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
     std::vector<IssuedLine> left;
     std::ranges::copy_if(current, std::back_inserter(left),
                          [&](const IssuedLine& line) { return !keys::is_ready(folder, line); });
-    std::string before = "The last step was interrupted: this is the rest of its files.";
+    std::string before = "The previous step was interrupted. These are its remaining files.";
     // An authority that has ended signs nothing more, and nobody is let in by it whom another step could cut off.
     const auto has_ended = [&folder] { return folder.authority().ends_in_days() < 0; };
     if (left.empty() || has_ended()) {
@@ -140,7 +142,7 @@ Exit change_authority(const KeysRenew& wanted, KeyFolder folder, const std::vect
     return tell(*renewed, before,
                 is_last ? ""
                         : "Once " + keys::command_for(folder.directory(), "status") +
-                              " shows that all have them, take the next step by the same command.",
+                              " shows that they are in use everywhere, run this command again for the next step.",
                 session);
 }
 
@@ -155,27 +157,28 @@ Exit run(const KeysRenew& wanted, Session& session) {
     const auto renewed = renew(*folder, *lines, wanted.days);
     if (!renewed) return session.fail(renewed.failure());
     if (const std::string note = end_note(*folder); !note.empty()) session.out.complain(escape(note));
-    return tell(
-        *renewed,
-        renewed->empty() ? "Nothing ends soon. `ashlar keys status` lists all; name what to renew, or --all." : "", "",
-        session);
+    return tell(*renewed,
+                renewed->empty() ? "No certificate expires soon. To renew one anyway, give its name or --all; `ashlar "
+                                   "cert status` lists them."
+                                 : "",
+                "", session);
 }
 
 }  // namespace
 
 void add_keys_renew(Verb& ashlar) {
-    Verb& verb = ashlar.verb("keys").verb("renew", "Make new files for nodes and clients in place of the old ones");
+    Verb& verb = ashlar.verb("cert").verb("renew", "Renew node and client certificates, or rotate the CA");
     auto& wanted = verb.does<KeysRenew>(run);
-    verb.option("names", &wanted.names, "Of nodes and clients (default: those whose certificates end soon)");
-    verb.option("--all", &wanted.all, "All nodes and clients that are not revoked");
-    verb.option("--authority", &wanted.authority, "Take the next step on the way to another authority");
+    verb.option("names", &wanted.names, "Nodes and clients to renew (default: those whose certificates expire soon)");
+    verb.option("--all", &wanted.all, "Renew all certificates that are not revoked");
+    verb.option("--authority", &wanted.authority, "Perform the next of the three steps of a CA rotation");
     verb.option("--allow-missing", &wanted.allow_missing,
-                "With --authority: although not all nodes and clients were seen with the last files");
+                "With --authority, continue even if some nodes or clients lack the previous step's files");
     keys::folder_option(verb, wanted.directory);
     keys::days_option(verb, wanted.days);
     verb.check([&wanted](const Common&) -> std::optional<Failure> {
         if (!wanted.names.empty() + wanted.all + wanted.authority <= 1) return std::nullopt;
-        return misused("keys renew takes names, --all or --authority");
+        return misused("cert renew accepts only one of: names, --all or --authority");
     });
 }
 

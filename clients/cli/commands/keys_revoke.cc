@@ -64,23 +64,24 @@ Result<Done> add_issued(const KeysRevoke& wanted, const std::string& name, Revok
         if (wanted.older || (is_replacement && !wanted.anyway)) {
             into.notes.push_back(
                 kit::text("the newest certificate of ", name, " stays valid",
-                          wanted.older ? "" : ", since it was just renewed. --anyway revokes it, too"));
+                          wanted.older ? "" : " because it was just renewed. Add --force to revoke it as well"));
             found.pop_back();
         }
         for (const keys::IssuedLine& line : found)
             into.all.push_back({{}, kit::plain_serial(line.serial), end_of_day(line.until), {}});
     }
     if (into.all.size() != before) return Done{};
-    return failed(kit::text(wanted.directory, " has issued no ", wanted.older ? "older " : "", "certificate for ",
-                            quoted_word(name), " that is still valid: ", keys::command_for(wanted.directory, "status"),
-                            " lists what it has. --name revokes those of any authority"));
+    return failed(kit::text(wanted.directory, " has no record of ", wanted.older ? "an older" : "a",
+                            " certificate for ", quoted_word(name),
+                            " that is still valid: ", keys::command_for(wanted.directory, "status"),
+                            " lists the issued certificates. Use --name to revoke certificates from any CA"));
 }
 
 Result<Done> add_certificate(const std::string& path, Revoked& into) {
     const host::BioHandle file(BIO_new_file(path.c_str(), "rb"));
     if (!file) return failed("cannot read " + path);
     const host::CertificateHandle first(PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr));
-    if (!first) return failed(path + " has no certificate in PEM: " + host::openssl_reason());
+    if (!first) return failed(path + " does not contain a PEM certificate: " + host::openssl_reason());
     const host::Certificate it = host::read_certificate(*first);
     into.all.push_back(
         {{}, kit::plain_serial(it.serial), it.ends.us / 1'000'000, kit::Revocation::hash_of(it.issuer_key)});
@@ -100,13 +101,14 @@ Result<Done> add_listed(const std::string& path, Session& session, Revoked& into
     std::set<std::pair<std::string, std::string>> listed, kept;  // serial numbers, each with its issuer
     for (const keys::RevocationList& list : *lists) {
         if (const std::string why = keys::apply_list(list, next); !why.empty())
-            into.notes.push_back(kit::text("the list of '", list.issuer, "' only added revocations, because ", why));
+            into.notes.push_back(
+                kit::text("the CRL from '", list.issuer, "' was only used to add revocations, because ", why));
         for (const std::string& serial : list.revoked) listed.emplace(serial, list.issuer_hash);
     }
     if (const std::size_t most = kit::setting_named(kit::cluster_settings, "revoked")->most; next.size() > most)
-        return failed(kit::text("with ", path, " the cluster would have ", next.size(),
-                                " revocations, and the limit is ", most,
-                                ": use a CA of its own for the cluster, or revoke single certificates by --serial"));
+        return failed(
+            kit::text("with ", path, " the cluster would have ", next.size(), " revocations, and the limit is ", most,
+                      ": use a dedicated CA for the cluster, or revoke individual certificates with --serial"));
     for (const std::string& entry : next) {
         const kit::Revocation one = kit::Revocation::read(entry).value_or(kit::Revocation{});
         kept.emplace(one.serial, one.issuer_hash);
@@ -131,11 +133,12 @@ Result<Revoked> to_revoke(const KeysRevoke& wanted, Session& session) {
     for (const std::string& serial : wanted.serials) {
         out.all.push_back({{}, kit::plain_serial(serial.starts_with("0x") ? serial.substr(2) : serial), 0, {}});
         if (out.all.back().serial.empty())
-            return misused("--serial " + serial + " is not hex, as `openssl x509 -noout -serial` prints it");
+            return misused("--serial " + serial +
+                           " is not a hex serial number such as `openssl x509 -noout -serial` prints");
     }
     for (const std::string& name : wanted.names) {
         out.all.push_back({name, {}, 0, {}});
-        if (!kit::is_name(name)) return misused("--name " + name + " is no user's name");
+        if (!kit::is_name(name)) return misused("--name " + name + " is not a valid user name");
     }
     for (const std::string& path : wanted.certificates)
         if (auto added = add_certificate(path, out); !added) return added.failure();
@@ -160,15 +163,16 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     if (!added.empty()) request.settings = facts_of({{"revoked", added}});
     request.anyway = wanted.anyway;
     auto answer = set_cluster(session, request);
-    const std::string by_hand = "set security.revoked there" + (entries.size() <= 4 ? " to " + for_a_node : "");
+    const std::string by_hand = "set its security.revoked" + (entries.size() <= 4 ? " to " + for_a_node : "");
     // Without a majority the operator goes on by hand, and the certificates count as revoked.
     if (answer || answer.failure().exit == Exit::few_replicas)
         if (auto noted = keys::record_revoked(wanted.directory, kit::Revocations(entries)); !noted)
-            session.out.complain(escape(noted.failure().sentence) +
-                                 ". Name a node with --admin when you renew, so that the revocation is noticed");
+            session.out.complain(
+                escape(noted.failure().sentence) +
+                ". Pass --admin when you renew certificates, so that the revocation is read from the cluster");
     if (!answer) {
         Failure why = answer.failure();
-        if (why.exit == Exit::few_replicas) why.sentence += ". Until then, for each node that runs: " + by_hand;
+        if (why.exit == Exit::few_replicas) why.sentence += ". In the meantime, on each running node, " + by_hand;
         return session.fail(why);
     }
     thrift::Confirmation& confirmation = answer->confirmation;
@@ -188,8 +192,8 @@ Exit run(const KeysRevoke& wanted, Session& session) {
     for (const std::string& name : wanted.names) what.push_back("all certificates of '" + escape(name) + "'");
     const std::string lifted =
         revoked->lifted.empty() ? "" : kit::text(", ", revoked->lifted.size(), " no longer on the list");
-    session.out.line(kit::text(kit::joined(what), " revoked", lifted, ". ", confirmed_text(confirmation),
-                               confirmation.unconfirmed.empty() ? "" : ": stop it, or " + escape(by_hand)));
+    session.out.line(kit::text(kit::joined(what), " revoked", lifted, "; ", confirmed_text(confirmation),
+                               confirmation.unconfirmed.empty() ? "" : ": stop each such node, or " + escape(by_hand)));
     tell_notes(confirmation, session);
     return Exit::ok;
 }
@@ -197,26 +201,28 @@ Exit run(const KeysRevoke& wanted, Session& session) {
 }  // namespace
 
 void add_keys_revoke(Verb& ashlar) {
-    Verb& verb = ashlar.verb("keys").verb("revoke", "Have all nodes refuse certificates at once");
+    Verb& verb = ashlar.verb("cert").verb("revoke", "Revoke certificates on all nodes, with immediate effect");
     auto& wanted = verb.does<KeysRevoke>(run);
     verb.timeout_ms = agreement_ms;
-    verb.option("names", &wanted.issued, "Of nodes and clients: all that the folder has issued for them");
-    verb.option("--older", &wanted.older, "All of these but the newest");
-    verb.option("--serial", &wanted.serials, "The certificate with this serial number, in hex (may repeat)");
-    verb.option("--name", &wanted.names, "Every certificate of this name, whoever issues it (may repeat)");
+    verb.option("names", &wanted.issued, "Nodes and clients whose certificates from the CA in --dir are revoked");
+    verb.option("--older", &wanted.older, "Keep the newest certificate of each name valid");
+    verb.option("--serial", &wanted.serials, "Revoke the certificate with this hex serial number (repeatable)");
+    verb.option("--name", &wanted.names,
+                "Revoke every certificate with this name, from any CA, including future ones (repeatable)");
     verb.option("--certificate", &wanted.certificates,
-                "The first certificate in this PEM file; of a CA, also all that it has issued (may repeat)")
+                "Revoke the first certificate in this PEM file and, if it is a CA, all that it issued (repeatable)")
         .offers(Offers::files);
-    verb.option("--crl", &wanted.list, "All in this revocation list, which replaces its issuer's previous list")
+    verb.option("--crl", &wanted.list,
+                "Apply a certificate revocation list (CRL), replacing the issuer's previous list")
         .offers(Offers::files);
-    verb.option("--anyway", &wanted.anyway, "Although a member of the cluster would be cut off");
+    verb.option("--force", &wanted.anyway, "Revoke even if that would disconnect a member of the cluster");
     keys::folder_option(verb, wanted.directory);
     verb.check([&wanted](const Common&) -> std::optional<Failure> {
         if (wanted.issued.size() + wanted.serials.size() + wanted.names.size() + wanted.certificates.size() +
                 wanted.list.size() !=
             0)
             return std::nullopt;
-        return misused("keys revoke needs a name, --serial, --name, --certificate or --crl");
+        return misused("cert revoke requires a name, --serial, --name, --certificate or --crl");
     });
 }
 

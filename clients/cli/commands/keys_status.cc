@@ -41,7 +41,7 @@ std::string use_text(const IssuedLine& line, const std::vector<IssuedLine>& issu
         std::string one = !user.trouble.empty() ? user.trouble
                           : is_this             ? "this one"
                           : is_ours             ? "an older one"
-                                                : "one of '" + user.issuer + "'";
+                                                : "one issued by '" + user.issuer + "'";
         if (user.role == Role::client) one += ", " + seen_text(user);
         out += (out.empty() ? "" : "; ") + one;
     }
@@ -54,7 +54,7 @@ std::string joined(const std::vector<std::string>& all) {
     return out;
 }
 
-constexpr const char* name_ports = "name the admin ports of all nodes with --admin or ASHLAR_ADMIN.";
+constexpr const char* name_ports = "give the admin addresses of all nodes with --admin or ASHLAR_ADMIN.";
 
 /// The certificates of a company, whose authority is not here.
 Exit tell_of_others(const FilesInUse& used, Session& session) {
@@ -73,14 +73,15 @@ Exit tell_of_others(const FilesInUse& used, Session& session) {
         session.document(document);
         return Exit::ok;
     }
-    Grid grid({"KIND", "NAME", "ISSUED BY", "UNTIL", "SEEN"});
+    Grid grid({"KIND", "NAME", "ISSUED BY", "EXPIRES", "LAST SEEN"});
     for (const FileUser& user : used.users)
         grid.add({word_of(user.role), escape(user.name), escape(user.issuer), user.until,
                   escape(!user.trouble.empty()       ? user.trouble
                          : user.role == Role::client ? seen_text(user)
                                                      : "now")});
     grid.print(session.out);
-    if (!used.unasked.empty()) session.out.line("Clients of these nodes are not known:" + joined(used.unasked));
+    if (!used.unasked.empty())
+        session.out.line("The clients of these nodes could not be listed:" + joined(used.unasked));
     return Exit::ok;
 }
 
@@ -110,8 +111,8 @@ Exit run(const KeysStatus& wanted, Session& session) {
     const bool is_elsewhere = ::access((wanted.directory + "/authority.key").c_str(), F_OK) != 0;
     if (is_elsewhere && used.is_asked) return tell_of_others(used, session);
     if (is_elsewhere)
-        return session.fail(
-            failed(folder.failure().sentence + "\nNor could a node be asked what is in use:" + joined(used.silent)));
+        return session.fail(failed(folder.failure().sentence +
+                                   "\nNo node reported which certificates are in use, either:" + joined(used.silent)));
     if (!folder) return session.fail(folder.failure());
     const auto issued = used.is_asked ? keys::issued_with_revocations(*folder, session) : folder->issued();
     if (!issued) return session.fail(issued.failure());
@@ -119,28 +120,28 @@ Exit run(const KeysStatus& wanted, Session& session) {
     if (session.json) return tell_json(*folder, *issued, used, left, session);
 
     Output& out = session.out;
-    out.line("cluster " + escape(folder->cluster()) + ": '" + escape(folder->authority().name()) + "' signs until " +
-             folder->authority().end_day());
+    out.line("cluster " + escape(folder->cluster()) + ": CA '" + escape(folder->authority().name()) +
+             "' is valid until " + folder->authority().end_day());
     out.line("");
-    Grid grid({"KIND", "NAME", "UNTIL", "IN USE"});
+    Grid grid({"KIND", "NAME", "EXPIRES", "CERTIFICATE IN USE"});
     for (const IssuedLine& line : keys::current(*issued, {}))
         grid.add({word_of(line.role), escape(line.name),
                   line.until + (line.is_revoked                       ? ", revoked"
-                                : ends_soon(line, std::time(nullptr)) ? ", renew it"
+                                : ends_soon(line, std::time(nullptr)) ? ", renew soon"
                                                                       : ""),
                   used.is_asked ? escape(use_text(line, *issued, used)) : "?"});
     grid.print(out);
     out.line("");
     if (!used.is_asked) {
-        out.line("No node could be asked what is in use: " + std::string(name_ports) + joined(used.silent));
+        out.line("No node reported which certificates are in use: " + std::string(name_ports) + joined(used.silent));
         return Exit::ok;
     }
     if (const std::string note = end_note(*folder); !note.empty()) out.complain(escape(note));
     const ChangeStep step = step_of(*folder);
     if (step != ChangeStep::none) out.line(sentence_of(step));
-    if (!left.empty()) out.line("Not seen with the files of the last step:" + joined(left));
+    if (!left.empty()) out.line("Not yet seen using the files from the latest step:" + joined(left));
     if (left.empty() && step != ChangeStep::none)
-        out.line("All nodes, and the clients of the last day, have its files. Next: " +
+        out.line("All nodes, and all clients seen in the last day, use the files from this step. Next: " +
                  escape(keys::command_for(folder->directory(), "renew --authority")));
     return Exit::ok;
 }
@@ -148,7 +149,7 @@ Exit run(const KeysStatus& wanted, Session& session) {
 }  // namespace
 
 void add_keys_status(Verb& ashlar) {
-    Verb& verb = ashlar.verb("keys").verb("status", "Show what was issued, and which of it nodes and clients use");
+    Verb& verb = ashlar.verb("cert").verb("status", "List the issued certificates and show which are in use");
     keys::folder_option(verb, verb.does<KeysStatus>(run).directory);
 }
 

@@ -55,7 +55,7 @@ Exit run(const HistoryShow&, Session& session) {
         ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::history, thrift::HistoryRequest());
     if (!answer) return session.fail(answer.failure());
     json::array changes;
-    Grid grid({"WHEN", "AT NODE", "WHO", "WHAT"});
+    Grid grid({"TIME", "NODE", "USER", "CHANGE"});
     for (const thrift::NotedChange& one : answer->changes) {
         changes.push_back({{"at", utc_time(one.at_us)},
                            {"node", one.node},
@@ -70,7 +70,9 @@ Exit run(const HistoryShow&, Session& session) {
         document["changes"] = std::move(changes);
         session.document(document);
     } else if (changes.empty()) {
-        session.out.line("changes are kept from the first grant on; until then the log of each node has its own");
+        session.out.line(
+            "no history yet: the cluster records changes after the first grant; earlier changes are in each node's "
+            "log");
     } else {
         grid.print(session.out);
     }
@@ -97,18 +99,18 @@ Exit show_unnamed(Session& session) {
         session.document(document);
         return Exit::ok;
     }
-    Grid grid({"USER", "WITHOUT A GRANT", "SINCE THE NODES STARTED"});
+    Grid grid({"USER", "UNGRANTED ACCESS", "USED SINCE NODE START"});
     for (const thrift::UnnamedUse& use : answer->uses)
-        grid.add({use.user.empty() ? "(no name)" : escape(use.user),
+        grid.add({use.user.empty() ? "(anonymous)" : escape(use.user),
                   escape(use.right + (use.table.empty() ? "" : " ") + use.table),
                   kit::text(grouped(use.times), use.times == 1 ? " time" : " times", ", last ",
                             written_seconds(use.ago_s), " ago from ", escape(use.address))});
     if (!answer->uses.empty())
         grid.print(session.out);
     else
-        session.out.line(answer->counted ? "nobody has used a right without having been granted it"
-                                         : "nothing is counted yet: that begins with the first grant");
-    for (const std::string& node : answer->silent) session.out.remark("(" + escape(node) + " did not say)");
+        session.out.line(answer->counted ? "no user has accessed anything without a grant"
+                                         : "ungranted access is not tracked yet: tracking starts with the first grant");
+    for (const std::string& node : answer->silent) session.out.remark("(" + escape(node) + " did not report)");
     return Exit::ok;
 }
 
@@ -116,7 +118,7 @@ Exit apply_file(const RightsShow& wanted, Session& session) {
     const auto document = read_json_file(wanted.apply);
     if (!document) return session.fail(document.failure());
     if (!document->is_object())
-        return session.fail(failed(wanted.apply + " is not the JSON that `ashlar rights --json` prints"));
+        return session.fail(failed(wanted.apply + " is not the JSON that `ashlar acl --json` prints"));
     const auto confirmation = apply_rights(session, document->get_object(), wanted.anyway);
     return confirmation ? tell_confirmed(*confirmation, session) : session.fail(confirmation.failure());
 }
@@ -129,13 +131,13 @@ std::string own_rights_text(const thrift::HelloResponse& hello) {
         for (const View one : kit::comma_parts(grant.rights)) rights += kit::text(rights.empty() ? "" : ", ", one);
         const bool is_of_tables = grant.rights.starts_with("read") || grant.rights.starts_with("write");
         if (grant.rights.ends_with("admin"))
-            rights = "admin, which is everything";
+            rights = "admin (all permissions)";
         else if (!grant.table.empty() || is_of_tables)
             rights += grant.table.empty() ? " (all tables)" : " " + grant.table;
         granted += (granted.empty() ? "" : "; ") + rights;
     }
-    return escape(kit::text(hello.user.empty() ? "you have no name" : "you are '" + hello.user + "'", ": ",
-                            granted.empty() ? "nothing was granted to you" : granted));
+    return escape(kit::text(hello.user.empty() ? "you are anonymous" : "you are '" + hello.user + "'", ": ",
+                            granted.empty() ? "no permissions have been granted to you" : granted));
 }
 
 void print_rights(const AllRights& all, Session& session) {
@@ -149,15 +151,17 @@ void print_rights(const AllRights& all, Session& session) {
     }
     for (const auto& [name, table] : all.tables)
         if (table.named_only) closed += (closed.empty() ? "" : ", ") + name;
-    Grid grid({"USER", "TABLE", "RIGHTS"});
+    Grid grid({"USER", "TABLE", "PERMISSIONS"});
     for (const auto& [who, rights] : held)
         grid.add({escape(who.first), who.second.empty() ? "(cluster)" : escape(who.second), kit::rights_text(rights)});
     if (!held.empty()) grid.print(session.out);
-    session.out.line(kit::text("status, tables and the ring: ",
-                               all.cluster.named_only ? "only for those named" : "open to everybody who gets in"));
-    session.out.line(all.cluster.tables_named_only ? "keys and values: only for those named"
-                     : closed.empty()              ? "keys and values: open to everybody who gets in"
-                                      : "keys and values: open to everybody who gets in, but for " + closed);
+    session.out.line(kit::text("administration and monitoring: ",
+                               all.cluster.named_only ? "restricted" : "open to every client that can connect"));
+    session.out.line(all.cluster.tables_named_only ? "table data: restricted"
+                     : closed.empty()
+                         ? "table data: open to every client that can connect"
+                         : "table data: open to every client that can connect, except for the restricted tables " +
+                               closed);
     for (const std::string& entry : all.cluster.revoked) session.out.line("revoked: " + escape(entry));
 }
 
@@ -170,7 +174,8 @@ Exit run(const RightsShow& wanted, Session& session) {
         return out;
     });
     if (hello && !hello->__isset.user)
-        return session.fail(failed(session.data.where().text() + " runs 0.6.0 or older, which knows no rights"));
+        return session.fail(
+            failed(session.data.where().text() + " runs 0.6.0 or older, which does not support permissions"));
     if (!hello && (session.admin_route.is_usual || hello.failure().exit != Exit::unreachable))
         return session.fail(hello.failure());
     // An application that looks at its own rights shall not count as somebody who needs the status.
@@ -195,7 +200,8 @@ Exit run(const RightsShow& wanted, Session& session) {
     }
     if (hello) session.out.line(own_rights_text(*hello));
     if (all && *all) print_rights(**all, session);
-    if (all && !*all) session.out.remark("(the rights of others: " + all->failure().sentence + ")");
+    if (all && !*all)
+        session.out.remark("(cannot list the permissions of other users: " + all->failure().sentence + ")");
     return Exit::ok;
 }
 
@@ -203,24 +209,29 @@ Exit run(const RightsShow& wanted, Session& session) {
 void describe_grant(Verb& verb, bool of_table, const char* sign) {
     auto& change = verb.does<RightsChange>(run);
     verb.timeout_ms = agreement_ms;
-    if (of_table) verb.option("table", &change.name, "Table").required().offers(Offers::tables);
-    verb.option("user", &change.user, "The name in a certificate").required();
-    verb.option("rights", &change.rights,
-                of_table ? "With commas between them: read, write"
-                         : "With commas between them: status, operate, backup, admin; for all tables read, write")
+    if (of_table) verb.option("table", &change.name, "Table name").required().offers(Offers::tables);
+    verb.option("user", &change.user, "User name: the common name in the client's certificate").required();
+    verb.option("permissions", &change.rights,
+                of_table
+                    ? "Comma-separated list of read and write"
+                    : "Comma-separated list of status, operate, backup, admin, and (for all tables) read and write")
         .required();
-    if (!of_table && sign == View("-")) verb.option("--anyway", &change.anyway, "Also your own right admin");
+    if (!of_table && sign == View("-"))
+        verb.option("--force", &change.anyway, "Allow revoking your own admin permission");
     verb.check([&change, of_table, sign](const Common&) -> std::optional<Failure> {
         if (!kit::is_name(change.user))
-            return misused("a user's name has 1 to 256 bytes, no comma, and does not begin with + or -");
-        if (change.rights.empty() || (of_table && change.name.empty())) return misused("a table or right is empty");
+            return misused("a user name must have 1 to 256 bytes, contain no comma, and not begin with + or -");
+        if (change.rights.empty() || (of_table && change.name.empty()))
+            return misused("the table name and the permissions must not be empty");
         for (const View name : kit::comma_parts(change.rights)) {
             const auto* right = std::ranges::find(kit::named_rights, name, &kit::NamedRight::name);
             if (right == std::end(kit::named_rights))
-                return misused(kit::text("'", name, "' is no right: read, write, status, operate, backup, admin"));
-            if (of_table && right->in_table == nullptr)
                 return misused(kit::text(
-                    "'", name, "' is a right to the cluster: ", kit::grant_command(change.user, right->bit, {})));
+                    "'", name, "' is not a permission: expected one of read, write, status, operate, backup, admin"));
+            if (of_table && right->in_table == nullptr)
+                return misused(kit::text("'", name,
+                                         "' is a cluster permission, not a table permission; to grant it, run: ",
+                                         kit::grant_command(change.user, right->bit, {})));
             change.settings[std::string(right->setting)] = sign + change.user;
         }
         return std::nullopt;
@@ -230,30 +241,32 @@ void describe_grant(Verb& verb, bool of_table, const char* sign) {
 }  // namespace
 
 void add_rights(Verb& ashlar) {
-    Verb& rights = ashlar.verb("rights", "Who you are, and who may do what");
+    Verb& rights = ashlar.verb("acl", "Show your own permissions and those of other users");
     auto& shown = rights.does<RightsShow>(run);
     rights.timeout_ms = agreement_ms;
-    rights.option("--unnamed", &shown.unnamed, "Who uses what without a grant, and would be refused after closing");
-    rights.option("--apply", &shown.apply, "Set all rights as this output of --json has them")
-        .excludes("--unnamed")
+    rights.option("--ungranted", &shown.unnamed,
+                  "List access without a grant, which restricting the table or cluster would deny");
+    rights.option("--apply", &shown.apply, "Set all permissions from a file in the format of `ashlar acl --json`")
+        .excludes("--ungranted")
         .offers(Offers::files);
-    rights.option("--anyway", &shown.anyway, "With --apply: although somebody would be refused");
+    rights.option("--force", &shown.anyway, "With --apply, apply the file even if it would lock out active users");
+    rights.footer = "To change single permissions, use ashlar table grant|revoke and ashlar cluster grant|revoke.";
 
     Verb &table = ashlar.verb("table"), &cluster = ashlar.verb("cluster");
-    describe_grant(table.verb("grant", "Let a user read or write a table"), true, "+");
-    describe_grant(table.verb("revoke", "Take that back"), true, "-");
-    describe_grant(cluster.verb("grant", "Give a user rights to the cluster, or to all tables"), false, "+");
-    describe_grant(cluster.verb("revoke", "Take that back"), false, "-");
-    cluster.verb("history", "Who has changed tables, rights and the ring").does<HistoryShow>(run);
+    describe_grant(table.verb("grant", "Grant a user read or write permission on a table"), true, "+");
+    describe_grant(table.verb("revoke", "Revoke a user's permissions on a table"), true, "-");
+    describe_grant(cluster.verb("grant", "Grant a user permissions on the cluster or on all tables"), false, "+");
+    describe_grant(cluster.verb("revoke", "Revoke a user's cluster permissions"), false, "-");
+    cluster.verb("history", "Show who changed tables, permissions and membership").does<HistoryShow>(run);
 
-    Verb& alter = cluster.verb("alter", "Close or open the cluster, and set who has its rights");
+    Verb& alter = cluster.verb("alter", "Restrict access to the cluster, or edit its permission lists");
     auto& change = alter.does<RightsChange>(run);
     alter.timeout_ms = agreement_ms;
     setting_options(alter, kit::cluster_settings, Sets::of_existing_one, change.settings);
-    alter.option("--anyway", &change.anyway, "Although somebody would be refused");
+    alter.option("--force", &change.anyway, "Apply the change even if it would lock out active users");
     alter.check([&change](const Common&) -> std::optional<Failure> {
         if (!change.settings.empty()) return std::nullopt;
-        return misused("cluster alter needs a setting: see ashlar cluster alter --help");
+        return misused("cluster alter requires at least one setting: see ashlar cluster alter --help");
     });
 }
 

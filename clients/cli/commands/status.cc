@@ -97,11 +97,11 @@ std::string security_text(const thrift::StatusResponse& status) {
     const thrift::SecurityStatus& is = status.security;
     const std::string plain = std::to_string(is.plain_connections);
     if (is.mode == "required")
-        return ", TLS required" + (is.plain_connections == 0 ? "" : ", " + plain + " connections without");
+        return ", TLS required" + (is.plain_connections == 0 ? "" : ", " + plain + " plaintext connections");
     if (is.mode != "both") return "";
-    std::string out = ", " + std::to_string(is.tls_connections) + " connections with TLS, " + plain + " without";
+    std::string out = ", " + std::to_string(is.tls_connections) + " TLS connections, " + plain + " plaintext";
     for (const std::string& node : is.plain_nodes)
-        out += (&node == &is.plain_nodes.front() ? ", nodes without: " : ", ") + escape(node);
+        out += (&node == &is.plain_nodes.front() ? ", nodes without TLS: " : ", ") + escape(node);
     return out;
 }
 
@@ -162,8 +162,8 @@ std::string age_text(std::int64_t ms) {
 /// Who is there, who is in doubt and on whose word, and what this node owes to whom.
 void print_nodes(const thrift::StatusResponse& status, Output& out) {
     const MachineColumn machines(status.nodes, 6);
-    Grid grid(
-        machines.head({"NODE", "NAME", "STATE", "ADDRESS", "DATACENTRE", "RACK", "HEARD", "HINTS PENDING", "PROBLEM"}));
+    Grid grid(machines.head(
+        {"NODE", "NAME", "STATE", "ADDRESS", "DATACENTRE", "RACK", "LAST SEEN", "HINTS PENDING", "PROBLEM"}));
     for (const auto& node : status.nodes) {
         bool self = node.node == status.node;
         std::string why = kit::joined(node.against);
@@ -173,9 +173,9 @@ void print_nodes(const thrift::StatusResponse& status, Output& out) {
         std::string state = node.state + (node.member || status.epoch == 0 ? "" : ", not in the ring");
         // Rounded up: what is not done is never shown as done.
         if (node.refilling_milli > 0)
-            state += ", " + std::to_string((node.refilling_milli + 9) / 10) + " % to be refilled";
+            state += ", " + std::to_string((node.refilling_milli + 9) / 10) + " % left to rebuild";
         const std::string heard = node.heard_ms_ago < 0 ? "not yet"
-                                  : self                ? "here"
+                                  : self                ? "this node"
                                                         : std::to_string(node.heard_ms_ago) + " ms ago";
         grid.add(
             machines.row({escape(node.node), escape(node.name), state, escape(node.address), escape(node.datacentre),
@@ -189,7 +189,7 @@ void print_nodes(const thrift::StatusResponse& status, Output& out) {
 void print_convergence(const thrift::StatusResponse& status, Output& out) {
     if (status.convergence.empty()) return;
     out.line("");
-    Grid grid({"TABLE", "PARTITIONS", "NOT PROVEN YET", "CONVERGENCE AGE", "TOMBSTONES WAITING"});
+    Grid grid({"TABLE", "PARTITIONS", "NOT YET VERIFIED", "CONVERGENCE AGE", "TOMBSTONES PENDING"});
     for (const auto& table : status.convergence) {
         std::string age = age_text(table.oldest_ms);
         if (table.oldest_ms > status.convergence_target_ms)
@@ -199,9 +199,10 @@ void print_convergence(const thrift::StatusResponse& status, Output& out) {
     }
     grid.print(out);
     if (!status.tombstones_wait_for.empty())
-        out.line("tombstones wait for " + escape(kit::joined(status.tombstones_wait_for)));
+        out.line("tombstone removal is waiting for " + escape(kit::joined(status.tombstones_wait_for)));
     else if (std::ranges::any_of(status.convergence, [](const auto& table) { return table.tombstones_waiting > 0; }))
-        out.line("tombstones wait until all replicas have been equal for limits.tombstone_grace (default 10 min)");
+        out.line(
+            "tombstones are removed once all replicas have been in sync for limits.tombstone_grace (default 10 min)");
 }
 
 void print_facts(const char* title, const std::vector<thrift::Fact>& facts, Session& session) {
@@ -217,8 +218,22 @@ void print_facts(const char* title, const std::vector<thrift::Fact>& facts, Sess
 void complain_of_silent(const thrift::StatusResponse& status, Session& session) {
     const std::string silent = passed_over_text(session.admin.passed_over());
     if (!silent.empty())
-        session.out.complain(escape("did not answer: " + silent + "; this is how " + status.name + " at " +
-                                    session.admin.where().text() + " sees it"));
+        session.out.complain(escape("skipped " + silent + "; showing the status reported by " + status.name + " at " +
+                                    session.admin.where().text()));
+}
+
+/// A node that does not report its health is judged by its state alone.
+void print_health(const thrift::StatusResponse& status, Output& out) {
+    const auto& is = thrift::g_ashlar_admin_constants;
+    const bool is_good = status.state == "serving" && status.health <= is.HEALTH_GOOD;
+    const bool is_refusing = status.health == is.HEALTH_REFUSING;
+    const std::string health = is_good ? "Healthy" : is_refusing ? "Unhealthy" : "Warning";
+    const Colour colour = is_good ? Colour::green : is_refusing ? Colour::red : Colour::yellow;
+    out.line(out.paint(colour, escape(health + ": " + (status.verdict.empty() ? status.state : status.verdict))));
+    for (const std::string& warning : status.warnings) out.line(out.paint(Colour::yellow, escape("  " + warning)));
+    // Older nodes only say where something is to be done.
+    for (const std::string& advice : status.__isset.advice ? status.advice : status.capacity)
+        out.line(escape("  " + advice));
 }
 
 Exit run(const Status& wanted, Session& session) {
@@ -233,16 +248,11 @@ Exit run(const Status& wanted, Session& session) {
         return exit_of(*status);
     }
     Output& out = session.out;
-    const bool is_good = status->state == "serving" && status->health <= thrift::g_ashlar_admin_constants.HEALTH_GOOD;
-    const std::string verdict = status->verdict.empty() ? "" : ": " + status->verdict;
-    out.line(out.paint(is_good ? Colour::green : Colour::yellow, escape(status->state + verdict)));
-    for (const std::string& warning : status->warnings) out.line(out.paint(Colour::yellow, escape("  " + warning)));
-    // Older nodes only say where something is to be done.
-    for (const std::string& advice : status->__isset.advice ? status->advice : status->capacity)
-        out.line(escape("  " + advice));
+    print_health(*status, out);
     out.line("cluster " + escape(status->cluster) +
              (status->__isset.cluster_id ? " (" + escape(status->cluster_id) + ")" : "") + ", ring epoch " +
-             std::to_string(status->epoch) + ", up " + uptime(status->uptime_s) + ", ashlard " +
+             std::to_string(status->epoch));
+    out.line("node " + escape(status->name + ": " + status->state) + ", up " + uptime(status->uptime_s) + ", ashlard " +
              escape(status->version) + security_text(*status));
     out.line("");
     if (!status->problem.empty()) {
@@ -251,16 +261,22 @@ Exit run(const Status& wanted, Session& session) {
     }
     print_nodes(*status, out);
     print_convergence(*status, out);
-    print_facts("ENGINE", status->engine, session);
-    if (wanted.counters) print_facts("COUNTER", status->counters, session);
+    if (wanted.counters) {
+        print_facts("ENGINE", status->engine, session);
+        print_facts("COUNTER", status->counters, session);
+    }
     return exit_of(*status);
 }
 
 }  // namespace
 
 void add_status(Verb& ashlar) {
-    Verb& status = ashlar.verb("status", "Health of a node and how it sees the cluster");
-    status.option("--counters", &status.does<Status>(run).counters, "Also every counter");
+    Verb& status = ashlar.verb("status", "Show the health of the cluster and the state of each node");
+    status.option("--counters", &status.does<Status>(run).counters,
+                  "Also show storage engine statistics and the node's counters");
+    status.footer =
+        "The first line is Healthy, Warning (something needs attention) or Unhealthy (requests at a table's default\n"
+        "consistency level are being rejected). The exit code is 1 if it is Unhealthy, and 3 if no node is reachable.";
 }
 
 }  // namespace ashlar::cli

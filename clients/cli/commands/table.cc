@@ -36,7 +36,7 @@ std::string other_settings(const thrift::TableDescription& table) {
     std::string out;
     for (auto [name, text] : kit::texts_of(kit::table_settings, settings_of(table), 100)) {
         const bool is_switch = kit::setting_named(kit::table_settings, name)->is_switch();
-        std::string words = name;
+        std::string words = option_of_setting(name).substr(2);
         std::ranges::replace(words, '-', ' ');
         out += (out.empty() ? "" : ", ") + (!is_switch ? words + " " + text : text == "true" ? words : "no " + words);
     }
@@ -69,8 +69,8 @@ json::object json_table(const thrift::TableDescription& table, const std::option
 
 void print_tables(const std::vector<thrift::TableDescription>& tables, const std::optional<RingNodes>& nodes,
                   Session& session) {
-    Grid grid({"TABLE", "ID", "REPLICAS", "READ", "WRITE", "RESOLVER", "ENGINE", "TTL", "SETTINGS", "KEYS HERE",
-               "BYTES HERE"});
+    Grid grid({"TABLE", "ID", "REPLICAS", "READ", "WRITE", "RESOLVER", "ENGINE", "TTL", "SETTINGS", "LOCAL KEYS",
+               "LOCAL SIZE"});
     for (const auto& table : tables) {
         grid.add({escape(table.name), std::to_string(table.id), text_of(copies_of(table, nodes)),
                   level_name(table.read_level, table.read_replicas),
@@ -81,7 +81,7 @@ void print_tables(const std::vector<thrift::TableDescription>& tables, const std
     }
     grid.print(session.out);
     if (std::any_of(tables.begin(), tables.end(), [](const auto& table) { return table.__isset.keys_here; }))
-        session.out.remark("(here: on the node asked, " + session.admin.where().text() + ")");
+        session.out.remark("(local keys and size are estimates for the node at " + session.admin.where().text() + ")");
 }
 
 Exit show(const thrift::TableDescription& table, Session& session, const thrift::Confirmation& confirmation = {}) {
@@ -123,7 +123,8 @@ void print_json(const thrift::OwnershipResponse& ring, Session& session) {
 /// Asked on a terminal only: a script must say --yes.
 bool agreed(const std::string& name, Session& session) {
     if (!session.out.error_to_terminal()) return false;
-    session.out.remark("This drops table " + escape(name) + " with all it holds, for good. Type its name to go on:");
+    session.out.remark("This permanently deletes table " + escape(name) +
+                       " and all its data. Type its name to confirm:");
     std::string typed;
     std::getline(std::cin, typed);
     return typed == name;
@@ -157,7 +158,7 @@ Exit run(const TableShow& wanted, Session& session) {
     auto answer = ask_admin(session, Repeat::elsewhere, &Client::describe_tables, request);
     if (!answer) return session.fail(answer.failure());
     if (!answer->tables.empty()) return show(answer->tables.front(), session);
-    Failure missing = failed("there is no table " + wanted.name + ": see ashlar table list");
+    Failure missing = failed("table " + wanted.name + " does not exist: see ashlar table list");
     missing.exit = Exit::not_found;
     return session.fail(missing);
 }
@@ -173,10 +174,10 @@ Exit run(const RingShow& wanted, Session& session) {
         return Exit::ok;
     }
     session.out.line("ring epoch " + std::to_string(ring->epoch) + ", " + std::to_string(ring->partitions) +
-                     " partitions by " + escape(ring->partitioner) + "; table " + escape(ring->table.name) +
+                     " partitions (" + escape(ring->partitioner) + "); table " + escape(ring->table.name) +
                      ", replicas " + text_of(copies_of(ring->table, {})));
     session.out.line("");
-    Grid grid({"NAME", "NODE", "ADDRESS", "DATACENTRE", "RACK", "CAPACITY", "PARTITIONS", "CLAIMS", "HOLDS"});
+    Grid grid({"NAME", "NODE", "ADDRESS", "DATACENTRE", "RACK", "CAPACITY", "PARTITIONS", "OWNS", "STORES"});
     for (const auto& share : ring->shares)
         grid.add({escape(share.name), escape(share.node), escape(share.address), escape(share.datacentre),
                   escape(share.rack), std::to_string(share.capacity), std::to_string(share.partitions),
@@ -188,7 +189,7 @@ Exit run(const RingShow& wanted, Session& session) {
 Exit run(const TableDrop& drop, Session& session) {
     const std::string& name = drop.request.name;
     if (!drop.sure && !agreed(name, session)) {
-        return session.fail(misused("not dropped: say --yes, or type the table's name when asked"));
+        return session.fail(misused("the table was not dropped: pass --yes, or type the table's name at the prompt"));
     }
     auto answer = ask_admin(session, Repeat::never, &Client::drop_table, drop.request);
     if (!answer) return session.fail(answer.failure());
@@ -206,40 +207,42 @@ Exit run(const TableDrop& drop, Session& session) {
 }  // namespace
 
 void add_table(Verb& ashlar) {
-    Verb& ring = ashlar.verb("ring", "Share of a table that each node owns");
+    Verb& ring = ashlar.verb("ring", "Show how a table is distributed across the nodes");
     ring.table(ring.does<RingShow>(run).table);
-    ring.footer = "For one key: ashlar key explain KEY.";
+    ring.footer =
+        "OWNS is the share of the keys for which a node is the first replica; STORES counts all its replicas.\n"
+        "To find the replicas of one key, run ashlar key explain KEY.";
 
-    Verb& table = ashlar.verb("table", "Tables");
-    table.verb("list", "All tables").does<TableList>(run);
+    Verb& table = ashlar.verb("table", "Create, list, alter and drop tables");
+    table.verb("list", "List all tables and their settings").does<TableList>(run);
 
-    Verb& describe = table.verb("describe", "One table");
+    Verb& describe = table.verb("describe", "Show the settings of one table");
     auto& shown = describe.does<TableShow>(run);
-    describe.option("name", &shown.name, "Table").required().offers(Offers::tables);
+    describe.option("name", &shown.name, "Table name").required().offers(Offers::tables);
     describe.check([&shown](const Common&) -> std::optional<Failure> {
-        if (shown.name.empty()) return misused("table describe needs the name of a table, and it is empty");
+        if (shown.name.empty()) return misused("table describe requires a table name, but the name is empty");
         return std::nullopt;
     });
 
-    Verb& drop = table.verb("drop", "Drop a table with all its entries");
+    Verb& drop = table.verb("drop", "Drop a table and all its data");
     auto& dropped = drop.does<TableDrop>(run);
-    drop.option("name", &dropped.request.name, "Table").required().offers(Offers::tables);
-    drop.option("--yes", &dropped.sure, "Do not ask");
+    drop.option("name", &dropped.request.name, "Table name").required().offers(Offers::tables);
+    drop.option("--yes", &dropped.sure, "Do not ask for confirmation");
     drop.check([&dropped](const Common& common) {
         dropped.request.__set_timeout_ms(static_cast<std::int32_t>(common.admin.timeout_ms));
         return std::nullopt;
     });
 
-    Verb& alter = table.verb("alter", "Change replicas, levels and other settings");
+    Verb& alter = table.verb("alter", "Change a table's replication, consistency levels or other settings");
     auto& altered = alter.does<TableChange>(run);
-    alter.option("name", &altered.name, "Table").required().offers(Offers::tables);
+    alter.option("name", &altered.name, "Table name").required().offers(Offers::tables);
     setting_options(alter, kit::table_settings, Sets::of_existing_one, altered.settings);
-    alter.option("--anyway", &altered.anyway, "Although somebody would be refused");
+    alter.option("--force", &altered.anyway, "Apply the change even if it would lock out active users");
 
     Verb& create = table.verb("create", "Create a table");
     auto& made = create.does<TableChange>(run);
     made.create = true;
-    create.option("name", &made.name, "a-z 0-9 _ -, at most 48").required();
+    create.option("name", &made.name, "Table name: up to 48 characters from a-z, 0-9, _ and -").required();
     setting_options(create, kit::table_settings, Sets::of_new_one, made.settings);
     drop.timeout_ms = alter.timeout_ms = create.timeout_ms = agreement_ms;
 }

@@ -122,26 +122,23 @@ bool answers_otherwise(const thrift::AshlarAdminClient&, const Wire::Protocol& p
 }
 
 std::string_view other_port(const thrift::AshlarClient&) {
-    return " is the admin port of a node: name it with --admin or ASHLAR_ADMIN, and the node's port for clients (7311 "
-           "where nothing else is set) with --endpoints or ASHLAR_ENDPOINTS";
+    return " is the admin port of a node: pass it with --admin or ASHLAR_ADMIN, and pass the node's client port (7311 "
+           "by default) with --endpoints or ASHLAR_ENDPOINTS";
 }
 
 std::string_view other_port(const thrift::AshlarAdminClient&) {
-    return " is the port of a node for clients: name it with --endpoints or ASHLAR_ENDPOINTS, and the node's admin "
-           "port "
-           "(7312 where nothing else is set) with --admin or ASHLAR_ADMIN";
+    return " is the client port of a node: pass it with --endpoints or ASHLAR_ENDPOINTS, and pass the node's admin "
+           "port (7312 by default) with --admin or ASHLAR_ADMIN";
 }
 
 std::string_view no_port(const thrift::AshlarClient&) {
-    return " takes connections and does not speak the client protocol: it may be a node's port for other nodes. Name "
-           "the "
-           "port of its listen.clients (7311 where nothing else is set) with --endpoints or ASHLAR_ENDPOINTS";
+    return " accepts connections but does not speak the client protocol: it may be a node's peer port. Pass the port "
+           "of listen.clients (7311 by default) with --endpoints or ASHLAR_ENDPOINTS";
 }
 
 std::string_view no_port(const thrift::AshlarAdminClient&) {
-    return " takes connections and does not speak the admin protocol: it may be a node's port for other nodes. Name "
-           "the "
-           "port of its listen.admin (7312 where nothing else is set) with --admin or ASHLAR_ADMIN";
+    return " accepts connections but does not speak the admin protocol: it may be a node's peer port. Pass the port of "
+           "listen.admin (7312 by default) with --admin or ASHLAR_ADMIN";
 }
 
 bool Wire::speaks_otherwise(const Greet& greet) const {
@@ -191,7 +188,7 @@ Result<Done> Wire::walk(const Greet& greet, bool in_ring, bool& waiting) {
             auto protocol = std::make_shared<protocol::TBinaryProtocol>(framed);
             if (others && !greet(protocol) && in_ring) {
                 waiting = true;
-                turn("is in no ring yet");
+                turn("has not joined a cluster yet");
                 continue;
             }
             socket->setRecvTimeout(answered_in);
@@ -203,7 +200,8 @@ Result<Done> Wire::walk(const Greet& greet, bool in_ring, bool& waiting) {
             turn(reason_of(problem));
         }
     }
-    Failure out = failed("no node reached: " + tried + ". Is ashlard running there? Name others with " + route_.flag);
+    Failure out = failed("cannot reach any node: " + tried +
+                         ". Check that ashlard is running, or give other addresses with " + route_.flag);
     out.exit = Exit::unreachable;
     return out;
 }

@@ -124,7 +124,8 @@ public:
                 auto answer = call(*client_);
                 if (answer.status != 0) return answer;
                 close();
-                return failed(asked.text() + " gave an empty answer: something between it and here drops its failures");
+                return failed(asked.text() +
+                              " returned an empty response: a proxy in between may be dropping its error replies");
             } catch (const thrift::StoreError& error) {
                 if (wire_.find_keys(error)) {
                     client_.reset();

@@ -11,8 +11,9 @@ namespace ashlar::cli {
 namespace {
 
 Failure unclear(std::string_view part) {
-    return misused("\"" + std::string(part) +
-                   "\" is not an endpoint: write host:port, [v6 address]:port, or several with commas");
+    return misused(
+        "\"" + std::string(part) +
+        "\" is not an endpoint: expected host:port or [IPv6 address]:port, or a comma-separated list of them");
 }
 
 Result<Endpoint> parse_one(std::string_view part, std::uint16_t default_port) {

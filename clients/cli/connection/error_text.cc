@@ -23,7 +23,7 @@ std::string advice(const thrift::StoreError& error) {
         return " (try again in " + std::to_string(error.retry_after_ms) + " ms)";
     }
     if (error.error_code == is.ERROR_TIMED_OUT && !error.retry_safe) {
-        return " (it may still take effect: read before you try again)";
+        return " (the request may still take effect: check with a read before you retry)";
     }
     return "";
 }
@@ -83,7 +83,8 @@ Failure broken(const apache::thrift::TException& problem, const Endpoint& where)
     using apache::thrift::transport::TTransportException;
     if (const auto* odd = dynamic_cast<const TApplicationException*>(&problem)) {
         if (odd->getType() == TApplicationException::UNKNOWN_METHOD) {
-            Failure out = failed(where.text() + " is an older server that does not know this call: " + odd->what());
+            Failure out =
+                failed(where.text() + " runs an older version that does not support this call: " + odd->what());
             out.unknown_call = true;
             return out;
         }
@@ -95,14 +96,13 @@ Failure broken(const apache::thrift::TException& problem, const Endpoint& where)
     const auto* transport = dynamic_cast<const TTransportException*>(&problem);
     if (transport != nullptr && transport->getType() == TTransportException::TIMED_OUT) {
         out.sentence =
-            where.text() + " did not answer in time; what was sent may still take effect (--timeout waits longer)";
+            where.text() + " did not answer in time; the request may still take effect (use --timeout to wait longer)";
     } else if (is_lost(problem)) {
-        out.sentence =
-            "the connection to " + where.text() + " was lost; what was sent may or may not have taken effect";
+        out.sentence = "the connection to " + where.text() + " was lost; the request may or may not have taken effect";
     } else {
-        out.sentence =
-            where.text() +
-            " answers, but not as Ashlar does: is it another server, or the other port (clients and admin differ)?";
+        out.sentence = where.text() +
+                       " sent a response that is not in Ashlar's protocol: check the address, and that the client and "
+                       "admin ports are not swapped";
     }
     return out;
 }

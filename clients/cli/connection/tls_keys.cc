@@ -19,7 +19,7 @@ namespace {
 namespace files = std::filesystem;
 
 constexpr const char* what_helps =
-    ". Name a folder that `ashlar keys client` has made, or one with tls.key, tls.crt and ca.crt";
+    ". Use a directory created by `ashlar cert client`, or one that contains tls.key, tls.crt and ca.crt";
 
 KeyPaths paths_of(const std::string& path) {
     std::error_code ignored;
@@ -39,7 +39,7 @@ Result<std::array<std::string, 3>> texts_in(const KeyPaths& paths) {
     std::size_t at = 0;
     for (const std::string* path : {&paths.key, &paths.certificate, &paths.authority}) {
         if (::access(path->c_str(), R_OK) != 0)
-            return misused("--keys: cannot read " + *path + ": " + std::strerror(errno) + what_helps);
+            return misused("--tls-dir: cannot read " + *path + ": " + std::strerror(errno) + what_helps);
         std::ifstream file(*path, std::ios::binary);
         out.at(at++).assign(std::istreambuf_iterator<char>(file), {});
     }
@@ -56,14 +56,14 @@ Result<std::shared_ptr<const TlsKeys>> TlsKeys::make(const KeyPaths& paths, bool
     auto read = host::Credentials::read(is_bundle ? host::texts_of_bundle(texts[0])
                                                   : host::KeyTexts{texts[0], texts[1], texts[2]});
     const std::string named = is_bundle ? paths.key : paths.key + ", " + paths.certificate + " and " + paths.authority;
-    if (!read) return misused("--keys: " + named + " cannot be used: " + read.error().detail + what_helps);
+    if (!read) return misused("--tls-dir: " + named + " cannot be used: " + read.error().detail + what_helps);
     std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-    if (!context) return failed("OpenSSL cannot begin: " + host::openssl_reason());
+    if (!context) return failed("cannot initialise OpenSSL: " + host::openssl_reason());
     SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
     SSL_CTX_set_mode(context.get(), SSL_MODE_AUTO_RETRY);
     SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
     if (auto used = read->use_in(*context); !used)
-        return misused("--keys: " + named + " cannot be used: " + used.error().detail + what_helps);
+        return misused("--tls-dir: " + named + " cannot be used: " + used.error().detail + what_helps);
     if (is_for_own_node) X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_NO_CHECK_TIME);
     return std::shared_ptr<const TlsKeys>(
         new TlsKeys(paths, std::move(context), host::read_certificate(*read->own), is_for_own_node));

@@ -25,7 +25,7 @@ bool expect(SSL* ssl, const std::string& host) {
            SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data()) == 1;
 }
 
-/// As `ashlar keys` names its authorities.
+/// As `ashlar cert` names its authorities.
 bool is_of_ashlar_keys(const host::Certificate& one) {
     return one.issuer.starts_with("authority ");
 }
@@ -33,23 +33,25 @@ bool is_of_ashlar_keys(const host::Certificate& one) {
 /// A sentence about the node's certificate, or about the one on its path that is wrong.
 std::string flaw_of(long verdict, const NodeFlaw& flaw, const std::string& host) {
     const host::Certificate& it = flaw.certificate;
-    const std::string renewal = "ashlar keys node " + quoted_word(it.name) + " --renew";
+    const std::string renewal = "ashlar cert node " + quoted_word(it.name) + " --renew";
     if (verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH) {
-        return "its certificate is not for " + host + ", but for " +
-               (flaw.addresses.empty() ? "no address" : kit::joined(flaw.addresses)) + ": call it so, or " +
-               (is_of_ashlar_keys(it) ? "make one for this address, too: `" + renewal + " --address " + host + "`"
-                                      : "have its authority issue one for this address, too");
+        return "its certificate is not valid for " + host +
+               (flaw.addresses.empty()
+                    ? " or any other address: "
+                    : ", only for " + kit::joined(flaw.addresses) + ": connect to one of those, or ") +
+               (is_of_ashlar_keys(it) ? "add this address with `" + renewal + " --address " + host + "`"
+                                      : "ask its CA for a certificate that includes this address");
     }
     if (verdict == X509_V_ERR_CERT_HAS_EXPIRED) {
-        const std::string ended = " ended on " + host::date_text(it.ends);
-        if (flaw.depth != 0) return "the certificate of its authority '" + it.name + "'" + ended;
+        const std::string ended = " expired on " + host::date_text(it.ends);
+        if (flaw.depth != 0) return "the certificate of its CA '" + it.name + "'" + ended;
         return "its certificate" + ended + ": " +
-               (is_of_ashlar_keys(it) ? "`" + renewal + "` makes a new one where the authority is"
-                                      : "have its authority issue a new one");
+               (is_of_ashlar_keys(it) ? "renew it with `" + renewal + "` on the machine that has the CA"
+                                      : "ask its CA for a new one");
     }
     if (verdict == X509_V_ERR_CERT_NOT_YET_VALID)
-        return "its certificate is not valid yet by the clock of this machine";
-    return "its certificate is of the authority '" + it.issuer + "', which is none of those that --keys has (" +
+        return "its certificate is not valid yet according to this machine's clock";
+    return "its certificate was issued by '" + it.issuer + "', which is not a trusted CA in --tls-dir (" +
            X509_verify_cert_error_string(verdict) + ")";
 }
 
@@ -86,7 +88,7 @@ void TlsSocket::open() {
     std::string host = socket_->getHost();
     if (host.starts_with(mapped_address)) host.erase(0, mapped_address.size());
     if (!ssl_ || SSL_set_fd(ssl_.get(), file) != 1 || (!any_name && !expect(ssl_.get(), host)))
-        throw TlsFailure(TTransportException::INTERNAL_ERROR, "OpenSSL refuses the name " + socket_->getHost());
+        throw TlsFailure(TTransportException::INTERNAL_ERROR, "OpenSSL rejected the host name " + socket_->getHost());
     flaw_ = {};
     SSL_set_app_data(ssl_.get(), &flaw_);
     SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, note_flaw);
@@ -100,8 +102,8 @@ void TlsSocket::expect_own_node() {
     const host::Certificate shown = host::read_certificate(*SSL_get0_peer_certificate(ssl_.get()));
     if (keys_->is_own_node(shown)) return;
     close();
-    throw TlsFailure(TTransportException::NOT_OPEN,
-                     "has the certificate of '" + shown.name + "', and is not the node that is configured here");
+    throw TlsFailure(TTransportException::NOT_OPEN, "presented the certificate of '" + shown.name +
+                                                        "', which is not the node configured on this machine");
 }
 
 void TlsSocket::close() {
@@ -137,11 +139,12 @@ void TlsSocket::fail_handshake(int result) {
     if (verdict != X509_V_OK)
         why = flaw_of(verdict, flaw_, socket_->getHost());
     else if (is_plain(error))
-        why = "does not use TLS; leave out --keys, or give the node its own (security.mode)";
+        why = "does not use TLS; omit --tls-dir, or enable TLS on the node (security.mode)";
     // Nodes of earlier releases end the connection.
     else if (kind == SSL_ERROR_SYSCALL || ERR_GET_REASON(error) == SSL_R_UNEXPECTED_EOF_WHILE_READING)
-        why = errno == EAGAIN ? "no answer"
-                              : "ends the connection when TLS begins; if it does not use TLS, leave out --keys";
+        why = errno == EAGAIN
+                  ? "no answer"
+                  : "closed the connection during the TLS handshake; if it does not use TLS, omit --tls-dir";
     else if (const char* reason = ERR_reason_error_string(error); reason != nullptr)
         why = std::string("TLS failed, ") + reason;
     const bool is_late = kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE;

@@ -48,22 +48,22 @@ ChangeStep step_of(const KeyFolder& folder) {
 std::string sentence_of(ChangeStep step) {
     switch (step) {
         case ChangeStep::both_trusted:
-            return "Step 1 of 3 to another authority: nodes and clients learn to trust it beside the old one.";
+            return "CA rotation, step 1 of 3: nodes and clients trust the new CA as well as the old one.";
         case ChangeStep::new_signs:
-            return "Step 2 of 3 to another authority: nodes and clients get its certificates, and still trust the old "
-                   "one.";
+            return "CA rotation, step 2 of 3: nodes and clients get certificates from the new CA and still trust the "
+                   "old one.";
         case ChangeStep::none:
             break;
     }
-    return "Step 3 of 3 to another authority: nodes and clients trust it alone.";
+    return "CA rotation, step 3 of 3: nodes and clients trust only the new CA.";
 }
 
 std::string end_note(const KeyFolder& folder) {
     constexpr int year_days = 365;
     if (folder.authority().ends_in_days() >= year_days || step_of(folder) != ChangeStep::none) return {};
-    return "the authority of " + folder.cluster() + " ends on " + folder.authority().end_day() +
-           ", and so does what it issues. " + command_for(folder.directory(), "renew --authority") +
-           " begins to put another in its place";
+    return "the CA of " + folder.cluster() + " expires on " + folder.authority().end_day() +
+           ", and no certificate that it issues is valid beyond that date. " +
+           command_for(folder.directory(), "renew --authority") + " starts a CA rotation";
 }
 
 Result<KeyFolder> take_next_step(const KeyFolder& folder) {

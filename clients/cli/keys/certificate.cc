@@ -151,21 +151,22 @@ const char* word_of(Role role) {
 
 Result<Identity> Identity::issue(const Subject& subject, const Identity* authority) {
     for (const std::string* name : {&subject.cluster, &subject.name}) {
-        if (name->empty()) return misused("a certificate needs a name, and it is empty");
-        if (!is_utf8(*name)) return misused("\"" + escape(*name) + "\" cannot stand in a certificate: it is no UTF-8");
+        if (name->empty()) return misused("the name in a certificate must not be empty");
+        if (!is_utf8(*name))
+            return misused("\"" + escape(*name) + "\" cannot be used in a certificate: it is not valid UTF-8");
         if (name == &subject.name && subject.role == Role::authority) continue;  // it has the cluster's name in it
         if (name->size() > name_max)
-            return misused("\"" + *name + "\" has " + std::to_string(name->size()) + " bytes, and names have up to " +
-                           std::to_string(name_max));
+            return misused("\"" + *name + "\" has " + std::to_string(name->size()) +
+                           " bytes, but the limit for a name is " + std::to_string(name_max));
     }
     std::shared_ptr<EVP_PKEY> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
     std::shared_ptr<X509> certificate(X509_new(), X509_free);
-    if (!key || !certificate) return refusal("no key could be made");
+    if (!key || !certificate) return refusal("cannot generate a private key");
     X509* issuer = authority != nullptr ? authority->certificate_.get() : certificate.get();
     X509_NAME* name = X509_get_subject_name(certificate.get());
     if (!name_part(name, "O", subject.cluster) || !name_part(name, "OU", word_of(subject.role)) ||
         !name_part(name, "CN", subject.name))
-        return refusal("\"" + subject.name + "\" cannot stand in a certificate");
+        return refusal("\"" + subject.name + "\" cannot be used in a certificate");
     // Clocks differ: one that is behind would refuse what was made just now.
     long ends_s = static_cast<long>(subject.days) * day_s;
     if (authority != nullptr) ends_s = std::min<long>(ends_s, left_s(issuer));
@@ -178,26 +179,26 @@ Result<Identity> Identity::issue(const Subject& subject, const Identity* authori
                           (subject.addresses.empty() || add_addresses(certificate.get(), subject.addresses));
     EVP_PKEY* signer = authority != nullptr ? authority->key_.get() : key.get();
     if (!is_whole || X509_sign(certificate.get(), signer, EVP_sha256()) == 0)
-        return refusal("no certificate could be made");
+        return refusal("cannot create the certificate");
     return Identity(std::move(key), std::move(certificate));
 }
 
 Result<Identity> Identity::read_key(const std::string& text) {
     std::shared_ptr<EVP_PKEY> key(PEM_read_bio_PrivateKey(reader_of(text).get(), nullptr, nullptr, nullptr),
                                   EVP_PKEY_free);
-    if (!key) return refusal("the key cannot be read");
+    if (!key) return refusal("the private key cannot be read");
     return Identity(std::move(key), nullptr);
 }
 
 Result<Identity> Identity::read(const std::string& key, const std::string& certificate) {
     std::shared_ptr<EVP_PKEY> read_key(PEM_read_bio_PrivateKey(reader_of(key).get(), nullptr, nullptr, nullptr),
                                        EVP_PKEY_free);
-    if (!read_key) return refusal("the key cannot be read");
+    if (!read_key) return refusal("the private key cannot be read");
     std::shared_ptr<X509> read_certificate(PEM_read_bio_X509(reader_of(certificate).get(), nullptr, nullptr, nullptr),
                                            X509_free);
     if (!read_certificate) return refusal("the certificate cannot be read");
     if (X509_check_private_key(read_certificate.get(), read_key.get()) != 1)
-        return refusal("the certificate is not that of the key");
+        return refusal("the certificate does not match the private key");
     return Identity(std::move(read_key), std::move(read_certificate));
 }
 

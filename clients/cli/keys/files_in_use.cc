@@ -34,7 +34,7 @@ FileUser look_at(const thrift::NodeStanding& node, const std::shared_ptr<const T
     out.name = node.name;
     const auto at = parse_endpoints(node.address, 0);
     if (!at || at->front().port == 0 || !keys) {
-        out.trouble = !keys ? "there is no certificate to ask it with" : "its address is not known yet";
+        out.trouble = !keys ? "no client certificate is available to connect to it" : "its address is not known yet";
         return out;
     }
     auto socket = std::make_shared<apache::thrift::transport::TSocket>(at->front().host, at->front().port);
@@ -106,9 +106,9 @@ FilesInUse files_in_use(const Session& session, const std::string& directory) {
         out.users.push_back(look_at(node, route.keys));
         const auto found = asked.find(node.name);
         if (found == asked.end())
-            out.unasked.push_back(node.name + " (name its admin port in --admin or ASHLAR_ADMIN, too)");
+            out.unasked.push_back(node.name + " (add its admin address to --admin or ASHLAR_ADMIN)");
         else if (!found->second)
-            out.unasked.push_back(node.name + " (it tells them once it runs this release)");
+            out.unasked.push_back(node.name + " (its version does not report clients; upgrade it)");
     }
     std::ranges::sort(out.users, {}, &FileUser::name);
     for (auto& [serial, client] : clients) out.users.push_back(std::move(client));
@@ -133,7 +133,7 @@ std::vector<std::string> without_last_files(const KeyFolder& folder, const std::
         if (is_ours && line->is_revoked) continue;
         std::string why = !user.trouble.empty() ? user.trouble
                           : is_ours             ? "uses an older file"
-                                                : "has a certificate that this folder has not issued";
+                                                : "has a certificate that was not issued from this directory";
         if (user.role == Role::client) why += ", " + seen_text(user);
         out.push_back(std::string(word_of(user.role)) + " " + user.name + " (" + why + ")");
     }

@@ -23,7 +23,7 @@ Result<Done> write_all(const std::string& directory, const std::vector<NewFile>&
     std::vector<std::unique_ptr<OutputFile>> files;
     for (const NewFile& one : all) {
         const std::string path = directory + "/" + one.name;
-        if (one.text.empty()) return failed("cannot write " + path + ": OpenSSL gave nothing to write");
+        if (one.text.empty()) return failed("cannot write " + path + ": OpenSSL returned no data");
         auto file = OutputFile::open(path);
         if (!file) return file.failure();
         if (auto done = (*file)->write(one.text); !done) return done;

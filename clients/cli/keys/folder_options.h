@@ -6,12 +6,13 @@
 namespace ashlar::cli::keys {
 
 inline void folder_option(Verb& verb, std::string& directory) {
-    verb.option("--dir", &directory, "The folder with the authority").shows_default().offers(Offers::files);
+    verb.option("--dir", &directory, "Directory that contains the CA").shows_default().offers(Offers::files);
 }
 
-inline void days_option(Verb& verb, int& days, const std::string& usual = "365, or as before") {
+inline void days_option(Verb& verb, int& days,
+                        const std::string& usual = "365, or the previous validity when renewing") {
     constexpr int days_max = 3650;
-    verb.number("--days", days, "How long it is valid (default: " + usual + ")", 1, days_max);
+    verb.number("--days", days, "Days for which the certificate is valid (default: " + usual + ")", 1, days_max);
 }
 
 }  // namespace ashlar::cli::keys

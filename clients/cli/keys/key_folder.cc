@@ -34,7 +34,7 @@ public:
     Result<Done> make() {
         if (::mkdtemp(beside_.data()) != nullptr) return Done{};
         beside_.clear();
-        return trouble("make", path_);
+        return trouble("create", path_);
     }
     const std::string& path() const { return beside_; }
     Result<Done> finish() {
@@ -43,7 +43,7 @@ public:
         // Many shares and USB disks know only the plain call.
         const bool is_unknown = done != 0 && (errno == EINVAL || errno == ENOSYS || errno == ENOTSUP);
         if (is_unknown && ::access(path_.c_str(), F_OK) != 0) done = ::rename(beside_.c_str(), path_.c_str());
-        if (done != 0) return trouble("make", path_);
+        if (done != 0) return trouble("create", path_);
         beside_.clear();
         return Done{};
     }
@@ -59,16 +59,16 @@ bool is_file_name(const std::string& name) {
 }  // namespace
 
 std::string command_for(const std::string& directory, const std::string& words) {
-    return "`ashlar keys " + words + (directory == "ashlar-keys" ? "" : " --dir " + quoted_word(directory)) + "`";
+    return "`ashlar cert " + words + (directory == "ashlar-keys" ? "" : " --dir " + quoted_word(directory)) + "`";
 }
 
 Result<KeyFolder> KeyFolder::create(const std::string& directory, const std::string& cluster) {
     const OwnFilesOnly own;
     if (::access(directory.c_str(), F_OK) == 0) {
         const auto there = open(directory);
-        return failed(directory + " exists already" +
-                      (there ? " and has the authority of the cluster " + there->cluster() : "") +
-                      ": take another folder with --dir, or go on with " + command_for(directory, "node NAME"));
+        return failed(directory + " already exists" +
+                      (there ? " and contains the CA of cluster " + there->cluster() : "") +
+                      ": choose another directory with --dir, or continue with " + command_for(directory, "node NAME"));
     }
     auto authority =
         Identity::issue({Role::authority, cluster, authority_name(cluster, 1), {}, authority_days}, nullptr);
@@ -86,9 +86,8 @@ Result<KeyFolder> KeyFolder::create(const std::string& directory, const std::str
 Result<KeyFolder> KeyFolder::open(const std::string& directory) {
     const std::string key_path = directory + "/authority.key", certificate_path = directory + "/authority.crt";
     if (::access(key_path.c_str(), F_OK) != 0) {
-        return failed("there is no " + key_path +
-                      ": go to the folder where `ashlar keys init` was run, name its folder with --dir, or run " +
-                      "it now");
+        return failed(key_path +
+                      " does not exist: give the CA directory with --dir, or create a CA with `ashlar cert init`");
     }
     auto key = text_of(key_path);
     if (!key) return key.failure();
@@ -100,7 +99,7 @@ Result<KeyFolder> KeyFolder::open(const std::string& directory) {
     if (!holder) return failed(key_path + ": " + holder.failure().sentence);
     const auto signing = std::ranges::find_if(*all, [&](const Identity& one) { return one.is_of(*holder); });
     if (signing == all->end())
-        return failed(key_path + " and " + certificate_path + ": the certificate is not that of the key");
+        return failed(key_path + " and " + certificate_path + ": the certificate does not match the private key");
     std::rotate(all->begin(), signing, signing + 1);
     return KeyFolder(directory, all->front().with_key_of(*holder), *all);
 }
@@ -125,8 +124,8 @@ Result<Issued> KeyFolder::renew(Subject subject) const {
     const std::string role = word_of(subject.role);
     const auto last = last_of(*lines, subject.role, subject.name);
     if (!last) {
-        return failed(directory_ + " has issued nothing for a " + role + " " + quoted_word(subject.name) +
-                      ": make its first one with " +
+        return failed(directory_ + " has no record of a certificate for " + role + " " + quoted_word(subject.name) +
+                      ": issue the first one with " +
                       command_for(directory_, role + " " + quoted_word(subject.name) +
                                                   (subject.role == Role::node ? " --address ADDRESS" : "")));
     }
@@ -142,19 +141,19 @@ Result<Issued> KeyFolder::renew(Subject subject) const {
 Result<Issued> KeyFolder::issue(const Subject& subject, Files files) const {
     const OwnFilesOnly own;
     if (!is_file_name(subject.name))
-        return misused("\"" + subject.name + "\" is no name: it has a slash or a zero byte");
+        return misused("\"" + subject.name + "\" is not a valid name: it contains a slash or a zero byte");
     if (authority_.ends_in_days() < 0)
-        return failed("the authority of " + cluster_ + " has ended on " + authority_.end_day() + ": " +
-                      command_for(directory_, "renew --authority") + " makes another");
+        return failed("the CA of " + cluster_ + " expired on " + authority_.end_day() + ": " +
+                      command_for(directory_, "renew --authority") + " creates a new one");
     Subject whole = subject;
     if (whole.days == 0) whole.days = usual_days;
     const std::string path = path_of(whole.role, whole.name);
     const bool is_there = ::access(path.c_str(), F_OK) == 0;
     if (is_there && files == Files::are_new) {
         return failed(
-            path + " exists already: " +
+            path + " already exists: " +
             command_for(directory_, std::string(word_of(whole.role)) + " " + quoted_word(whole.name) + " --renew") +
-            " makes another in its place; the old certificate stays valid until it ends");
+            " replaces it; the old certificate stays valid until it expires");
     }
     auto issued = Identity::issue(whole, &authority_);
     if (!issued) return issued.failure();

@@ -102,7 +102,7 @@ Result<std::vector<RevocationList>> read_revocation_lists(const std::string& pat
     if (lists.empty() && BIO_seek(file.get(), 0) == 0)
         if (CrlHandle one{d2i_X509_CRL_bio(file.get(), nullptr)}) lists.push_back(std::move(one));
     ERR_clear_error();
-    if (lists.empty()) return failed(path + " is no certificate revocation list, as PEM or DER");
+    if (lists.empty()) return failed(path + " is not a certificate revocation list in PEM or DER format");
     std::vector<RevocationList> out;
     for (const CrlHandle& list : lists) {
         auto one = read_one_list(*list, path, trust);
@@ -136,7 +136,7 @@ std::string apply_list(const RevocationList& list, std::set<std::string>& entrie
     if (list.has_bad_signature) {
         only_adds = "its signature does not match the trusted CA of that name";
     } else if (list.issued_s < newest_s) {
-        only_adds = "the cluster has a newer one, of " + utc_time(newest_s * 1'000'000).substr(0, 19) + "Z";
+        only_adds = "the cluster has a newer one, issued at " + utc_time(newest_s * 1'000'000).substr(0, 19) + "Z";
     } else {
         newest_s = list.issued_s;
         std::erase_if(serials, [&](const std::string& one) { return !list.is_delta || list.released.contains(one); });

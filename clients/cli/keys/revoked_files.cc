@@ -39,8 +39,9 @@ Result<std::vector<IssuedLine>> issued_with_revocations(const KeyFolder& folder,
     });
     if (!cluster) {
         if (!cluster.failure().unknown_call)
-            session.out.remark("(only the revocations that this folder has recorded are known: " +
-                               escape(cluster.failure().sentence) + ")");
+            session.out.remark(
+                "(using only the revocations recorded in this directory, because the cluster's list is unavailable: " +
+                escape(cluster.failure().sentence) + ")");
         return lines;
     }
     const kit::Revocations revocations(settings_of(*cluster).revoked);

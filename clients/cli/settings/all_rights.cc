@@ -16,13 +16,13 @@ constexpr View rights_of_tables[] = {"readers", "writers", "named-only"};
 /// taken for other names than it has.
 Result<Done> only_members_of(const json::object& known, const json::object& given) {
     for (const auto& [name, value] : given) {
-        if (!known.contains(name)) return failed("this version has no right or setting " + escape(name));
+        if (!known.contains(name)) return failed("unknown permission or setting " + escape(name));
         if (!value.is_array()) continue;
         for (const json::value& item : value.get_array())
             if (!item.is_string() || !kit::is_name(std::string(item.get_string())))
-                return failed(kit::text(std::string(name), " has ", json::serialize(item).substr(0, 80),
-                                        ", which is no name: a name is a string of 1 to 256 bytes without a comma, "
-                                        "without blanks around it, and does not begin with + or -"));
+                return failed(kit::text(std::string(name), " contains ", json::serialize(item).substr(0, 80),
+                                        ", which is not a valid name: a name is a string of 1 to 256 bytes that has no "
+                                        "commas or surrounding spaces and does not begin with + or -"));
     }
     return Done{};
 }
@@ -61,7 +61,9 @@ Result<thrift::Confirmation> apply_rights(Session& session, const json::object& 
     };
     const json::object *cluster = object_at(document, "cluster"), *tables = object_at(document, "tables");
     if (cluster == nullptr || tables == nullptr)
-        return failed("the file lacks \"cluster\" or \"tables\": `ashlar rights --json` of an administrator has both");
+        return failed(
+            "the file must contain both \"cluster\" and \"tables\": run `ashlar acl --json` as an administrator to get "
+            "a complete file");
     if (auto known = only_members_of(rights_json({}).at("cluster").get_object(), *cluster); !known)
         return known.failure();
     auto texts = texts_in(*cluster, kit::cluster_settings);
@@ -77,13 +79,13 @@ Result<thrift::Confirmation> apply_rights(Session& session, const json::object& 
     const auto now = ask_rights(session);
     if (!now) return now.failure();
     for (const auto& [name, value] : *tables) {
-        if (!value.is_object()) return failed("table " + escape(name) + " in the file is no JSON object");
+        if (!value.is_object()) return failed("table " + escape(name) + " in the file is not a JSON object");
         if (auto known = only_members_of(table_rights_json({}), value.get_object()); !known)
             return failed("table " + escape(name) + ": " + known.failure().sentence);
         const auto of_table = texts_in(value.get_object(), kit::table_settings);
         if (!of_table) return failed("table " + escape(name) + ": " + of_table.failure().sentence);
         if (!now->tables.contains(name)) {
-            session.out.remark("(there is no table " + escape(name) + ": its rights are left out)");
+            session.out.remark("(table " + escape(name) + " does not exist, so its permissions were skipped)");
             continue;
         }
         request.tables.emplace_back().name = name;

@@ -31,7 +31,7 @@ std::int32_t agreement_time(const Session& session) {
 Failure older_node(Failure failure, const Session& session) {
     if (failure.unknown_call)
         failure.sentence = session.admin.where().text() +
-                           " runs 0.6.0 or older, which does not know this setting and would let everybody in: "
+                           " runs 0.6.0 or older, which does not support this setting and would not enforce it: "
                            "upgrade it first";
     return failure;
 }
@@ -114,7 +114,8 @@ Result<thrift::ClusterResponse> set_cluster(Session& session, thrift::SetCluster
 std::string confirmed_text(const thrift::Confirmation& confirmation) {
     if (confirmation.members == 0) return {};
     if (confirmation.unconfirmed.empty())
-        return confirmation.members == 1 ? "the node knows" : kit::text("all ", confirmation.members, " nodes know");
+        return confirmation.members == 1 ? "confirmed by the node"
+                                         : kit::text("confirmed by all ", confirmation.members, " nodes");
     return kit::text(escape(kit::joined(confirmation.unconfirmed)),
                      confirmation.unconfirmed.size() == 1 ? " has" : " have", " not confirmed");
 }
@@ -139,8 +140,9 @@ Exit tell_confirmed(const thrift::Confirmation& confirmation, Session& session) 
         return Exit::ok;
     }
     if (confirmation.members != 0)
-        session.out.line(confirmed_text(confirmation) +
-                         (confirmation.unconfirmed.empty() ? "" : ": the change counts there once it is heard"));
+        session.out.line(
+            confirmed_text(confirmation) +
+            (confirmation.unconfirmed.empty() ? "" : ": the change takes effect on each node when it arrives there"));
     tell_notes(confirmation, session);
     return Exit::ok;
 }

@@ -32,7 +32,7 @@ Result<kit::SettingTexts> texts_in(const boost::json::object& from, const kit::S
             if (value == nullptr) continue;
             if (value->is_bool() != kind.is_bool() || value->is_array() != kind.is_array() ||
                 value->is_object() != kind.is_object())
-                return failed(std::string(name) + " is " + json::serialize(*value) + ", not like " +
+                return failed(std::string(name) + " is " + json::serialize(*value) + ", but must be a value like " +
                               (kind.is_object() ? "{\"east\": 3}" : json::serialize(kind)));
             std::string text = value->is_structured() ? "" : typed(*value);
             if (value->is_array())

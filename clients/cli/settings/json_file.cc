@@ -40,7 +40,7 @@ Result<std::string> decoded_text_of(int descriptor, const std::string& name) {
         if (got == 0) return out;
         out.append(block.data(), static_cast<std::size_t>(got));
         if (out.size() > json_file_bytes_max)
-            return failed(kit::text(name, " has more than ", json_file_bytes_max, " bytes, which is the limit"));
+            return failed(kit::text(name, " is larger than the limit of ", json_file_bytes_max, " bytes"));
     }
 }
 
@@ -59,8 +59,8 @@ Failure syntax_mistake(const std::string& name, std::string_view text, std::size
                           "the JSON ends too early: a closing bracket or quote is missing");
     const std::size_t previous = text.substr(0, at).find_last_not_of(json_blanks);
     if (previous != std::string_view::npos && text[previous] == ',' && (text[at] == '}' || text[at] == ']'))
-        return mistake_at(name, text, previous, kit::text("JSON allows no comma before ", text.substr(at, 1)));
-    if (text[at] == '/' || text[at] == '#') return mistake_at(name, text, at, "JSON allows no comments");
+        return mistake_at(name, text, previous, kit::text("JSON does not allow a comma before ", text.substr(at, 1)));
+    if (text[at] == '/' || text[at] == '#') return mistake_at(name, text, at, "JSON does not allow comments");
     if (!is_utf8(text.substr(at, text.find('\n', at) - at)))
         return mistake_at(name, text, at, "the line is not UTF-8: save the file in that encoding");
     const std::string_view rest = trimmed(text.substr(at, text.find('\n', at) - at));

@@ -1,6 +1,7 @@
 // The options of a verb that follow from rows of settings (kit/setting.h).
 #pragma once
 
+#include "arguments/aliases.h"
 #include "arguments/verb.h"
 #include "kit/setting_text.h"
 
@@ -13,17 +14,17 @@ template <class Owner, std::size_t count>
 void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets sets, kit::SettingTexts& typed) {
     for (const kit::Setting<Owner>& row : rows) {
         if (sets == Sets::of_existing_one && row.is_fixed()) continue;
-        const std::string name(row.name), about(row.about);
+        const std::string name(row.name), about(row.about), option = option_of_setting(name);
         auto& text = verb.keep<std::string>();
         auto& is_on = verb.keep<std::optional<bool>>();
         auto& is_emptied = verb.keep<bool>();
         if (row.is_switch())
-            verb.option("--" + name, &is_on, about);
+            verb.option(option, &is_on, about);
         else
-            verb.option("--" + name, &text, about + (row.is_list() ? ". +NAME adds one" : ""));
+            verb.option(option, &text, about + (row.is_list() ? " (a,b replaces the list; +a,-b edits it)" : ""));
         // An empty value may be a variable that was not set, and is refused.
         if (row.is_list() && sets == Sets::of_existing_one)
-            verb.option("--no-" + name, &is_emptied, "Empty that list").excludes("--" + name);
+            verb.option("--no-" + option.substr(2), &is_emptied, "Clear the " + option + " list").excludes(option);
         verb.check([&, name](const Common&) {
             if (is_on) typed[name] = kit::text(*is_on);
             if (!text.empty() || is_emptied) typed[name] = text;
@@ -32,7 +33,11 @@ void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets 
     }
     verb.check([&](const Common&) -> std::optional<Failure> {
         Owner trial;
-        if (const auto good = kit::apply_texts(rows, typed, trial, "--"); !good) return misused(good.error().detail);
+        for (const auto& [name, text] : typed) {
+            // The explanation begins with the stored name, which the option may not share.
+            if (const auto good = kit::apply_texts(rows, {{name, text}}, trial); !good)
+                return misused(option_of_setting(name) + good.error().detail.substr(name.size()));
+        }
         return std::nullopt;
     });
 }

@@ -41,7 +41,7 @@ TEST(AutoscaleMachines, ACommandThatFailsIsRepeatedForTheSameNameAfterLongerPaus
         EXPECT_EQ(steps[0].kind, Kind::add);
         EXPECT_EQ(steps[0].nodes.front(), "east-4");
         const std::string said = scale.added("east-4", false, "with exit code 3 after 12 s", now).sentence;
-        EXPECT_NE(said.find("next try there in " + time_text(pause)), std::string::npos) << said;
+        EXPECT_NE(said.find("retrying this rack in " + time_text(pause)), std::string::npos) << said;
         for (const Step& step : scale.next(east.seen, now + pause - 1)) EXPECT_EQ(step.kind, Kind::none);
         now += pause;
     }
@@ -68,8 +68,8 @@ TEST(AutoscaleMachines, NobodyComesThoughTheCommandEndedWell) {
     const std::vector<Step> steps = scale.next(east.seen, 910);
     ASSERT_FALSE(steps.empty());
     EXPECT_EQ(steps[0].sentence,
-              "east-4 does not wait to be taken in, 15 min after its command (try 1 in rack r1): other racks are asked "
-              "first, or else next try there in 1 min. See the log of that machine, and then stop it");
+              "east-4 is still not waiting to join 15 min after its add command (attempt 1 in rack r1): trying other "
+              "racks first, otherwise retrying this rack in 1 min. Check that machine's log, then stop it");
 }
 
 TEST(AutoscaleMachines, WhatWaitsIsTakenInThoughACommandFails) {
@@ -91,7 +91,7 @@ TEST(AutoscaleMachines, ACommandThatHangsIsEndedAndCountsAsFailed) {
     const std::vector<MachineCommands::Ended> ended = commands.ended();
     ASSERT_EQ(ended.size(), 1u);
     EXPECT_FALSE(ended[0].well);
-    EXPECT_EQ(ended[0].how, "because it still ran after 0 s");
+    EXPECT_EQ(ended[0].how, "with a timeout after 0 s");
     EXPECT_TRUE(commands.ended().empty());
 }
 
@@ -118,16 +118,16 @@ TEST(AutoscaleMachines, MachinesOfNodesThatHaveLeftCountTowardsTheMost) {
     Autoscale scale({.most = 6, .adds = true});
     std::vector<Step> steps = scale.next(east.seen, 0);
     ASSERT_EQ(steps.size(), 3u) << sentences(steps);
-    EXPECT_EQ(steps[0].sentence + steps[1].sentence, "east-4 has lefteast-5 has left");
+    EXPECT_EQ(steps[0].sentence + steps[1].sentence, "east-4 has left the clustereast-5 has left the cluster");
     EXPECT_EQ(steps[2].nodes.front(), "east-6");
     (void)scale.added("east-6", true, "", 5);
     east.add("east-6", false).member = true;
     east.seen.advice[0].waiting.clear();
     east.says("short", 4, 5);
-    EXPECT_EQ(
-        sentences(scale.next(east.seen, 15)),
-        "east needs 5 nodes, has 4, and --most is 6. Machines of nodes that have left run on: stop east-4, east-5\n"
-        "east needs 5 nodes, has 4, and no node waits\n");
+    EXPECT_EQ(sentences(scale.next(east.seen, 15)),
+              "east needs 5 nodes and has 4, but --max-nodes is 6. The machines of removed nodes are still running and "
+              "count towards it: stop east-4, east-5\n"
+              "east needs 5 nodes and has 4, but no node is waiting to join\n");
     EXPECT_TRUE(scale.next(east.seen, 30).empty());
     east.seen.nodes[3].state = "down";
     EXPECT_EQ(scale.next(east.seen, 45).at(0).nodes.front(), "east-4");
@@ -142,8 +142,8 @@ TEST(AutoscaleMachines, NoMachineFollowsOneThatCameToAnotherDataCentre) {
     east.add("east-4", false).datacentre = "dc1";
     east.seen.advice[0].waiting.clear();
     EXPECT_EQ(sentences(scale.next(east.seen, 15)),
-              "east-4 was asked for in east, and is in dc1: mend its node.datacentre, or stop it. Until then no more "
-              "machines are asked for\neast needs 4 nodes, has 3, and no node waits\n");
+              "east-4 was requested in east but started in dc1: fix its node.datacentre or stop it. No more machines "
+              "will be requested until then\neast needs 4 nodes and has 3, but no node is waiting to join\n");
     EXPECT_TRUE(scale.next(east.seen, 30).empty());
     east.seen.nodes[3].state = "down";
     EXPECT_EQ(scale.next(east.seen, 45).at(0).nodes.front(), "east-4");

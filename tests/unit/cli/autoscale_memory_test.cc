@@ -18,7 +18,7 @@ struct Cloud : East {
     void pass(std::int64_t minutes) {
         for (const std::int64_t end = minute + minutes; minute < end; ++minute) {
             for (const auto& [name, since] : hanging)
-                if (minute - since == 10) (void)scale.added(name, false, "because it still ran after 10 min", now());
+                if (minute - since == 10) (void)scale.added(name, false, "with a timeout after 10 min", now());
             for (const Step& step : scale.next(seen, now())) take(step);
         }
     }
@@ -89,8 +89,8 @@ TEST(AutoscaleMemory, AZoneWithoutMachinesIsPassedOverAfterThreeTries) {
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "1 east-4 r1", "3 east-4 r1", "4 east-4 r2"}));
     EXPECT_EQ(cloud.seen.advice[0].have, 4);
     EXPECT_EQ(cloud.status(),
-              "autoscale gets no nodes in rack r1 (the command for east-4 ended with exit code 1 after 2 s), and asks "
-              "in the others first");
+              "autoscale cannot start nodes in rack r1 (the add command for east-4 ended with exit code 1 after 2 s) "
+              "and is trying the other racks first");
     cloud.asked.clear();
     cloud.says("short", 4, 6);
     cloud.pass(5);
@@ -152,8 +152,8 @@ TEST(AutoscaleMemory, WhereEveryZoneFailsEachIsAskedTwiceAnHourUntilOneWorks) {
     cloud.pass(60);
     EXPECT_EQ(cloud.asked.size(), 6u);
     EXPECT_EQ(cloud.status(),
-              "autoscale gets no nodes in racks r1, r2, r3 (the command for east-4 ended with exit code 1 after 2 s), "
-              "and has no other rack: see its log");
+              "autoscale cannot start nodes in racks r1, r2, r3 (the add command for east-4 ended with exit code 1 "
+              "after 2 s) and has no other rack to try: see the autoscaler's log");
     cloud.racks.erase("r3");
     cloud.pass(32);
     EXPECT_EQ(cloud.seen.advice[0].have, 4);
@@ -177,7 +177,7 @@ TEST(AutoscaleMemory, ItIsReturnedAlsoWhenNobodyNeedsItAnyMoreAndAgainIfThatFail
     cloud.pass(1);
     cloud.says("steady", 3, 3);
     cloud.pass(60);
-    EXPECT_EQ(cloud.status(), "autoscale has not returned machines that never joined: stop east-4");
+    EXPECT_EQ(cloud.status(), "autoscale has not released machines that never joined: stop east-4");
     cloud.returns_well = true;
     cloud.pass(120);
     EXPECT_EQ(cloud.asked, (Asked{"0 east-4 r1", "15 return east-4 r1", "45 return east-4 r1", "75 return east-4 r1"}));
@@ -191,7 +191,7 @@ TEST(AutoscaleMemory, BrokenMachinesThatRunOnCountTowardsTheMost) {
     std::set<std::string> names;
     for (const std::string& one : cloud.asked) names.insert(one.substr(one.find(' ') + 1, 6));
     EXPECT_EQ(names, (std::set<std::string>{"east-4", "east-5"}));
-    EXPECT_NE(cloud.status().find("; it has not returned machines that never joined: stop "), std::string::npos);
+    EXPECT_NE(cloud.status().find("; it has not released machines that never joined: stop "), std::string::npos);
     // Somebody mends one.
     cloud.add("east-5", false);
     cloud.pass(1);
@@ -219,7 +219,7 @@ TEST(AutoscaleMemory, TheSuccessorOfANodeThatDiedWithItsZoneComesElsewhereAndThe
     cloud.racks["r3"] = Does::fails;
     cloud.kill(2);
     cloud.pass(24 * 60);
-    EXPECT_NE(cloud.said.find("east-3 is down: takes in east-4 in its place"), std::string::npos) << cloud.said;
+    EXPECT_NE(cloud.said.find("east-3 is down: replacing it with east-4"), std::string::npos) << cloud.said;
     cloud.restart();
     cloud.racks.clear();
     cloud.says("short", 3, 4);
@@ -237,8 +237,8 @@ TEST(AutoscaleMemory, NodesThatDiedWithTwoZonesAreNotReplacedAndItSaysSo) {
     cloud.pass(60);
     EXPECT_EQ(cloud.asked, Asked{});
     EXPECT_EQ(cloud.status(),
-              "autoscale replaces none of east-2, east-3, since several nodes that are down look like a network that "
-              "is cut: start them, or give them up");
+              "autoscale will not replace east-2, east-3, because several nodes being down may indicate a network "
+              "partition: restart or force-remove them");
 }
 
 TEST(AutoscaleMemory, OneThatStartsAnewEachMinuteDoesWhatOneThatRunsOnDoes) {
@@ -285,9 +285,9 @@ TEST(AutoscaleMemory, ItsTextHasAnyNamesAndWhatCannotBeReadIsPassedOver) {
 TEST(AutoscaleMemory, AStepThatTheClusterRefusesIsInTheStatusWhileItIsTried) {
     East east(3);
     Autoscale scale(growing);
-    scale.refused("east", "a cannot be taken in: its disk is too small");
+    scale.refused("east", "a cannot be added: its disk is too small");
     EXPECT_EQ(scale.troubles(east.seen, 0).at("east"),
-              "autoscale is refused: a cannot be taken in: its disk is too small");
+              "autoscale had a plan rejected: a cannot be added: its disk is too small");
     (void)scale.next(east.seen, 15);
     EXPECT_TRUE(scale.troubles(east.seen, 15).empty());
 }

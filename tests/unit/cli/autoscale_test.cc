@@ -16,7 +16,7 @@ TEST(Autoscale, TakesInNodesThatWaitWithOnePlan) {
     ASSERT_EQ(steps.size(), 1u);
     EXPECT_EQ(steps[0].kind, Kind::join);
     EXPECT_EQ(steps[0].nodes, (std::vector<std::string>{"a", "b"}));
-    EXPECT_EQ(steps[0].sentence, "east needs 5 nodes, has 3: takes in a, b");
+    EXPECT_EQ(steps[0].sentence, "east needs 5 nodes and has 3: adding a, b");
 }
 
 TEST(Autoscale, OfTwoNodesOfOneNameOneIsTakenIn) {
@@ -30,7 +30,7 @@ TEST(Autoscale, OfTwoNodesOfOneNameOneIsTakenIn) {
     EXPECT_TRUE(scale.next(east.seen, 15).empty()) << "one may be the former self of the other";
     const std::vector<Step> steps = scale.next(east.seen, 75);
     ASSERT_EQ(steps.size(), 2u) << sentences(steps);
-    EXPECT_EQ(steps[0].sentence, "several nodes are called east-4: takes in 0f3c5d0b7a1e4c22. Stop 9a11c0de55aa0b17");
+    EXPECT_EQ(steps[0].sentence, "several nodes are named east-4: adding 0f3c5d0b7a1e4c22. Stop 9a11c0de55aa0b17");
     EXPECT_EQ(steps[1].kind, Kind::join);
     EXPECT_EQ(steps[1].nodes, std::vector<std::string>{"0f3c5d0b7a1e4c22"});
     // The other one still waits, and holds nobody up.
@@ -45,7 +45,7 @@ TEST(Autoscale, NeverPassesTheMost) {
     east.says("short", 3, 8);
     std::vector<Step> steps = scale.next(east.seen, 0);
     ASSERT_EQ(steps.size(), 2u);
-    EXPECT_EQ(steps[0].sentence, "east needs 8 nodes, has 3, and --most is 4");
+    EXPECT_EQ(steps[0].sentence, "east needs 8 nodes and has 3, but --max-nodes is 4");
     EXPECT_EQ(steps[1].nodes.front(), "east-4");
     East full(4);
     full.says("short", 4, 8);
@@ -74,7 +74,7 @@ TEST(Autoscale, ANodeThatIsNotNeededLeavesUnlessItShallStay) {
     const std::vector<Step> steps = scale.next(east.seen, 0);
     ASSERT_EQ(steps.size(), 1u);
     EXPECT_EQ(steps[0].kind, Kind::leave);
-    EXPECT_EQ(steps[0].sentence, "3 nodes would do in east: east-4 leaves");
+    EXPECT_EQ(steps[0].sentence, "east needs only 3 nodes: removing east-4");
 }
 
 TEST(Autoscale, NothingLeavesWhileHintsArePending) {
@@ -222,10 +222,9 @@ TEST(Autoscale, TheSuccessorOfADeadNodeIsAskedForOnceAndThenTakenIn) {
     const std::vector<Step> steps = scale.next(east.seen, 45);
     ASSERT_EQ(steps.size(), 1u) << sentences(steps);
     EXPECT_EQ(steps[0].nodes, std::vector<std::string>{"east-5"});
-    EXPECT_EQ(
-        steps[0].sentence,
-        "east-3 is down: takes in east-5 in its place. The machine of east-3 is left to you: never start the node "
-        "on its old data directory again");
+    EXPECT_EQ(steps[0].sentence,
+              "east-3 is down: replacing it with east-5. Release the machine of east-3 yourself, and never restart the "
+              "node with its old data directory");
     scale.gave_up("east-3");
     // The machine of east-3 may still be there, so no command would start another one of its name.
     east.seen.nodes[4].member = true;
@@ -288,7 +287,8 @@ TEST(Autoscale, SaysOnceWhyItCannotGrow) {
     Autoscale scale({.most = 4});
     east.says("short", 3, 8);
     EXPECT_EQ(sentences(scale.next(east.seen, 0)),
-              "east needs 8 nodes, has 3, and --most is 4\neast needs 8 nodes, has 3, and no node waits\n");
+              "east needs 8 nodes and has 3, but --max-nodes is 4\neast needs 8 nodes and has 3, but no node is "
+              "waiting to join\n");
     EXPECT_TRUE(scale.next(east.seen, 15).empty());
 }
 

@@ -130,7 +130,7 @@ TEST_F(Keys, NothingIsWrittenOver) {
     const std::string before = text_in(path_ + "/node-n1.pem");
     auto again = issue(Role::node, "n1");
     ASSERT_FALSE(again);
-    EXPECT_EQ(again.failure().sentence.find(path_ + "/node-n1.pem exists already"), 0u) << again.failure().sentence;
+    EXPECT_EQ(again.failure().sentence.find(path_ + "/node-n1.pem already exists"), 0u) << again.failure().sentence;
     EXPECT_EQ(text_in(path_ + "/node-n1.pem"), before);
 }
 
@@ -156,7 +156,7 @@ TEST_F(Keys, ARenewalTakesThePlaceOfTheOldFileAndKeepsWhatItHad) {
     EXPECT_EQ(mode_of(web + "/client.crt"), 0644u);
     const auto never = folder->renew({Role::node, {}, "n2", {}, 0});
     ASSERT_FALSE(never);
-    EXPECT_NE(never.failure().sentence.find("`ashlar keys node n2 --address"), std::string::npos);
+    EXPECT_NE(never.failure().sentence.find("`ashlar cert node n2 --address"), std::string::npos);
 }
 
 TEST_F(Keys, ListsOfEarlierReleasesAndHalfALineAreRead) {
@@ -216,7 +216,7 @@ TEST_F(Keys, AnAuthorityThatEndsSoonIsNamedUntilAnotherIsOnItsWay) {
     std::ofstream(path_ + "/authority.key") << old->key_text();
     std::ofstream(path_ + "/authority.crt") << old->certificate_text();
     const auto folder = KeyFolder::open(path_);
-    EXPECT_NE(end_note(*folder).find("ends on " + old->end_day()), std::string::npos) << end_note(*folder);
+    EXPECT_NE(end_note(*folder).find("expires on " + old->end_day()), std::string::npos) << end_note(*folder);
     EXPECT_EQ(end_note(*take_next_step(*folder)), "");
 }
 
@@ -244,7 +244,7 @@ TEST_F(Keys, ANameThatCannotStandInACertificateIsRefused) {
 TEST_F(Keys, AFolderWithoutAnAuthorityNamesTheCommandThatMakesOne) {
     auto issued = issue(Role::node, "n1");
     ASSERT_FALSE(issued);
-    EXPECT_NE(issued.failure().sentence.find("ashlar keys init"), std::string::npos);
+    EXPECT_NE(issued.failure().sentence.find("ashlar cert init"), std::string::npos);
 }
 
 }  // namespace

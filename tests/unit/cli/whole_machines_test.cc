@@ -66,14 +66,14 @@ TEST(WholeMachines, OneIsAskedForAndTakenInOnceAllItsNodesWait) {
     EastOfMachines east(3);
     Autoscale scale(growing);
     east.says("short", 3, 4);
-    EXPECT_EQ(sentences(east.next(scale, 0)), "east needs 4 machines, has 3: asks for east-4 in rack r1\n");
+    EXPECT_EQ(sentences(east.next(scale, 0)), "east needs 4 machines and has 3: requesting east-4 in rack r1\n");
     scale.added("east-4", true, "", 5);
     east.start("east-4", 1, false);
     EXPECT_EQ(sentences(east.next(scale, 10)), "");
     east.seen.nodes.pop_back();
     east.start("east-4", 2, false);
     const std::vector<Step> steps = east.next(scale, 20);
-    ASSERT_EQ(sentences(steps), "east needs 4 machines, has 3: takes in east-4\n");
+    ASSERT_EQ(sentences(steps), "east needs 4 machines and has 3: adding east-4\n");
     EXPECT_EQ(WholeMachines(east.seen).word_for(steps[0].nodes.at(0)), "machine:east-4");
 }
 
@@ -84,7 +84,7 @@ TEST(WholeMachines, OneWhoseSecondNodeNeverComesIsReturned) {
     east.next(scale, 0);
     scale.added("east-4", true, "", 5);
     east.start("east-4", 1, false);
-    EXPECT_NE(sentences(east.next(scale, 1000)).find("returns the machine east-4"), std::string::npos);
+    EXPECT_NE(sentences(east.next(scale, 1000)).find("releasing machine east-4"), std::string::npos);
 }
 
 TEST(WholeMachines, OneThatHasLeftIsReturnedOnceNoneOfItsNodesKeepsHints) {
@@ -92,14 +92,14 @@ TEST(WholeMachines, OneThatHasLeftIsReturnedOnceNoneOfItsNodesKeepsHints) {
     Autoscale scale(growing);
     east.says("ample", 4, 3);
     east.advice().leave = "machine:east-4";
-    EXPECT_EQ(sentences(east.next(scale, 0)), "3 machines would do in east: east-4 leaves\n");
+    EXPECT_EQ(sentences(east.next(scale, 0)), "east needs only 3 machines: removing east-4\n");
     scale.leaves("east-4");
     east.says("steady", 3, 3);
     east.seen.nodes[6].member = east.seen.nodes[7].member = false;
     east.seen.nodes[7].hints_kept = 1;
     EXPECT_EQ(sentences(east.next(scale, 10)), "");
     east.seen.nodes[7].hints_kept = 0;
-    EXPECT_EQ(sentences(east.next(scale, 20)), "east-4 has left\n");
+    EXPECT_EQ(sentences(east.next(scale, 20)), "east-4 has left the cluster\n");
 }
 
 TEST(WholeMachines, OneIsReplacedWhenAllItsNodesAreDownAndNotBefore) {

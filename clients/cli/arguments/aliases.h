@@ -1,0 +1,55 @@
+// Commands, options and environment variables that were released under another name.
+//
+// The released name keeps working wherever the current one does, and appears neither in the help nor in completion.
+// Commands declare only their current names.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace ashlar::cli {
+
+struct Renamed {
+    std::string_view released, current;
+};
+
+/// The commands are top-level ones. tests/process/cases_aliases.py runs every row.
+inline constexpr Renamed renamed[] = {
+    {"errand", "job"},
+    {"keys", "cert"},
+    {"rights", "acl"},
+    {"--ample-for", "--scale-down-after"},
+    {"--anyway", "--force"},
+    {"--keys", "--tls-dir"},  // `bench` has a --keys of its own, which takes precedence
+    {"--least", "--min-nodes"},
+    {"--most", "--max-nodes"},
+    {"--named-only", "--restricted"},
+    {"--no-named-only", "--no-restricted"},
+    {"--no-tables-named-only", "--no-tables-restricted"},
+    {"--requests-a-second", "--rate-limit"},
+    {"--short-for", "--scale-up-after"},
+    {"--tables-named-only", "--tables-restricted"},
+    {"--unnamed", "--ungranted"},
+    {"ASHLAR_KEYS", "ASHLAR_TLS_DIR"},
+};
+
+/// Returns `name` itself if it was never renamed.
+inline std::string current_name(std::string_view name) {
+    for (const Renamed& one : renamed)
+        if (one.released == name) return std::string(one.current);
+    return std::string(name);
+}
+
+/// Returns `name` itself if it was never renamed.
+inline std::string released_name(std::string_view name) {
+    for (const Renamed& one : renamed)
+        if (one.current == name) return std::string(one.released);
+    return std::string(name);
+}
+
+/// The option for a row of settings (kit/setting.h), whose stored name cannot change: "named-only" is --restricted.
+inline std::string option_of_setting(std::string_view setting) {
+    return current_name("--" + std::string(setting));
+}
+
+}  // namespace ashlar::cli
