@@ -37,10 +37,10 @@ class Changes(WithAuditFiles):
         for number in range(21):
             self.does("admin", "table create service-%02d --readers service-%02d-app --writers service-%02d-app" % ((number,) * 3))
         self.does("admin", "table create wages --ttl 1h")
-        rights = json.loads(self.does("admin", "rights --json"))
+        rights = json.loads(self.does("admin", "acl --json"))
         rights["tables"]["wages"]["readers"].append("outsider")
         for _ in range(2):
-            self.does(forger, "rights --apply -", stdin=json.dumps(rights).encode())
+            self.does(forger, "acl --apply -", stdin=json.dumps(rights).encode())
         who = r"'ann\' from 10.0.0.4: drop table \'x\u202e' from 127.0.0.1"
         what = "alter table 'wages': readers +outsider"
         history = json.loads(self.does("admin", "cluster history --json"))["changes"]
@@ -51,7 +51,7 @@ class Changes(WithAuditFiles):
             self.assertEqual(self.lines(node, "change")[-1], (forger, "changed by %s%s: %s" % (who, place, what)))
             self.assertNotIn("\u202e", self.text(node))
         self.does("admin", "table grant wages %s read" % shlex.quote(forger))
-        for line in "rights", "rights --json", "rights --unnamed", "cluster history", "cluster history --json", "keys status":
+        for line in "acl", "acl --json", "acl --ungranted", "cluster history", "cluster history --json", "cert status":
             self.assertNotIn("\u202e", self.does("admin", line) + self.daemon.log(), line)
 
     def test_exports_removals_and_whole_scans_leave_a_line_without_keys(self):
@@ -74,7 +74,7 @@ class Warnings(WithAuditFiles):
     def test_of_one_node_are_in_the_status_of_all(self):
         cluster = self.audited_cluster()
         self.does("admin", "cluster grant admin admin")
-        self.does("admin", "cluster alter --named-only")
+        self.does("admin", "cluster alter --restricted")
 
         def all_say(health, words=""):
             for daemon in cluster.daemons:
@@ -104,7 +104,7 @@ class TableNames(WithUsers):
     def test_the_ring_has_only_those_that_the_user_may_know_of(self):
         self.one_node("shop", "stats", "auditor", "nobody")
         for line in ("table create carts --group-by / --readers shop", "table create seats --resolver serial --writers stats",
-                     "cluster grant admin admin", "cluster grant auditor status", "cluster alter --named-only --tables-named-only"):
+                     "cluster grant admin admin", "cluster grant auditor status", "cluster alter --restricted --tables-restricted"):
             self.does("admin", line)
         for user, names in ("shop", ["carts"]), ("stats", ["seats"]), ("auditor", ["carts", "seats"]), ("nobody", []):
             with Store(self.daemon.client_port, tls=self.tls(user)) as store:
@@ -112,7 +112,7 @@ class TableNames(WithUsers):
 
     def test_the_page_for_load_balancers_has_none(self):
         cluster = self.three_nodes()
-        for line in "table create wages", "cluster grant admin admin", "cluster alter --named-only":
+        for line in "table create wages", "cluster grant admin admin", "cluster alter --restricted":
             self.does("admin", line)
         cluster.kill(1)
         cluster.kill(2)
@@ -133,8 +133,8 @@ class RightsFiles(WithUsers):
                              (good.replace('"]', '", null]'), "table default: readers has null, which is no name"),
                              (good.replace("rg", "rg,ann"), "which is no name")]:
             for ending in "\n", "\r\n":
-                self.cannot("admin", "rights --apply -", words, stdin=wrong.replace("\n", ending).encode())
+                self.cannot("admin", "acl --apply -", words, stdin=wrong.replace("\n", ending).encode())
         for encoding in "utf-8-sig", "utf-16":
             self.does("admin", "table alter default --readers other")
-            self.does("admin", "rights --apply -", stdin=good.replace("\n", "\r\n").encode(encoding))
-            self.assertEqual(json.loads(self.does("admin", "rights --json"))["tables"]["default"]["readers"], ["J\u00f6rg"])
+            self.does("admin", "acl --apply -", stdin=good.replace("\n", "\r\n").encode(encoding))
+            self.assertEqual(json.loads(self.does("admin", "acl --json"))["tables"]["default"]["readers"], ["J\u00f6rg"])

@@ -90,7 +90,8 @@ class Autoscale(ScalingCluster):
         script = shlex.quote(SCRIPT)
         self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=False)
         said = self.run_autoscale(
-            "--most", "4", "--least", "3", "--target-requests", "20", "--target-load", "100", "--short-for", "5s", "--ample-for", "15s",
+            "--max-nodes", "4", "--min-nodes", "3", "--target-requests", "20", "--target-load", "100",
+            "--scale-up-after", "5s", "--scale-down-after", "15s",
             "--machine-time", "0s", "--every", "1", "--add-command", script + " add", "--remove-command", script + " remove")
         traffic = PatientTraffic(self.cluster.stores(0, 1, 2), "rising", options=None)
         self.addCleanup(traffic.join)
@@ -110,7 +111,7 @@ class Autoscale(ScalingCluster):
         self.assertIn("node-1 has left", said())
 
     def test_a_dry_run_only_says_what_it_would_do(self):
-        said = self.run_autoscale("--most", "9", "--least", "5", "--short-for", "5s", "--machine-time", "0s", "--every", "1",
+        said = self.run_autoscale("--max-nodes", "9", "--min-nodes", "5", "--scale-up-after", "5s", "--machine-time", "0s", "--every", "1",
                                   "--add-command", "exit 1", "--dry-run")
         wait_until("a sentence", lambda: "the cluster needs 5 nodes, has 3: asks for node-1 in rack " in said(), 2 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
@@ -152,7 +153,7 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-2"}, check=False)
 
     def start(self, nodes, *words, **environment):
-        return self.run_autoscale("--most", nodes, "--least", nodes, *words, "--short-for", "5s",
+        return self.run_autoscale("--max-nodes", nodes, "--min-nodes", nodes, *words, "--scale-up-after", "5s",
                                   "--machine-time", "0s", "--timeout", "10m", "--every", "30" if environment else "1",
                                   "--add-command", self.machine + " add", "--remove-command", self.machine + " remove", **environment)
 
@@ -212,7 +213,7 @@ class AutoscaleOfFourNodes(ScalingCluster):
         self.ashlar("cluster", "pause")
         script = shlex.quote(SCRIPT)
         self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": "node-1"}, check=False)
-        said = self.run_autoscale("--most", "9", "--every", "1", "--replace-dead-after", "5s", "--add-command", script + " add")
+        said = self.run_autoscale("--max-nodes", "9", "--every", "1", "--replace-dead-after", "5s", "--add-command", script + " add")
         try:
             wait_until("a successor", lambda: "node-1" in self.members(), 3 * PATIENCE_S)
             self.ashlar("cluster", "resume")
@@ -226,7 +227,7 @@ class AutoscaleOfFourNodes(ScalingCluster):
 
     def test_a_machine_that_people_named_is_theirs_to_stop(self):
         returned = self.workspace.file("returned")
-        said = self.run_autoscale("--most", "9", "--short-for", "5s", "--ample-for", "5s", "--machine-time", "0s", "--every", "1",
+        said = self.run_autoscale("--max-nodes", "9", "--scale-up-after", "5s", "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1",
                                   "--remove-command", "touch " + shlex.quote(returned))
         wait_until("one has left", lambda: "n4 has left\nn4 may be stopped\n" in said(), 3 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
@@ -245,7 +246,8 @@ class AutoscaleInTwoDatacentres(ScalingCluster):
         for name in ("dc1-1", "dc2-1"):
             self.addCleanup(subprocess.run, [SCRIPT, "remove"], env={**self.environment, "ASHLAR_NODE": name}, check=False)
         said = self.run_autoscale(
-            "--most", "2", "--least", "1", "--target-requests", "10", "--target-load", "100", "--short-for", "5s", "--ample-for", "10s",
+            "--max-nodes", "2", "--min-nodes", "1", "--target-requests", "10", "--target-load", "100",
+            "--scale-up-after", "5s", "--scale-down-after", "10s",
             "--machine-time", "0s", "--every", "1", "--add-command", script + " add", "--remove-command", script + " remove")
         traffic = PatientTraffic(self.cluster.stores(0, 1), "centres", options=None)
         self.addCleanup(traffic.join)

@@ -27,8 +27,8 @@ class Certificates(unittest.TestCase):
         self.folder = self.workspace.file("keys")
 
     def keys(self, *words, **environment):
-        """What `ashlar keys` says."""
-        done = Cli(endpoints="127.0.0.1:1")("keys", *words, "--dir", self.folder, **environment)
+        """What `ashlar cert` says."""
+        done = Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", self.folder, **environment)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout.decode()
 
@@ -50,14 +50,14 @@ class Renewal(Certificates):
         daemon = self.node(security__bundle=installed, listen__clients="127.0.0.7:0").start()
         client = Cli(endpoints="127.0.0.7:%d" % daemon.client_port, admin=daemon.admin_endpoint)
         admin_keys = self.folder + "/client-admin"
-        self.assertEqual(client("--keys", admin_keys, "put", "k", "v").returncode, 0)
-        _, status = client.json("--keys", admin_keys, "status")
+        self.assertEqual(client("--tls-dir", admin_keys, "put", "k", "v").returncode, 0)
+        _, status = client.json("--tls-dir", admin_keys, "status")
         self.assertEqual(status["health"], "good", "some weeks are left")
-        advice = re.search(r"`ashlar keys (node [^`]+)`", "\n".join(status["warnings"]))
+        advice = re.search(r"`ashlar cert (node [^`]+)`", "\n".join(status["warnings"]))
         self.keys(*shlex.split(advice.group(1)))
         shutil.copyfile(self.folder + "/node-node1.pem", installed)
         wait_until("the new certificate", lambda: "renewed files are in use: the certificate of this node is a new one" in daemon.log())
-        self.assertEqual(client("--keys", admin_keys, "get", "k").stdout, b"v")
+        self.assertEqual(client("--tls-dir", admin_keys, "get", "k").stdout, b"v")
         self.assertNotIn("is not for", daemon.log())
 
     def test_a_reload_says_what_is_new_and_which_addresses_are_gone(self):
@@ -68,7 +68,7 @@ class Renewal(Certificates):
         with open(bundle, "w", encoding="ascii") as out:
             out.write(read(key) + read(certificate) + read(own.certificate))
         daemon.process.send_signal(signal.SIGHUP)
-        daemon.wait_told("is not for localhost, ::1, as the old one was", "`ashlar keys node node1 --renew --address localhost --address ::1`")
+        daemon.wait_told("is not for localhost, ::1, as the old one was", "`ashlar cert node node1 --renew --address localhost --address ::1`")
         # A look at the files may have come before the reload.
         new = "(the configuration was reloaded|renewed files are in use): the certificate of this node is a new one of 'ashlar authority'"
         wait_until("what is new", lambda: re.search(new, daemon.log()))
@@ -141,9 +141,9 @@ class Company(Certificates):
             shutil.copyfile(path, os.path.join(mounted, name))
         shutil.copyfile(issuing.certificate, mounted + "/ca.crt")
         client = Cli(daemon)
-        self.assertEqual(client("--keys", mounted, "put", "k", "v").stderr, b"")
-        self.assertEqual(client("get", "k", ASHLAR_KEYS=mounted).stdout, b"v")
-        in_use = client.json("--keys", mounted, "keys", "status", "--dir", self.workspace.file("none"))[1]["in_use"]
+        self.assertEqual(client("--tls-dir", mounted, "put", "k", "v").stderr, b"")
+        self.assertEqual(client("get", "k", ASHLAR_TLS_DIR=mounted).stdout, b"v")
+        in_use = client.json("--tls-dir", mounted, "cert", "status", "--dir", self.workspace.file("none"))[1]["in_use"]
         self.assertEqual([(one["role"], one["name"], one["issuer"]) for one in in_use],
                          [("node", "node1", "ashlar issuer"), ("client", "shop", "ashlar issuer")])
 
@@ -175,13 +175,13 @@ class Company(Certificates):
         daemon = self.node(security__bundle=own.bundle(), listen__clients="127.0.0.7:0").start()
         client = Cli(endpoints="127.0.0.7:%d" % daemon.client_port, admin="127.0.0.1:1")
         for authority, words in ((own, "its certificate is not for 127.0.0.7, but for node1, localhost, 127.0.0.1, ::1"),
-                                 (other, "its certificate is of the authority 'ashlar authority', which is none of those that --keys has")):
+                                 (other, "its certificate is of the authority 'ashlar authority', which is none of those that --tls-dir has")):
             key, certificate = authority.issue("shop")
             mounted = authority.at("mounted")
             os.mkdir(mounted)
             for name, path in ("tls.key", key), ("tls.crt", certificate), ("ca.crt", authority.certificate):
                 shutil.copyfile(path, os.path.join(mounted, name))
-            self.assertIn(words, client("--keys", mounted, "get", "k").stderr.decode())
+            self.assertIn(words, client("--tls-dir", mounted, "get", "k").stderr.decode())
 
 
 def as_on_a_share():
@@ -203,7 +203,7 @@ class Folder(Certificates):
     @unittest.skipIf(os.uname().machine != "x86_64", "its system calls have other numbers")
     def test_may_be_on_a_share(self):
         for words in ["init"], ["node", "n1"], ["client", "shop"], ["renew", "--all"], ["renew", "--authority"]:
-            done = subprocess.run([command_of(BUILD), "keys", *words, "--dir", self.folder], preexec_fn=as_on_a_share, capture_output=True,
+            done = subprocess.run([command_of(BUILD), "cert", *words, "--dir", self.folder], preexec_fn=as_on_a_share, capture_output=True,
                                   env=clean_environment(), timeout=PATIENCE_S)
             self.assertEqual((done.returncode, done.stderr), (0, b""), words)
         client_context(self.folder + "/client-shop")
@@ -222,18 +222,18 @@ class Folder(Certificates):
                 issued.write(json.dumps(line) + "\n")
         self.assertIn("Step 2 of 3", self.keys("renew", "--authority"))
         daemon = self.node(security__bundle=self.folder + "/node-node1.pem").start()
-        self.assertEqual(Cli(daemon)("--keys", self.folder + "/client-shop", "put", "k", "v").stderr, b"")
+        self.assertEqual(Cli(daemon)("--tls-dir", self.folder + "/client-shop", "put", "k", "v").stderr, b"")
 
 
 class Words(Certificates):
     def test_the_variable_for_keys_may_name_the_folder_that_init_makes(self):
-        self.keys("init", ASHLAR_KEYS=self.folder)
-        self.keys("node", "node1", ASHLAR_KEYS=self.folder)
-        daemon = self.node(security__bundle=self.folder + "/node-node1.pem").start(ASHLAR_KEYS=self.folder)
-        self.assertNotIn("ASHLAR_KEYS", daemon.log())
+        self.keys("init", ASHLAR_TLS_DIR=self.folder)
+        self.keys("node", "node1", ASHLAR_TLS_DIR=self.folder)
+        daemon = self.node(security__bundle=self.folder + "/node-node1.pem").start(ASHLAR_TLS_DIR=self.folder, ASHLAR_KEYS=self.folder)
+        self.assertNotRegex(daemon.log(), "ASHLAR_TLS_DIR|ASHLAR_KEYS")
         client = Cli(daemon)
-        self.assertEqual(client("put", "k", "v", ASHLAR_KEYS=self.folder).stderr, b"", "the folder has the first operator's")
-        self.assertIn("cannot read", client("get", "k", ASHLAR_KEYS=self.folder + "/none").stderr.decode())
+        self.assertEqual(client("put", "k", "v", ASHLAR_TLS_DIR=self.folder).stderr, b"", "the folder has the first operator's")
+        self.assertIn("cannot read", client("get", "k", ASHLAR_TLS_DIR=self.folder + "/none").stderr.decode())
 
     def test_a_node_with_keys_does_not_say_that_it_encrypts_nothing(self):
         network = Network(1)

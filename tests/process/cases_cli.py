@@ -130,12 +130,16 @@ class Verbs(OneNode):
         text = self.ok("status").decode()
         self.assertIn("serving", text)
         self.assertIn("cluster ashlar", text)
+        self.assertRegex(text, r"\A(Healthy|Warning): ")
+        self.assertNotIn("ENGINE", text)
+        self.assertNotEqual(self.cli.json("status")[1]["engine"], {})
         code, status = self.cli.json("status", "--counters")
         self.assertEqual((code, status["state"], len(status["members"])), (0, "serving", 1))
         # Programs find a renamed counter by both names, people see today's.
         counters = status["counters"]
         self.assertEqual(counters["member_marked_down"], counters["member_condemned"])
         text = self.ok("status", "--counters").decode()
+        self.assertIn("ENGINE", text)
         self.assertIn("member_marked_down", text)
         self.assertNotIn("member_condemned", text)
         self.assertIn("equal_partitions", self.ok("plugin", "list").decode())

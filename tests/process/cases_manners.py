@@ -175,8 +175,8 @@ class Contradictions(Manners):
         self.misread("cluster", "simulate", "--today", saying=["--join 3"])
         self.misread("cluster", "simulate", "--lose", "all", saying=["rack"])
         self.misread("backup", "restore", "--from", "here", "--overwrite", "--keep-existing", saying=["--overwrite"])
-        self.misread("cluster", "autoscale", "--most", "3", "--least", "4", saying=["--least"])
-        self.misread("cluster", "advice", "--short-for", "25h", saying=["at most 24 hours"])
+        self.misread("cluster", "autoscale", "--max-nodes", "3", "--min-nodes", "4", saying=["--min-nodes"])
+        self.misread("cluster", "advice", "--scale-up-after", "25h", saying=["at most 24 hours"])
 
 
 class ManualPage(unittest.TestCase):
@@ -184,7 +184,7 @@ class ManualPage(unittest.TestCase):
         """The verb and all below it, each with its options."""
         shown = subprocess.run([ASHLAR, *verb, "--help"], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
         yield verb, re.findall(r"^  (?:-\w,)?(--[a-z-]+)", shown, re.M)
-        for word in re.findall(r"^  ([a-z]+) ", shown.partition("Subcommands:\n")[2].split("\n\n")[0], re.M):
+        for word in re.findall(r"^  ([a-z]+) ", "".join(re.findall(r"^\w.*commands:\n((?:  .*\n)+)", shown, re.M)), re.M):
             yield from self.below(*verb, word)
 
     def test_names_every_verb_and_every_option(self):

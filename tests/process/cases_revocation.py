@@ -43,14 +43,14 @@ class WithCompanyCa(WithUsers):
         return Authority(self.workspace.file(name), name, issuer or self.root, **more)
 
     def revoke(self, words):
-        return self.does("node-node1.pem", "keys revoke " + words)
+        return self.does("node-node1.pem", "cert revoke " + words)
 
     def refusal(self, files, trusting=None):
         with Store(self.daemon.client_port, tls=(trusting or self.root).context(files)) as store:
             return refusal_of(store.get, GET)
 
     def entries(self):
-        return json.loads(self.does("node-node1.pem", "rights --json"))["cluster"]["revoked"]
+        return json.loads(self.does("node-node1.pem", "acl --json"))["cluster"]["revoked"]
 
     @contextlib.contextmanager
     def on_all_ports(self, files):
@@ -128,7 +128,7 @@ class Chains(WithCompanyCa):
         first, second = own.issue("first", serial="1000"), own.issue("second", serial="1001")
         self.assertIn("also has the serial number 1000 and stays valid", self.revoke("--serial 1000"))
         self.assertIn("this certificate of 'first' was revoked", self.refusal(first))
-        self.cannot("node-node1.pem", "keys revoke --anyway --certificate " + own.certificate, "is on the chain of node certificates")
+        self.cannot("node-node1.pem", "cert revoke --force --certificate " + own.certificate, "is on the chain of node certificates")
         self.assertIsNone(self.refusal(second))
 
     def test_a_node_below_a_revoked_ca_is_cut_off(self):
@@ -141,8 +141,8 @@ class Chains(WithCompanyCa):
                 out.write(read(root.certificate) if authority is branch else "")
         cluster.tls = root.context(root.issue("admin"))
         self.daemon = cluster.start().daemons[0]
-        self.cannot("node-n1.pem", "keys revoke --certificate " + branch.certificate, "n3 would leave the cluster")
-        self.does("node-n1.pem", "keys revoke --anyway --certificate " + branch.certificate)
+        self.cannot("node-n1.pem", "cert revoke --certificate " + branch.certificate, "n3 would leave the cluster")
+        self.does("node-n1.pem", "cert revoke --force --certificate " + branch.certificate)
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
 
 
@@ -232,7 +232,7 @@ class RevocationLists(WithCompanyCa):
         self.assertIsNone(self.refusal(thief))
         self.assertIn("was revoked", self.refusal(filed))
         many = self.root.revocation_list(["1%07X" % number for number in range(4095)], date_in(0))
-        self.cannot("node-node1.pem", "keys revoke --crl " + many, "would have 4097 revocations, and the limit is 4096")
+        self.cannot("node-node1.pem", "cert revoke --crl " + many, "would have 4097 revocations, and the limit is 4096")
 
     def test_lift_nothing_if_they_are_older_forged_or_of_another_source(self):
         self.start()
@@ -267,20 +267,20 @@ class RevocationLists(WithCompanyCa):
 class Renewals(WithUsers):
     def renewed(self, *words, online=False):
         environment = {} if online else {"ASHLAR_ADMIN": ""}
-        code, said = self.run_as("admin", "keys renew --json " + " ".join(words), **environment)
+        code, said = self.run_as("admin", "cert renew --json " + " ".join(words), **environment)
         self.assertEqual(code, 0, said)
         return sorted(os.path.basename(one["path"]) for one in json.loads(said.splitlines()[0])["renewed"]), said
 
     def test_pass_over_a_revoked_client_until_it_is_named(self):
         self.one_node("web", "thief", "named")
-        self.does("admin", "keys revoke thief")
-        self.does("admin", "keys revoke --name named")
+        self.does("admin", "cert revoke thief")
+        self.does("admin", "cert revoke --name named")
         files, said = self.renewed("--all")
         self.assertEqual(files, ["client-admin", "client-web", "node-node1.pem"])
         self.assertIn("client thief is revoked and gets no new files", said)
         self.assertEqual(self.renewed("--authority")[0], files)
         self.cannot("thief", "put k v", "was revoked")
-        self.assertRegex(self.does("admin", "keys status"), r"thief +[-0-9]+, revoked")
+        self.assertRegex(self.does("admin", "cert status"), r"thief +[-0-9]+, revoked")
         self.assertEqual(self.renewed("thief")[0], ["client-thief"])
         self.does("thief", "put k v")
         self.assertIn("client-thief", self.renewed("--all")[0])

@@ -58,8 +58,8 @@ class WithUsers(UnderLoad):
     def run_as(self, user, line, daemon=None, **more):
         """`user`: a client, or the file of a node."""
         folder = self.workspace.file("keys/" + (user if user.endswith(".pem") else "client-" + user))
-        words = shlex.split(line) + (["--dir", self.workspace.file("keys")] if line.startswith("keys ") else [])
-        done = Cli(daemon or self.daemon)("--keys", folder, *words, **more)
+        words = shlex.split(line) + (["--dir", self.workspace.file("keys")] if line.startswith(("cert ", "keys ")) else [])
+        done = Cli(daemon or self.daemon)("--tls-dir", folder, *words, **more)
         return done.returncode, (done.stdout + done.stderr).decode()
 
     def does(self, user, line, **more):
@@ -81,7 +81,7 @@ class EachCall(WithUsers):
         for user in users[1:] + ["admin"]:
             self.does("admin", "cluster grant %s %s" % (user, user))
         self.does("admin", "table create seats --resolver serial")
-        self.does("admin", "cluster alter --named-only --tables-named-only")
+        self.does("admin", "cluster alter --restricted --tables-restricted")
         key = {"table": "default", "key": b"k"}
         of_clients = {
             "hello": (HelloRequest(), users), "ring": (RingRequest(), users), "get": (GetRequest(**key), ["read"]),
@@ -135,11 +135,11 @@ class Teams(WithUsers):
     def test_two_teams_and_an_auditor_share_a_cluster_by_the_manual(self):
         cluster = self.three_nodes("shop", "stats", "auditor")
         for line in re.findall(r"^    ashlar (.*?)(?: +#.*)?$", manual_section("access_control", "Share a cluster"), re.M):
-            if not line.startswith("keys"):
+            if not line.startswith("cert"):
                 self.does("admin", line)
         self.does("shop", "put -t carts ann cup")
         self.does("stats", "update -t hits home --increment 1")
-        self.assertIn("you are 'shop': read, write carts\n", self.does("shop", "rights"))
+        self.assertIn("you are 'shop': read, write carts\n", self.does("shop", "acl"))
         for daemon in cluster.daemons:
             self.cannot("stats", "get -t carts ann", "ashlar table grant carts stats read", daemon=daemon)
         for line in "scan -t carts", "key explain -t carts ann", "export -t carts -o -", "table describe carts":
@@ -149,7 +149,7 @@ class Teams(WithUsers):
         self.assertIn('"resolver"', self.does("shop", "export -t carts -o -"), "with the settings of its table")
         self.cannot("stats", "table drop hits --yes", "ashlar cluster grant stats admin")
 
-        self.does("admin", "table alter hits --requests-a-second 1")
+        self.does("admin", "table alter hits --rate-limit 1")
         with Store(self.daemon.client_port, tls=self.tls("stats")) as loop, self.assertRaises(StoreError) as refused:
             for _ in range(1000):
                 loop.get(GetRequest(table="hits", key=b"home"))
@@ -165,7 +165,7 @@ class Teams(WithUsers):
 
     def test_who_may_only_write_hears_no_sum(self):
         self.one_node("meter")
-        for line in "table create hits --resolver crdt --writers meter --readers admin --named-only", "update -t hits home --increment 1":
+        for line in "table create hits --resolver crdt --writers meter --readers admin --restricted", "update -t hits home --increment 1":
             self.does("admin" if line.startswith("table") else "meter", line)
         with Store(self.daemon.client_port, tls=self.tls("meter")) as store:
             self.assertIsNone(store.put(PutRequest(table="hits", key=b"home", value=increment(1))).sum)
@@ -181,40 +181,40 @@ class Closing(WithUsers):
         def close():
             self.assertIn("all 3 nodes know", self.does("admin", "cluster grant admin admin"))
             self.run_as("report", "get k", daemon=cluster.daemons[2])
-            self.assertRegex(self.does("admin", "rights --unnamed"), r"report +read default +1 time, last \w+ ago from 127.0.0.1")
-            said = self.cannot("admin", "cluster alter --named-only --tables-named-only", "this would refuse report (read default, ")
+            self.assertRegex(self.does("admin", "acl --ungranted"), r"report +read default +1 time, last \w+ ago from 127.0.0.1")
+            said = self.cannot("admin", "cluster alter --restricted --tables-restricted", "this would refuse report (read default, ")
             self.does("admin", re.search(r"\(ashlar (table grant .*?)\)", said).group(1))
-            self.does("admin", "cluster alter --named-only --tables-named-only")
+            self.does("admin", "cluster alter --restricted --tables-restricted")
 
         self.under_load(cluster, close)
         self.cannot("report", "put k v", "'report' may not write to 'default'")
         self.assertIn("nobody may use 'hits' yet", self.does("admin", "table create hits"))
-        saved = self.does("admin", "rights --json")
+        saved = self.does("admin", "acl --json")
         self.cannot("admin", "cluster revoke admin admin", "you (admin) would be no administrator")
-        self.does("admin", "cluster revoke admin admin --anyway")
+        self.does("admin", "cluster revoke admin admin --force")
         self.cannot("admin", "status", "'admin' may not see the status")
-        self.does("node-n3.pem", "cluster alter --no-named-only --no-tables-named-only", daemon=cluster.daemons[1])
+        self.does("node-n3.pem", "cluster alter --no-restricted --no-tables-restricted", daemon=cluster.daemons[1])
         self.does("ann", "put k v")
-        self.does("node-n1.pem", "rights --apply - --anyway", stdin=saved.encode())
-        self.assertEqual(self.does("admin", "rights --json"), saved)
+        self.does("node-n1.pem", "acl --apply - --force", stdin=saved.encode())
+        self.assertEqual(self.does("admin", "acl --json"), saved)
         self.cannot("ann", "get k", "'ann' may not read")
 
     def test_mistakes_are_said_with_what_helps(self):
         daemon = self.one_node("web")
         self.does("web", "put k v")
-        self.cannot("admin", "table alter default --named-only", "this might refuse web")
+        self.cannot("admin", "table alter default --restricted", "this might refuse web")
         self.assertIn("granted, but no 'wbe' has connected lately. Known: admin, web", self.does("admin", "table grant default wbe read"))
         self.cannot("admin", "table grant default ann operate", "'operate' is a right to the cluster: ashlar cluster grant ann operate")
         self.cannot("admin", "table grant nosuch ann read", "there is no table 'nosuch'")
-        self.cannot("admin", "rights --apply -", "no right or setting named_onyl", stdin=b'{"cluster": {"named_onyl": true}, "tables": {}}')
+        self.cannot("admin", "acl --apply -", "no right or setting named_onyl", stdin=b'{"cluster": {"named_onyl": true}, "tables": {}}')
         daemon.settings["security.mode"] = "both"
         daemon.terminate()
         daemon.start()
-        self.cannot("admin", "cluster alter --tables-named-only --anyway", "node1 has security.mode off or both")
+        self.cannot("admin", "cluster alter --tables-restricted --force", "node1 has security.mode off or both")
 
     def test_an_imported_table_is_closed_and_names_nobody(self):
         self.one_node("web")
-        self.does("admin", "table create carts --readers web,admin --writers web --named-only")
+        self.does("admin", "table create carts --readers web,admin --writers web --restricted")
         self.does("web", "put -t carts k v")
         self.does("web", "export -t carts -o " + self.workspace.file("carts.jsonl"))
         self.does("admin", "cluster grant admin admin")
@@ -231,7 +231,7 @@ class Tools(WithUsers):
     def closed_node(self):
         self.one_node("web", "nightly", "loader")
         for line in ("table create carts", "cluster grant admin admin", "cluster grant nightly backup", "table grant carts web read,write",
-                     "table grant carts loader write", "cluster alter --named-only --tables-named-only"):
+                     "table grant carts loader write", "cluster alter --restricted --tables-restricted"):
             self.does("admin", line)
 
     def new_cluster(self, name):
@@ -241,11 +241,11 @@ class Tools(WithUsers):
     def test_a_backup_comes_back_closed_and_with_its_rights_when_asked(self):
         self.closed_node()
         self.does("loader", "put -t carts ann cup")
-        self.does("admin", "keys revoke loader")
+        self.does("admin", "cert revoke loader")
         place = self.workspace.file("backups")
         for line in "create --to", "list --from", "verify --from", "prune --keep-last 1 --from":
             self.does("nightly", "backup %s %s" % (line, place), **self.PLUGINS)
-        saved = self.does("admin", "rights --json")
+        saved = self.does("admin", "acl --json")
         self.new_cluster("without")
         self.does("admin", "cluster grant admin admin")
         self.assertIn("--rights sets that", self.does("admin", "backup restore -t carts --from " + place, **self.PLUGINS))
@@ -255,16 +255,16 @@ class Tools(WithUsers):
         self.cannot("nightly", "get -t copy ann", "'nightly' may not read 'copy'")
         self.new_cluster("with")
         self.does("admin", "backup restore --rights --from " + place, **self.PLUGINS)
-        self.assertEqual(self.does("admin", "rights --json"), saved)
+        self.assertEqual(self.does("admin", "acl --json"), saved)
         self.assertEqual(self.does("web", "get -t carts ann"), "cup")
         self.cannot("loader", "put -t carts ann tea", "was revoked")
 
     def test_a_limit_slows_import_and_export_and_fails_neither(self):
         self.closed_node()
-        self.does("admin", "table alter carts --requests-a-second 500")
+        self.does("admin", "table alter carts --rate-limit 500")
         lines = "".join('{"key": "k%04d", "value": "v"}\n' % number for number in range(1500))
         self.does("loader", "import -t carts -", stdin=lines.encode())
-        self.does("admin", "table alter carts --requests-a-second 1")
+        self.does("admin", "table alter carts --rate-limit 1")
         exported = self.workspace.file("carts.jsonl")
         self.does("web", "export -t carts -o " + exported)
         with open(exported, encoding="ascii") as lines:
@@ -284,25 +284,25 @@ class Thieves(WithUsers):
             other = stack.enter_context(cluster.store(1))
             for connection in connections:
                 connection.get(self.GET)
-            self.assertIn("1 certificate revoked. all 3 nodes know", self.does("admin", "keys revoke web"))
+            self.assertIn("1 certificate revoked. all 3 nodes know", self.does("admin", "cert revoke web"))
             for connection in connections:
                 self.assertEqual(refusal_of(connection.get, self.GET),
-                                 "this certificate of 'web' was revoked: use the files of `ashlar keys renew web`")
+                                 "this certificate of 'web' was revoked: use the files of `ashlar cert renew web`")
             other.get(self.GET)
-        self.does("admin", "keys renew web")
+        self.does("admin", "cert renew web")
         self.does("web", "put k v")
         cluster.kill(2)
         cluster.restart(2)
         with Store(cluster.daemons[2].client_port, tls=stolen) as again:
             self.assertIn("was revoked", refusal_of(again.hello, HelloRequest()))
-        self.does("admin", "cluster alter --revoked=-" + re.search("revoked: (.*)", self.does("admin", "rights")).group(1))
+        self.does("admin", "cluster alter --revoked=-" + re.search("revoked: (.*)", self.does("admin", "acl")).group(1))
         with Store(cluster.daemons[2].client_port, tls=stolen) as pardoned:
             pardoned.get(self.GET)
 
     def test_a_node_that_is_cut_off_is_named_and_can_be_told_by_hand(self):
         cluster = self.three_nodes("web", "ann")
         cluster.pause(2)
-        said = self.does("admin", "keys revoke web")
+        said = self.does("admin", "cert revoke web")
         entry = re.search(r"n3 has not confirmed: stop it, or set security.revoked there to (\S+)", said).group(1)
         cluster.kill(0)
         cluster.kill(1)
@@ -317,14 +317,14 @@ class Thieves(WithUsers):
 
     def test_a_node_whose_file_was_stolen_stays_if_it_is_renewed_first_and_else_is_cut_off(self):
         cluster = self.three_nodes()
-        self.cannot("admin", "keys revoke n2", "n2 would leave the cluster. Only its file was stolen? First: ashlar keys renew n2")
-        self.does("admin", "keys renew n2")
+        self.cannot("admin", "cert revoke n2", "n2 would leave the cluster. Only its file was stolen? First: ashlar cert renew n2")
+        self.does("admin", "cert renew n2")
         cluster.daemons[1].process.send_signal(signal.SIGHUP)
         cluster.daemons[1].wait_told("the certificate of this node is a new one")
-        self.under_load(cluster, lambda: self.assertIn("the newest certificate of n2 stays valid", self.does("admin", "keys revoke n2")))
+        self.under_load(cluster, lambda: self.assertIn("the newest certificate of n2 stays valid", self.does("admin", "cert revoke n2")))
         cluster.wait_settled()
-        self.cannot("admin", "keys revoke n2 n3 --anyway", "too few nodes would be left")
-        self.does("admin", "keys revoke n3 --anyway")
+        self.cannot("admin", "cert revoke n2 n3 --force", "too few nodes would be left")
+        self.does("admin", "cert revoke n3 --force")
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
         self.assertTrue(cluster.daemons[2].alive())
 
@@ -338,7 +338,7 @@ class Thieves(WithUsers):
         openssl("crl", "-in", own.at("list.pem"), "-outform", "DER", "-out", own.at("list.der"))
         serial = openssl("x509", "-noout", "-serial", "-in", files["numbered"][1]).strip().split("=")[1]
         for words in "--crl " + own.at("list.der"), "--crl " + own.at("list.pem"), "--serial " + serial.lower(), "--name named":
-            self.does("node-node1.pem", "keys revoke " + words)
+            self.does("node-node1.pem", "cert revoke " + words)
         for name, pair in files.items():
             with Store(daemon.client_port, tls=own.context(pair)) as store:
                 self.assertEqual(refusal_of(store.get, self.GET) is None, name == "honest", name)
@@ -354,7 +354,7 @@ class Thieves(WithUsers):
                                                              server_hostname="localhost")) for _ in range(count)]
             thief = stack.enter_context(Store(daemon.client_port, tls=self.tls("thief")))
             thief.get(self.GET)
-            self.does("admin", "keys revoke thief")
+            self.does("admin", "cert revoke thief")
             self.assertIn("was revoked", refusal_of(thief.get, self.GET))
             for other in others[::count // 100]:
                 other.sendall(frame(binary_call("hello", b"\x0c\x00\x01\x00\x00")))
@@ -369,7 +369,7 @@ class Audit(WithUsers):
         self.does("web", "put secret-key secret-value")
         os.mkdir(os.path.dirname(path))
         wait_until("no warning", lambda: "cannot be written" not in self.run_as("admin", "status")[1])
-        self.does("admin", "table create carts --named-only")
+        self.does("admin", "table create carts --restricted")
         with Store(self.daemon.client_port, tls=self.tls("web")) as store:
             for _ in range(200):
                 self.assertTrue(refusal_of(store.put, PutRequest(table="carts", key=b"secret-key", value=b"secret-value")))

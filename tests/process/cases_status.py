@@ -38,15 +38,17 @@ class Verdict(WholeCluster):
 
     def test_it_names_who_is_down_and_which_levels_are_refused(self):
         wait_until("all are well", lambda: self.status()[1]["health"] == "good")
+        wait_until("the first line to say so", lambda: self.cli("status").stdout.startswith(b"Healthy: "))
         self.cluster.kill(2)
         wait_until("it to be in doubt", lambda: self.status()[1]["health"] == "warning")
         # The tables serve at their own levels.
         wait_until("it to be missed", lambda: self.stands(0, "warning", "all are refused", "n3 is down"))
+        wait_until("the first line to warn", lambda: self.cli("status").stdout.startswith(b"Warning: "))
         wait_until("a line about it", lambda: re.search(r"warning node .* is down", self.cluster.daemons[0].log()))
         self.cluster.kill(1)
         wait_until("two to be missed", lambda: self.stands(1, "refusing", "requests of default are refused"))
 
         def is_said():
             said = self.cli("status")
-            return said.returncode == 1 and b"are refused" in said.stdout.splitlines()[0]
+            return said.returncode == 1 and said.stdout.startswith(b"Unhealthy: ") and b"are refused" in said.stdout.splitlines()[0]
         wait_until("the first line to say so", is_said)

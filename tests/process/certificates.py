@@ -1,4 +1,4 @@
-"""Keys and certificates for the process tests, made by the program openssl as `ashlar keys` makes them, and wrongly."""
+"""Keys and certificates for the process tests, made by the program openssl as `ashlar cert` makes them, and wrongly."""
 
 import os
 import ssl
@@ -111,7 +111,7 @@ class Authority:
 
 
 def client_context(folder):
-    """For a client with the files that `ashlar keys client` has made."""
+    """For a client with the files that `ashlar cert client` has made."""
     out = ssl.create_default_context(cafile=os.path.join(folder, "authority.crt"))
     out.load_cert_chain(os.path.join(folder, "client.crt"), os.path.join(folder, "client.key"))
     return out

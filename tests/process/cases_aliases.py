@@ -1,0 +1,215 @@
+"""Commands, options and variables that were released under another name do what their current names do, and are hidden."""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import unittest
+
+from cases_rights import WithUsers
+from harness import ASHLAR, PATIENCE_S, ROOT, Cli, OneNode, wait_until
+
+RENAMED = {
+    "errand": "job",
+    "keys": "cert",
+    "rights": "acl",
+    "--ample-for": "--scale-down-after",
+    "--anyway": "--force",
+    "--keys": "--tls-dir",
+    "--least": "--min-nodes",
+    "--most": "--max-nodes",
+    "--named-only": "--restricted",
+    "--no-named-only": "--no-restricted",
+    "--no-tables-named-only": "--no-tables-restricted",
+    "--requests-a-second": "--rate-limit",
+    "--short-for": "--scale-up-after",
+    "--tables-named-only": "--tables-restricted",
+    "--unnamed": "--ungranted",
+    "ASHLAR_KEYS": "ASHLAR_TLS_DIR",
+}
+
+
+def spellings(released):
+    """The words of a command line as it was released, and as it is written today."""
+    words = shlex.split(released)
+    current = [RENAMED.get(name, name) + sign + value for name, sign, value in (word.partition("=") for word in words)]
+    assert current != words, released
+    return words, current
+
+
+def printed(*words):
+    return subprocess.run([ASHLAR, *words], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
+
+
+class Comparing:
+    def same(self, released, code=0, before=None, after=None):
+        """Runs both spellings, with and without --json, between `before` and `after`. Returns the JSON."""
+        for more in [], ["--json"]:
+            results = []
+            for words in spellings(released):
+                if before:
+                    before()
+                done = self.cli(*words, *more)
+                results.append((done.returncode, done.stdout, done.stderr))
+                if after:
+                    after()
+            self.assertEqual(results[0], results[1], released)
+            self.assertEqual(results[0][0], code, (released, results[0]))
+        return json.loads(results[0][1])
+
+    def ok(self, line, **more):
+        done = self.cli(*shlex.split(line), **more)
+        self.assertEqual(done.returncode, 0, (line, done.stderr))
+        return done.stdout.decode()
+
+
+class Hidden(unittest.TestCase):
+    def commands(self, *above):
+        yield above
+        for line in printed("--complete", *above, "").splitlines():
+            name = line.partition("\t")[0]
+            if re.search(r"^  %s  " % re.escape(name), printed(*above, "--help"), re.M):
+                yield from self.commands(*above, name)
+
+    def test_this_file_has_every_alias(self):
+        with open(os.path.join(ROOT, "clients", "cli", "arguments", "aliases.h"), encoding="utf-8") as source:
+            self.assertEqual(dict(re.findall(r'^    \{"(.+?)", "(.+?)"\},', source.read(), re.M)), RENAMED)
+
+    def test_help_and_completion_have_only_the_current_names(self):
+        commands = list(self.commands())
+        self.assertIn(("cert", "revoke"), commands)
+        named = {command[0] for command in commands if command}
+        for command in commands:
+            shown = printed(*command, "--help") + printed("--complete", *command, "--")
+            words = set(re.findall(r"--[a-z-]+|ASHLAR_\w+|(?<=ashlar )[a-z]+", shown))
+            named |= words - ({"--keys"} if command == ("bench",) else set())
+        self.assertEqual(named & set(RENAMED), set())
+        self.assertEqual(set(RENAMED.values()) - named, set())
+
+    def test_a_released_command_has_help_and_completion(self):
+        for released in "errand", "keys", "rights":
+            self.assertEqual(printed(released, "--help"), printed(RENAMED[released], "--help"))
+            self.assertEqual(printed("--complete", released, "--"), printed("--complete", RENAMED[released], "--"))
+
+
+class WithoutTls(Comparing, OneNode):
+    def test_errand(self):
+        self.same("errand list")
+
+    def test_rate_limit(self):
+        self.ok("table create limited")
+        for option in "--requests-a-second 500", "--requests-a-second=500":
+            table = self.same("table alter limited " + option, before=lambda: self.ok("table alter limited --rate-limit 0"))
+            self.assertEqual(table["requests_a_second"], 500)
+        self.assertIn("rate limit 500", self.ok("table describe limited"))
+        self.assertEqual(json.loads(self.ok("table create slow --requests-a-second 7 --json"))["requests_a_second"], 7)
+        self.assertIn("--rate-limit many is not", self.same("table alter limited --requests-a-second many", 2)["error"]["detail"])
+
+    def test_both_spellings_are_one_option(self):
+        done = self.cli("table", "alter", "default", "--requests-a-second", "1", "--rate-limit", "2")
+        self.assertEqual((done.returncode, done.stderr), (2, b"ashlar: --rate-limit was given twice\n"))
+
+    def test_scaling_rules(self):
+        def wanted(words):
+            return [one["wanted"] for one in self.cli.json(*words)[1]["advice"]]
+
+        wait_until("advice", lambda: wanted(["cluster", "advice"]))
+        for words in spellings("cluster advice --least 5 --short-for 0s --ample-for=1h"):
+            self.assertEqual(wanted(words), [5])
+        for command in "advice", "autoscale --most 3":
+            self.assertIn("at most 24 hours", self.same("cluster %s --short-for 25h" % command, 2)["error"]["detail"])
+            self.assertIn("at most 48 hours", self.same("cluster %s --ample-for 49h" % command, 2)["error"]["detail"])
+        self.assertIn("must not exceed", self.same("cluster autoscale --most 3 --least 4", 2)["error"]["detail"])
+
+    def test_autoscale(self):
+        for words in spellings("cluster autoscale --most 7 --least 2 --short-for 5s --ample-for 1h --dry-run"):
+            with subprocess.Popen([ASHLAR, *words], stdout=subprocess.PIPE, env=self.cli.environment) as process:
+                first = process.stdout.readline()
+                process.terminate()
+            self.assertIn(b"started with --max-nodes 7 ", first)
+
+    def test_keys_and_values_are_not_rewritten(self):
+        for word in RENAMED:
+            self.ok("put -- %s %s" % (word, word))
+            self.assertIn("%s\t%s\n" % (word, word), self.ok("scan --prefix=" + word))
+            self.ok("put plain --value " + word)
+            self.assertEqual(self.ok("get plain"), word)
+        self.ok("put keys rights")
+        self.assertEqual(self.ok("get keys"), "rights")
+
+    def test_an_alias_is_unknown_where_its_option_is(self):
+        done = self.cli("get", "k", "--anyway")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn(b"ashlar get has no option --anyway", done.stderr)
+
+
+class WithTls(Comparing, WithUsers):
+    def setUp(self):
+        super().setUp()
+        self.one_node("web")
+        self.ca = self.workspace.file("keys")
+        self.admin, self.web = self.ca + "/client-admin", self.ca + "/client-web"
+        self.bare = Cli(self.daemon)
+        self.cli = Cli(self.daemon)
+        self.cli.environment["ASHLAR_TLS_DIR"] = self.admin
+
+    def test_the_directory_of_certificates(self):
+        def user(*words, **environment):
+            return self.bare.json(*words, **environment)[1]["you"]["user"]
+
+        self.assertNotEqual(self.bare("acl").returncode, 0)
+        for line in "--keys %s acl", "acl --keys %s", "acl --keys=%s":
+            self.assertEqual(self.same(line % self.web)["you"]["user"], "web")
+        self.same("get k --keys " + self.workspace.file("missing"), 2)
+        self.assertEqual(self.bare("acl", ASHLAR_KEYS=self.web).stdout, self.bare("acl", ASHLAR_TLS_DIR=self.web).stdout)
+        self.assertEqual(user("acl", ASHLAR_KEYS=self.web), "web")
+        self.assertEqual(user("acl", ASHLAR_KEYS=self.web, ASHLAR_TLS_DIR=self.admin), "admin")
+        self.assertEqual(user("acl", ASHLAR_KEYS=self.web, ASHLAR_TLS_DIR=""), "web")
+        self.assertEqual(user("acl", "--tls-dir", self.admin, ASHLAR_KEYS=self.web), "admin")
+
+    def test_keys_after_bench_is_a_count(self):
+        done = self.bare("--keys", self.admin, "bench", "--keys", "7", "--workload", "c", "--for", "1s", "--rate", "20", "-c", "1")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.ok("scan -t bench --count").strip(), "7")
+
+    def test_certificate_commands(self):
+        other = self.workspace.file("other")
+        self.ok("keys init --dir " + other)
+        self.assertTrue(os.path.exists(other + "/authority.key"))
+        self.ok("keys client shop --dir " + other)
+        self.ok("keys node n1 --dir " + other)
+        for words in "client shop --renew", "node n1 --renew", "renew --all":
+            self.same("keys %s --dir %s" % (words, other))
+        issued = self.same("keys status --admin 127.0.0.1:1 --dir " + other)["issued"]
+        self.assertEqual(sorted(one["name"] for one in issued), ["admin", "n1", "shop"])
+        revoked = self.same("keys revoke --name web --anyway", before=lambda: self.ok("cluster alter --no-revoked"))
+        self.assertEqual(revoked["revoked"], ["name:web"])
+
+    def test_restricting(self):
+        self.ok("cluster grant admin admin")
+        self.assertEqual(self.same("rights")["cluster"]["administrators"], ["admin"])
+        self.assertEqual(self.same("rights --unnamed")["uses"], [])
+        cases = [("table alter default", "--%snamed-only", "--%srestricted", lambda acl: acl["tables"]["default"]["named_only"]),
+                 ("cluster alter", "--%snamed-only", "--%srestricted", lambda acl: acl["cluster"]["named_only"]),
+                 ("cluster alter", "--%stables-named-only", "--%stables-restricted", lambda acl: acl["cluster"]["tables_named_only"])]
+        for command, released, current, setting in cases:
+            for option, wanted in (released % "", True), (released % "" + "=false", False), (released % "no-", False):
+                self.same("%s %s --anyway" % (command, option),
+                          before=lambda: self.ok("%s %s --force" % (command, current % ("no-" if wanted else ""))),
+                          after=lambda: self.assertEqual(setting(self.cli.json("acl")[1]), wanted, (command, option)))
+        self.assertTrue(json.loads(self.ok("table create closed --named-only --json"))["named_only"])
+
+    def test_anyway_overrides_a_refusal(self):
+        self.ok("cluster grant admin admin")
+        self.assertEqual(self.bare("put", "k", "v", "--tls-dir", self.web).returncode, 0)
+        saved = self.cli.json("acl")[1]
+        saved["tables"]["default"]["named_only"] = True
+        restricted = self.workspace.file("restricted.json", json.dumps(saved))
+        for line in "table alter default --named-only", "cluster alter --tables-named-only", "rights --apply " + restricted:
+            for words in spellings(line):
+                self.assertEqual(self.cli(*words).returncode, 1, words)
+            self.same(line + " --anyway",
+                      after=lambda: (self.ok("table alter default --no-restricted"), self.ok("cluster alter --no-tables-restricted")))
+        self.assertEqual(self.cli("cluster", "revoke", "admin", "admin").returncode, 1)
+        self.same("cluster revoke admin admin --anyway", before=lambda: self.does("node-node1.pem", "cluster grant admin admin"))
