@@ -23,7 +23,7 @@ export const ask = async (route, body) => {
     cache: 'no-store',
     signal: /** @type {any} */ (AbortSignal).timeout(patience * 1000),
   }).catch(error => {
-    throw new Error(error.name === 'TimeoutError' ? `the node did not answer within ${patience} s` : 'the node cannot be reached');
+    throw new Error(error.name === 'TimeoutError' ? `the node did not respond within ${patience} s` : 'the node cannot be reached');
   });
   const told = await answer.json();
   if (!answer.ok) throw Object.assign(new Error(told.error), {status: answer.status});

@@ -1,7 +1,7 @@
 // Which page is shown, how old its figures are, and the keys that lead from page to page.
 import {ask, takeTicket} from './api.js';
 import {h, patch} from './dom.js';
-import {icon, span} from './words.js';
+import {icon, many, span} from './words.js';
 import {overview} from './pages/overview.js';
 import {nodes} from './pages/nodes.js';
 import {tables} from './pages/tables.js';
@@ -89,16 +89,16 @@ function draw() {
       h(
         'span',
         null,
-        {good: 'Well', warning: `${seen.warnings.length} to look at`, refusing: 'Refusing', unknown: 'Not known'}[health],
+        {good: 'Healthy', warning: many(seen.warnings.length, 'warning'), refusing: 'Unavailable', unknown: 'Unknown'}[health],
       ),
     ]);
     byId('health').className = `health ${health}`;
-    document.title = `${{good: '✓', warning: '!', refusing: '✕', unknown: '?'}[health]} ${seen.cluster}: ${silent ? 'no answer' : view.page.title}`;
+    document.title = `${{good: '✓', warning: '!', refusing: '✕', unknown: '?'}[health]} ${seen.cluster}: ${silent ? 'no response' : view.page.title}`;
     byId('to-playground').hidden = !seen.playground;
     for (const link of /** @type {NodeListOf<HTMLAnchorElement>} */ (document.querySelectorAll('nav a')))
       link.hash === `#/${view.name}` ? link.setAttribute('aria-current', 'page') : link.removeAttribute('aria-current');
     // Without the progress of what moves: each percent would be read out.
-    const news = silent ? `No answer from ${seen.node}. The figures are old.` : seen.verdict.replace(/, \d+ %[^;]*/g, '');
+    const news = silent ? `No response from ${seen.node}. The data shown is out of date.` : seen.verdict.replace(/, \d+ %[^;]*/g, '');
     if (byId('told').textContent !== news) byId('told').textContent = news;
   }
   view.old = silent && heard ? new Date(heard).toLocaleTimeString('en', {hour12: false}) : '';
@@ -120,7 +120,7 @@ function draw() {
       null,
       known
         ? view.page.draw({overview: seen, ...Object.fromEntries(kept)}, view)
-        : h('p', null, silent ? 'Nothing is known yet.' : 'Asking the node …'),
+        : h('p', null, silent ? 'No data has been received yet.' : 'Loading …'),
     ).kids,
   );
   // An element that moves loses it.
@@ -145,13 +145,13 @@ function age() {
       h(
         'b',
         null,
-        `${refused ? 'Refused' : 'No answer'}${name && ` ${refused ? 'by' : 'from'} ${name}`}${heard ? ` for ${span(since)}` : ''}`,
+        `${refused ? 'Rejected' : 'No response'}${name && ` ${refused ? 'by' : 'from'} ${name}`}${heard ? ` for ${span(since)}` : ''}`,
       ),
       `: ${silent}. `,
-      heard ? `All figures are from ${new Date(heard).toLocaleTimeString('en', {hour12: false})}. ` : '',
-      others.length > 0 && ['Ask another node: ', others.map((other, i) => [i > 0 && ', ', h('a', {href: other.url}, other.name)]), '.'],
+      heard ? `The data shown is from ${new Date(heard).toLocaleTimeString('en', {hour12: false})}. ` : '',
+      others.length > 0 && ['Try another node: ', others.map((other, i) => [i > 0 && ', ', h('a', {href: other.url}, other.name)]), '.'],
     ),
-    h('button', {type: 'button', onclick: tryNow, 'aria-disabled': trying ? 'true' : undefined}, trying ? 'Trying …' : 'Try now'),
+    h('button', {type: 'button', onclick: tryNow, 'aria-disabled': trying ? 'true' : undefined}, trying ? 'Retrying …' : 'Retry now'),
   ]);
 }
 
@@ -187,7 +187,7 @@ async function refresh() {
     const error = /** @type {Error & {status?: number}} */ (problem);
     if (mine !== turn) return;
     refused = Boolean(error.status);
-    silent = error.status ? error.message : 'the node is stopped, or the network between is cut';
+    silent = error.status ? error.message : 'the node is down or unreachable';
     ++tries;
   }
   draw();
@@ -222,7 +222,7 @@ function theme(next) {
   if (next) kept('theme', next);
   document.documentElement.dataset.theme = now;
   byId('theme').textContent = `◐ ${/** @type {Record<string, string>} */ ({auto: 'Auto', light: 'Light', dark: 'Dark'})[now]}`;
-  byId('theme').setAttribute('aria-label', `Colours: ${now}. Change`);
+  byId('theme').setAttribute('aria-label', `Change the colour theme (currently ${now})`);
 }
 
 /** @type {Record<string, string>} */

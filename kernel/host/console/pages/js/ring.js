@@ -99,7 +99,7 @@ function labels(placed, chosen) {
               'text',
               {...text, y: (y + 20).toFixed(1), class: 'how'},
               how === 'joining'
-                ? `${share(1 - node.filling_milli / 1000)} there`
+                ? `${share(1 - node.filling_milli / 1000)} joined`
                 : how === 'alive'
                   ? `${share(node.busy_milli / 1000)} busy`
                   : stateName(how),
@@ -143,7 +143,7 @@ const told = node =>
  * @type {(what: {nodes: RingNode[], moves?: Flow[], chosen?: string | null, does?: string,
  *   onchoose: (name: string | null) => void, onopen: (name: string) => void}) => Item}
  */
-export function ring({nodes, moves = [], chosen, does = 'opens one', onchoose, onopen}) {
+export function ring({nodes, moves = [], chosen, does = 'opens it', onchoose, onopen}) {
   const placed = lay(nodes);
   const spot = new Map(placed.map(one => [one.node.name, (one.from + one.to) / 2]));
   const most = Math.max(...moves.map(move => move[2]), 1);
@@ -200,7 +200,7 @@ export function ring({nodes, moves = [], chosen, does = 'opens one', onchoose, o
       tabindex: 0,
       onkeydown: step,
       onmouseleave: () => onchoose(null),
-      'aria-label': `Ring of ${many(nodes.length, 'node')}, ${down} down. Arrow keys go from node to node, Enter ${does}.`,
+      'aria-label': `Ring of ${many(nodes.length, 'node')}, ${down} down. Arrow keys select a node, and Enter ${does}.`,
       'aria-activedescendant': pick ? `stone-${chosen}` : undefined,
     },
     h(
@@ -294,7 +294,7 @@ export function ring({nodes, moves = [], chosen, does = 'opens one', onchoose, o
             h('text', {class: 'big', y: 0}, count(nodes.length)),
             h('text', {y: 22}, nodes.length === 1 ? 'node' : 'nodes'),
             down > 0 && h('text', {class: 'bad', y: 44}, `${down} down`),
-            look > 0 && h('text', {class: 'look', y: down ? 62 : 44}, `${look} to look at`),
+            look > 0 && h('text', {class: 'look', y: down ? 62 : 44}, `${look} degraded`),
           ],
     ),
   );
@@ -305,7 +305,7 @@ export const legend = (moving, doubted) =>
   h(
     'p',
     {class: 'legend'},
-    'Each node is as long as its share of the data, filled as its disk, and has a rim as thick as it is busy.',
-    moving && ' Arrows are data on its way.',
-    doubted && ' A dotted line joins a node and one that it cannot reach.',
+    'Each segment is a node. Its length shows its share of the data, its fill shows disk usage, and its rim shows load.',
+    moving && ' Arrows show data being transferred.',
+    doubted && ' A dotted line connects a node to a node that it cannot reach.',
   );

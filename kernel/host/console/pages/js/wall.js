@@ -47,7 +47,7 @@ export function wall({have, load, step_s}) {
     h(
       'p',
       {class: 'about'},
-      `${told} Each row is the capacity of ${each === 1 ? 'one node' : `${each} nodes`}, the line is the load.`,
+      `${told} Each row shows the capacity of ${each === 1 ? 'one node' : `${each} nodes`}, and the line shows the load.`,
     ),
   );
 }

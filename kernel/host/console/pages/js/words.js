@@ -150,9 +150,9 @@ export function missedBy(node, here, up) {
     text: !missing
       ? 'no node'
       : isAll && missing > 1
-        ? 'all that are up'
+        ? 'all live nodes'
         : missing > 4
-          ? `${count(missing)} of ${count(up)} that are up`
+          ? `${count(missing)} of ${count(up)} live nodes`
           : list([...(isMissedHere ? [here] : []), ...node.accused_by]),
   };
 }

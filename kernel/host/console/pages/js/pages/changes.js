@@ -8,10 +8,10 @@ import {bytes, command, icon, list, many, mark, quoted, share, span} from '../wo
 
 /** @type {[string, string][]} */
 const actions = [
-  ['join', 'A new node joins'],
-  ['leave', 'A node leaves'],
-  ['dead', 'A node never comes back'],
-  ['balance', 'Even out the load'],
+  ['join', 'Add a node'],
+  ['leave', 'Remove a node'],
+  ['dead', 'Force-remove a dead node'],
+  ['balance', 'Balance the load'],
 ];
 /** @type {Record<string, string>} */
 const states = {
@@ -52,9 +52,9 @@ function choices(members, fit) {
  * @type {Record<string, [string, string, string]>}
  */
 const stories = {
-  join: ['joins', 'has joined', 'has not joined'],
-  leave: ['leaves', 'has left, and can be stopped', 'has not left'],
-  dead: ['is replaced', 'is no longer a member', 'is still a member'],
+  join: ['is joining', 'has joined', 'has not joined'],
+  leave: ['is leaving', 'has left and can be stopped', 'has not left'],
+  dead: ['is being force-removed', 'is no longer a member', 'is still a member'],
 };
 
 /**
@@ -72,9 +72,9 @@ function progress({action, node, epoch}, seen, members) {
     icon(ended ? (isDone ? 'done' : 'cancelled') : 'running'),
     ' ',
     !ended
-      ? `Begun: ${action === 'balance' ? 'the load is evened out' : `${node} ${now}`}.`
+      ? `Started: ${action === 'balance' ? 'the load is being balanced' : `${node} ${now}`}.`
       : action === 'balance'
-        ? 'Done: nothing moves any more.'
+        ? 'Done: rebalancing has finished.'
         : isDone
           ? `Done: ${node} ${done}.`
           : `Cancelled: ${node} ${undone}.`,
@@ -91,41 +91,41 @@ function planned(plan, view, epoch, down) {
   const begin = () =>
     carryOut(view, {
       key: 'begin',
-      doing: 'Beginning: the nodes agree on the new ring …',
+      doing: 'Starting: the nodes are agreeing on the new ring …',
       act: async () => {
         await ask('change', {action: 'commit', plan: plan.plan});
         view.state.plan = null;
         view.state.begun = {...view.state.planned, epoch};
-        return 'Begun.';
+        return 'Started.';
       },
     });
   return h(
     'div',
     {class: 'plan'},
-    h('p', {class: 'lead'}, `Moves ${bytes(plan.moved_bytes)}, in about ${span(plan.seconds)}. Clients are served meanwhile.`),
+    h('p', {class: 'lead'}, `This plan moves ${bytes(plan.moved_bytes)} in about ${span(plan.seconds)}. The cluster stays available.`),
     h(
       'ul',
       {class: 'then'},
       /** @type {[string, Survival][]} */ ([
-        ['Survives the loss of', plan.survives_before],
-        ['meanwhile of', plan.survives_during],
-        ['then of', plan.survives_after],
+        ['Tolerates the loss of', plan.survives_before],
+        ['during the change:', plan.survives_during],
+        ['afterwards:', plan.survives_after],
       ]).map(([when, may]) =>
         h('li', {class: may.nodes < plan.survives_before.nodes && 'less'}, `${when} `, h('b', null, survives(may))),
       ),
     ),
-    down.length > 0 && h('p', {class: 'warning'}, `${list(down)} ${down.length === 1 ? 'is' : 'are'} lost already: start ${down.length === 1 ? 'it' : 'them'} first.`),
+    down.length > 0 && h('p', {class: 'warning'}, `${list(down)} ${down.length === 1 ? 'is' : 'are'} already down: start ${down.length === 1 ? 'it' : 'them'} first.`),
     table(
-      heads([['Node'], ['Holds now', 1], ['Then', 1], ['Receives', 1], ['Disk full then', 1]]),
+      heads([['Node'], ['Share now', 1], ['Share after', 1], ['Receives', 1], ['Disk usage after', 1]]),
       shown.map(node =>
         h(
           'tr',
           {key: node.name},
           h('th', {scope: 'row'}, node.name),
-          h('td', {'data-label': 'Holds now', class: 'number'}, node.held_now_ppm ? share(node.held_now_ppm / 1e6) : '–'),
-          h('td', {'data-label': 'Then', class: 'number'}, node.held_then_ppm ? share(node.held_then_ppm / 1e6) : '–'),
+          h('td', {'data-label': 'Share now', class: 'number'}, node.held_now_ppm ? share(node.held_now_ppm / 1e6) : '–'),
+          h('td', {'data-label': 'Share after', class: 'number'}, node.held_then_ppm ? share(node.held_then_ppm / 1e6) : '–'),
           h('td', {'data-label': 'Receives', class: 'number'}, node.receives_bytes ? bytes(node.receives_bytes) : '–'),
-          h('td', {'data-label': 'Disk full then', class: 'number'}, node.disk_bytes ? share(node.disk_used_then_bytes / node.disk_bytes) : '–'),
+          h('td', {'data-label': 'Disk usage after', class: 'number'}, node.disk_bytes ? share(node.disk_used_then_bytes / node.disk_bytes) : '–'),
         ),
       ),
     ),
@@ -134,8 +134,8 @@ function planned(plan, view, epoch, down) {
     h(
       'p',
       {class: 'begin'},
-      mayBegin ? orderButton(view, {class: 'main', onclick: begin}, 'Begin') : null,
-      mayBegin ? ' or ' : 'To begin: ',
+      mayBegin ? orderButton(view, {class: 'main', onclick: begin}, 'Commit') : null,
+      mayBegin ? ' or ' : 'To commit the plan, run ',
       command(`ashlar cluster commit ${plan.plan}`),
     ),
     outcome(view, 'begin'),
@@ -162,11 +162,11 @@ export const changes = {
       state.plan = state.command = state.begun = state.order = null;
       state.planned = {action, node};
       if (!mayChange) {
-        state.said = 'The link that ashlar console prints lets this page work it out. On the command line:';
+        state.said = 'To plan changes on this page, open the link that ashlar console prints. Or use the command line:';
         state.command = `ashlar cluster plan ${action === 'balance' ? action : `--${action} ${quoted(node)}`}`;
         return view.draw();
       }
-      state.said = 'Working it out …';
+      state.said = 'Planning …';
       view.draw();
       try {
         const told = await ask('change', {action: 'plan', [action]: action === 'balance' ? true : [node]});
@@ -202,9 +202,9 @@ export const changes = {
               'p',
               {key: 'orders', class: 'buttons'},
               move.paused
-                ? order('resume', 'Resume', 'Resuming …', 'Resumed: data moves again.')
-                : order('pause', 'Pause', 'Pausing …', 'Paused: nothing more is sent until you resume.'),
-              order('cancel', 'Cancel', 'Cancelling …', 'Cancelled: what has moved goes back to its old owners.'),
+                ? order('resume', 'Resume', 'Resuming …', 'Resumed: rebalancing continues.')
+                : order('pause', 'Pause', 'Pausing …', 'Paused: no new transfers start until you resume.'),
+              order('cancel', 'Cancel', 'Cancelling …', 'Cancelled: partitions that have moved return to their previous owners.'),
             )
           : h('p', {key: 'orders'}, command('ashlar cluster pause'), ' ', command('ashlar cluster cancel'))),
       outcome(view, 'order'),
@@ -212,7 +212,7 @@ export const changes = {
       h(
         'section',
         {key: 'enough', 'aria-labelledby': 'enough'},
-        h('h2', {id: 'enough'}, 'Are there enough nodes?'),
+        h('h2', {id: 'enough'}, 'Capacity'),
         h(
           'ul',
           {class: 'advice'},
@@ -229,8 +229,8 @@ export const changes = {
       h(
         'section',
         {key: 'plan', 'aria-labelledby': 'plan'},
-        h('h2', {id: 'plan'}, 'What would happen if …'),
-        waiting.length > 0 && h('p', null, `${list(waiting)} ${waiting.length === 1 ? 'waits' : 'wait'} to join.`),
+        h('h2', {id: 'plan'}, 'Plan a change'),
+        waiting.length > 0 && h('p', null, `${list(waiting)} ${waiting.length === 1 ? 'is' : 'are'} waiting to join.`),
         h(
           'form',
           {class: 'tools', onsubmit: plan},
@@ -266,8 +266,8 @@ export const changes = {
               ),
             ),
           action === 'balance' || choice.length
-            ? h('button', {class: 'main'}, 'Show')
-            : h('span', {class: 'quiet'}, action === 'join' ? 'No node waits to join.' : 'No node is down.'),
+            ? h('button', {class: 'main'}, 'Show plan')
+            : h('span', {class: 'quiet'}, action === 'join' ? 'No node is waiting to join.' : 'No node is down.'),
         ),
         h(
           'div',
@@ -279,7 +279,7 @@ export const changes = {
                 view,
                 answers.overview.epoch,
                 members.filter(node => node.state === 'down' && !names(state.planned?.node, node)).map(node => node.name),
-              ) : !state.said && !state.begun && h('p', {class: 'quiet'}, 'Nothing changes until you begin it.'),
+              ) : !state.said && !state.begun && h('p', {class: 'quiet'}, 'Nothing changes until you commit the plan.'),
         ),
       ),
     ];

@@ -20,7 +20,7 @@ function cause(found) {
     writers = [...new Set(values.map(version => version.writer))];
   const isPair = times.length === 2,
     time = apart < 1000 ? `${apart} ms` : span(apart / 1000);
-  return `${writers.length > 1 ? `They came through ${list(writers)}` : `${isPair ? 'Both' : 'All'} came through ${writers[0]}`}, ${isPair ? `${time} apart` : `within ${time}`}, and no writer had seen ${isPair ? "the other's value" : "the others' values"}. Ashlar keeps ${isPair ? 'both' : `all ${times.length}`} rather than lose one.`;
+  return `${writers.length > 1 ? `They were written through ${list(writers)}` : `${isPair ? 'Both' : 'All'} were written through ${writers[0]}`}, ${isPair ? `${time} apart` : `within ${time}`}, and no writer had seen ${isPair ? "the other's value" : "the others' values"}. Ashlar keeps ${isPair ? 'both' : `all ${times.length}`} so that no write is lost.`;
 }
 
 /** @type {(one: Version, found: Key) => Item} */
@@ -32,13 +32,13 @@ function version(one, found) {
       ? h(
           'pre',
           {tabindex: 0, 'aria-label': 'Value'},
-          one.value === undefined ? 'It could not be read.' : one.value,
+          one.value === undefined ? 'The value could not be read.' : one.value,
         )
       : h('p', null, one.what),
     h(
       'p',
       {class: 'quiet'},
-      `${one.what === 'value' ? `${bytes(one.value_bytes)}, written ` : ''}${moment(one.written)} through ${one.writer}. Held by ${list(one.held_by)}${one.held_by.length < found.owners ? `: ${one.held_by.length} of ${found.owners} owners` : ''}.`,
+      `${one.what === 'value' ? `${bytes(one.value_bytes)}, written ` : ''}${moment(one.written)} through ${one.writer}. Stored on ${list(one.held_by)}${one.held_by.length < found.owners ? `: ${one.held_by.length} of ${found.owners} replicas` : ''}.`,
     ),
   );
 }
@@ -46,21 +46,21 @@ function version(one, found) {
 /** @type {(one: Replica) => Item} */
 function replica(one) {
   const says = {
-    entry: one.lacks ? `lacks ${many(one.lacks, 'value')}` : 'has all of it',
-    nothing: 'has nothing',
-    unreachable: 'could not be asked',
+    entry: one.lacks ? `missing ${many(one.lacks, 'value')}` : 'up to date',
+    nothing: 'no data',
+    unreachable: 'unreachable',
     failed: 'failed',
-    silent: 'did not answer',
+    silent: 'no response',
   }[one.said];
   return h(
     'tr',
     {key: one.name},
     h('th', {scope: 'row'}, h('a', {href: `#/nodes/${encodeURIComponent(one.name)}`}, one.name)),
-    h('td', {'data-label': 'Role'}, one.owner ? 'owner' : one.stands_in_for ? `stand-in for ${one.stands_in_for}` : '–'),
+    h('td', {'data-label': 'Role'}, one.owner ? 'replica' : one.stands_in_for ? `fallback for ${one.stands_in_for}` : '–'),
     h('td', {'data-label': 'State'}, mark(one.state)),
     h(
       'td',
-      {'data-label': 'Holds'},
+      {'data-label': 'Data'},
       mark(one.said === 'entry' && !one.lacks ? 'good' : one.said === 'entry' ? 'warning' : 'failed', says),
     ),
     h('td', {'data-label': 'Hints for'}, one.owes.length ? list(one.owes) : '–'),
@@ -84,7 +84,7 @@ export const keys = {
       look({table: form.table.value, key: form.key.value, hex: form.hex.checked});
     };
     const look = async (/** @type {any} */ asked) => {
-      state.said = 'Asking the owners of this key …';
+      state.said = 'Querying the replicas of this key …';
       state.found = null;
       view.draw();
       try {
@@ -98,7 +98,7 @@ export const keys = {
     };
     const values = found?.versions.filter(one => one.what === 'value').length || 0;
     const lacking = found?.replicas.filter(one => one.owner && (one.lacks || one.said !== 'entry')) || [];
-    const what = values ? 'One value' : found?.versions.some(one => one.what === 'removed') ? 'It was removed' : 'Its value has expired';
+    const what = values ? 'One value' : found?.versions.some(one => one.what === 'removed') ? 'The key was removed' : 'The value has expired';
     return [
       h('h1', null, 'Keys'),
       h(
@@ -121,8 +121,8 @@ export const keys = {
             values > 1
               ? `${values} siblings. ${cause(found)}`
               : lacking.length
-                ? `${what}. ${lacking.length === 1 ? `${lacking[0].name} does` : `${lacking.length} owners do`} not ${values ? 'have it' : 'know that'} now.`
-                : `${what}, ${values ? 'the same on all its owners' : 'and all its owners know'}.`,
+                ? `${what}. ${lacking.length === 1 ? `${lacking[0].name} is` : `${lacking.length} replicas are`} out of date or did not respond.`
+                : `${what}, ${values ? 'identical on all replicas' : 'and all replicas agree'}.`,
           ),
           h(
             'ul',
@@ -133,18 +133,18 @@ export const keys = {
             h(
               'p',
               null,
-              'To make one of them: read the key, merge the values, and put the result with the context of that read. ',
+              'To resolve the siblings, read the key, merge the values, and write the result with the causal context of that read. ',
               command(`ashlar get --table ${quoted(found.table)} ${state.hex ? '--hex ' : ''}${quoted(found.key)} --json`),
             ),
           h(
             'section',
             {'aria-labelledby': 'held'},
-            h('h2', {id: 'held'}, 'Who holds it'),
-            table(heads([['Node'], ['Role'], ['State'], ['Holds'], ['Hints for']]), found.replicas.map(replica)),
+            h('h2', {id: 'held'}, 'Replicas'),
+            table(heads([['Node'], ['Role'], ['State'], ['Data'], ['Hints for']]), found.replicas.map(replica)),
             h(
               'p',
               {class: 'quiet'},
-              `${lacking.some(one => one.lacks) ? 'The next read gives an owner what it lacks. ' : ''}Token ${found.token}, between ${found.partition_first} and ${found.partition_last}.`,
+              `${lacking.some(one => one.lacks) ? 'Read repair updates stale replicas on the next read. ' : ''}Token ${found.token}, in the partition from ${found.partition_first} to ${found.partition_last}.`,
             ),
           ),
         ],

@@ -46,7 +46,7 @@ export function keyList(view, tables, look) {
     walk(
       {page: state.page},
       page => ((state.entries = [...(state.entries || []), ...page.entries]), (state.page = page.page), page.count === 0),
-      () => (state.entries?.length ? '' : 'No key fits.'),
+      () => (state.entries?.length ? '' : 'No matching keys.'),
     );
   /** @type {(removes: boolean) => Promise<void>} */
   const count = removes => {
@@ -76,7 +76,7 @@ export function keyList(view, tables, look) {
     const {table: name, prefix, from, to, hex, reverse} = event.target.elements;
     const asked = {table: name.value, prefix: prefix.value, from: from.value, to: to.value, hex: hex.checked, reverse: reverse.checked};
     Object.assign(state, {asked, entries: [], page: undefined});
-    say('Asking the owners …');
+    say('Querying the replicas …');
     further();
   };
   /** @type {(text: string, onclick: () => unknown) => Item} */
@@ -92,14 +92,14 @@ export function keyList(view, tables, look) {
   return h(
     'section',
     {id: 'list', key: 'list', 'aria-labelledby': 'listed'},
-    h('h2', {id: 'listed'}, 'List a group'),
+    h('h2', {id: 'listed'}, 'List keys'),
     h(
       'form',
       {class: 'tools', onsubmit: begin},
       tableChoice(view, tables),
       field('prefix', 'Prefix ', 'ann/'),
       field('from', 'From ', 'ann/2026-01'),
-      field('to', 'Below ', 'ann/2026-07'),
+      field('to', 'Before ', 'ann/2026-07'),
       ['reverse', 'hex'].map(check),
       h('button', null, 'List'),
     ),
@@ -110,7 +110,7 @@ export function keyList(view, tables, look) {
             'p',
             {class: 'tools'},
             state.doomed
-              ? [button(`Remove ${many(state.doomed, 'key')} for good`, remove), button('Keep them', () => ((state.doomed = 0), say('')))]
+              ? [button(`Permanently remove ${many(state.doomed, 'key')}`, remove), button('Cancel', () => ((state.doomed = 0), say('')))]
               : [button('Count', () => count(false)), state.asked.prefix && button('Remove all …', () => count(true))],
           ),
           table(heads([['Key'], ['Value']]), state.entries.map(row), 'Keys'),

@@ -8,9 +8,9 @@ import {bytes, command, count, mark, missedBy, quoted, share, span, standing, st
 const columns = [
   ['name', 'Node'],
   ['state', 'State'],
-  ['datacentre', 'Where'],
+  ['datacentre', 'Location'],
   ['data_bytes', 'Data', 1],
-  ['disk', 'Disk full', 1],
+  ['disk', 'Disk usage', 1],
   ['busy_milli', 'Busy', 1],
   ['requests_s', 'Requests/s', 1],
   ['p99_us', 'p99 latency', 1],
@@ -52,14 +52,14 @@ function one(node, here, others) {
       'dl',
       {class: 'facts'},
       [
-        ['Where', where(node), node.address],
+        ['Location', where(node), node.address],
         ['Data', bytes(node.data_bytes), `disk ${share(used(node))} full, ${bytes(node.disk_free_bytes)} free`],
         down
-          ? ['Hints pending', count(node.hints_pending), 'writes that it gets when it returns']
-          : ['Busy', share(node.busy_milli / 1000), `${count(node.requests_s)} requests a second`],
+          ? ['Hints pending', count(node.hints_pending), 'writes to be delivered when the node is back']
+          : ['Busy', share(node.busy_milli / 1000), `${count(node.requests_s)} requests/s`],
         down
-          ? ['Convergence age', '–', 'replicas are not compared while it is down']
-          : ['Convergence age', span(node.convergence_age_ms / 1000), 'since all its replicas were proven equal, or it started'],
+          ? ['Convergence age', '–', 'anti-entropy cannot run while the node is down']
+          : ['Convergence age', span(node.convergence_age_ms / 1000), 'since all its partitions were verified in sync, or since it started'],
       ].map(([name, figure, more]) =>
         h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more))),
       ),
@@ -68,13 +68,13 @@ function one(node, here, others) {
       h(
         'section',
         {'aria-labelledby': 'against'},
-        h('h2', {id: 'against'}, 'Who cannot reach it'),
+        h('h2', {id: 'against'}, 'Reachability'),
         h(
           'p',
           null,
           missed.isAll
-            ? 'No node that is up gets an answer from it.'
-            : `It does not answer ${missed.text}.${down ? '' : ' No other node says so: if that stays, look at the network between them.'}`,
+            ? 'No live node can reach this node.'
+            : `This node is not responding to ${missed.text}.${down ? '' : ' No other node reports this. If it persists, check the network between them.'}`,
         ),
       ),
     down &&
@@ -85,25 +85,25 @@ function one(node, here, others) {
         h(
           'ol',
           {class: 'steps'},
-          h('li', null, 'See on its machine why it stopped: ', command(node.machine ? 'sudo ashlar machine status' : 'systemctl status ashlard')),
-          h('li', null, 'Start it. It gets what it missed: ', command(`sudo systemctl start ${node.machine ? 'ashlar.target' : 'ashlard'}`)),
+          h('li', null, 'On the node’s machine, find out why it stopped: ', command(node.machine ? 'sudo ashlar machine status' : 'systemctl status ashlard')),
+          h('li', null, 'Start the node. It will receive the writes that it missed: ', command(`sudo systemctl start ${node.machine ? 'ashlar.target' : 'ashlard'}`)),
           h(
             'li',
             null,
-            'If its disk is lost, start it with an empty one and the same name. If it never comes back: ',
+            'If its disk is lost, start it with an empty disk and the same name. If the node is gone permanently, force-remove it: ',
             command(`ashlar cluster plan --dead ${quoted(node.name)}`),
-            !!node.machine && [' Or, if all of its machine is lost: ', command(`ashlar cluster plan --dead ${quoted(`machine:${node.machine}`)}`)],
+            !!node.machine && [' Or, if the whole machine is lost: ', command(`ashlar cluster plan --dead ${quoted(`machine:${node.machine}`)}`)],
           ),
         ),
       ),
     h(
       'section',
       {'aria-labelledby': 'more'},
-      h('h2', {id: 'more'}, 'More'),
+      h('h2', {id: 'more'}, 'More details'),
       h(
         'p',
         null,
-        'How it sees the others, on its machine: ',
+        'For this node’s view of the cluster, run this on its machine: ',
         command('ashlar status'),
       ),
     ),
@@ -122,10 +122,10 @@ export const nodes = {
     if (view.item)
       return found.length
         ? one(found[0], answers.overview.node, answer.counts.all - answer.counts.down - (found[0].state === 'down' ? 0 : 1))
-        : [h('h1', null, view.item), h('p', null, 'No node has this name. ', h('a', {href: '#/nodes'}, 'All nodes'))];
+        : [h('h1', null, view.item), h('p', null, 'There is no node with this name. ', h('a', {href: '#/nodes'}, 'All nodes'))];
     const states = [
       ['', 'All', answer.counts.all],
-      ['trouble', 'To look at', answer.counts.trouble],
+      ['trouble', 'Unhealthy', answer.counts.trouble],
       ['joining', 'Joining', answer.counts.joining],
     ];
     return [
@@ -142,7 +142,7 @@ export const nodes = {
         }),
         h(
           'div',
-          {class: 'choice', role: 'group', 'aria-label': 'Which nodes'},
+          {class: 'choice', role: 'group', 'aria-label': 'Filter by state'},
           states.map(([state, name, n]) =>
             h(
               'button',
@@ -165,9 +165,9 @@ export const nodes = {
             {key: node.name, class: standing(node)},
             h('th', {scope: 'row'}, h('a', {href: `#/nodes/${encodeURIComponent(node.name)}`}, node.name)),
             h('td', {'data-label': 'State'}, mark(standing(node), stateName(standing(node)))),
-            h('td', {'data-label': 'Where'}, where(node)),
+            h('td', {'data-label': 'Location'}, where(node)),
             h('td', {'data-label': 'Data', class: 'number'}, bytes(node.data_bytes)),
-            h('td', {'data-label': 'Disk full', class: 'number'}, bar(used(node), 0.8)),
+            h('td', {'data-label': 'Disk usage', class: 'number'}, bar(used(node), 0.8)),
             node.state === 'down'
               ? [h('td', {class: 'number'}, '–'), h('td', {class: 'number'}, '–'), h('td', {class: 'number'}, '–')]
               : [
@@ -185,7 +185,7 @@ export const nodes = {
         ),
         'Nodes',
       ),
-      found.length === 0 && h('p', {class: 'quiet'}, 'No node fits.'),
+      found.length === 0 && h('p', {class: 'quiet'}, 'No matching nodes.'),
       further(found.length, answer.total, view),
     ];
   },

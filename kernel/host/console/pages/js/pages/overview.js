@@ -28,14 +28,14 @@ import {
 /** @type {(seen: Overview, old: string) => string} */
 const headline = (seen, old) =>
   old
-    ? `Not known since ${old}`
+    ? `Status unknown since ${old}`
     : seen.health === 'good'
-      ? 'All is well'
+      ? 'The cluster is healthy'
       : seen.health === 'refusing'
         ? seen.epoch
-          ? 'Some requests are refused'
-          : 'Not serving yet'
-        : `Serving, with ${many(seen.warnings.length, 'thing')} to look at`;
+          ? 'Some requests are failing'
+          : 'Not serving requests yet'
+        : `Available, with ${many(seen.warnings.length, 'warning')}`;
 
 /** @type {(seen: Overview, old: string) => Item} */
 const verdict = (seen, old) =>
@@ -47,7 +47,7 @@ const verdict = (seen, old) =>
       'div',
       null,
       h('h1', {id: 'verdict'}, headline(seen, old)),
-      h('p', {class: 'lead'}, whole(old ? `Then: ${seen.verdict}.` : `${plain(seen.verdict)}.`)),
+      h('p', {class: 'lead'}, whole(old ? `Last known status: ${seen.verdict}.` : `${plain(seen.verdict)}.`)),
       seen.warnings.length > 0 &&
         h(
           'ul',
@@ -82,9 +82,9 @@ const felt = ({clients}) =>
     'p',
     null,
     clients.reads_s + clients.writes_s === 0
-      ? 'No client asks for anything just now.'
-      : `Clients read ${short(clients.reads_s)} and write ${short(clients.writes_s)} times a second on all nodes. 99 of 100 reads take at most ${took(clients.read_p99_us)}, writes ${took(clients.write_p99_us)}.`,
-    clients.failed > 0 && [' ', icon('warning'), ` ${many(clients.failed, 'request')} failed in the last seconds.`],
+      ? 'There are no client requests at the moment.'
+      : `The cluster serves ${short(clients.reads_s)} reads and ${short(clients.writes_s)} writes per second. The p99 latency is ${took(clients.read_p99_us)} for reads and ${took(clients.write_p99_us)} for writes.`,
+    clients.failed > 0 && [' ', icon('warning'), ` ${many(clients.failed, 'request')} failed in the last few seconds.`],
   );
 
 /**
@@ -97,7 +97,7 @@ function charts({traffic, node}) {
   const minutes = span(total.length * traffic.step_s);
   return [
     chart({
-      title: `Requests a second through ${node}`,
+      title: `Requests per second on ${node}`,
       step: traffic.step_s,
       figure: short,
       faults: traffic.failed,
@@ -105,7 +105,7 @@ function charts({traffic, node}) {
         {name: 'reads', kind: 'first', area: true, values: traffic.reads},
         {name: 'writes', kind: 'second', values: traffic.writes},
       ],
-      about: `Last ${minutes}: ${short(Math.min(...total))} to ${short(Math.max(...total))} in all, ${failed ? `${count(failed)} failed (bars at the foot)` : 'none failed'}.`,
+      about: `Last ${minutes}: ${short(Math.min(...total))} to ${short(Math.max(...total))} in total, ${failed ? `${count(failed)} failed (bars at the bottom)` : 'none failed'}.`,
     }),
     chart({
       title: 'p99 latency',
@@ -125,34 +125,34 @@ export const moving = move =>
   h(
     'section',
     {'aria-labelledby': 'moves', class: 'moves'},
-    h('h2', {id: 'moves'}, 'What moves'),
+    h('h2', {id: 'moves'}, 'Rebalancing'),
     move
       ? [
           h(
             'p',
             null,
-            `${many(move.partitions_moving, 'partition')} of ${count(move.partitions)} still ${move.partitions_moving === 1 ? 'has its' : 'have their'} old owners. `,
-            move.paused ? h('b', null, 'Paused.') : move.waits_for && `It waits: ${move.waits_for}.`,
+            `${count(move.partitions_moving)} of ${many(move.partitions, 'partition')} still ${move.partitions_moving === 1 ? 'has' : 'have'} to move. `,
+            move.paused ? h('b', null, 'Paused.') : move.waits_for && `Waiting: ${move.waits_for}.`,
           ),
           h('progress', {
             max: move.partitions,
             value: move.partitions - move.partitions_moving,
-            'aria-label': 'Partitions that are where they shall be',
+            'aria-label': 'Partitions on their final owners',
           }),
           move.filling.map(one =>
-            h('p', {class: 'quiet', key: one.name}, `${one.name} is being sent its data: ${share(one.to_come_milli / 1000)} of all is still to come.`),
+            h('p', {class: 'quiet', key: one.name}, `${one.name} is receiving its partitions: ${share(one.to_come_milli / 1000)} of the cluster’s data remains to be transferred.`),
           ),
         ]
-      : h('p', {class: 'quiet'}, 'Nothing moves.'),
+      : h('p', {class: 'quiet'}, 'No rebalancing is in progress.'),
   );
 
 /** @type {Record<string, string>} */
 const seenAs = {
   gossip: 'no gossip',
-  probe: 'no answer to a probe',
-  data_path: 'slow answers',
-  indirect: 'no answer through others',
-  word: 'what others say',
+  probe: 'no response to probes',
+  data_path: 'slow responses',
+  indirect: 'no response to indirect probes',
+  word: 'reported by other nodes',
 };
 
 /** @type {(nodes: RingNode[], here: string) => Item} */
@@ -163,11 +163,11 @@ const doubts = (nodes, here) => {
   return h(
     'section',
     {'aria-labelledby': 'doubts'},
-    h('h2', {id: 'doubts'}, 'Which nodes cannot be reached'),
+    h('h2', {id: 'doubts'}, 'Reachability'),
     doubted.length === 0
-      ? h('p', {class: 'quiet'}, 'Every node reaches every other.')
+      ? h('p', {class: 'quiet'}, 'All nodes can reach each other.')
       : table(
-          heads([['Node'], ['State'], ['Not reached by'], [`Seen from ${here}`], ['Hints pending', 1]]),
+          heads([['Node'], ['State'], ['Unreachable from'], [`Seen from ${here}`], ['Hints pending', 1]]),
           doubted
             .slice(0, 8)
             .map(node =>
@@ -178,19 +178,19 @@ const doubts = (nodes, here) => {
                 h('td', {'data-label': 'State'}, mark(standing(node), stateName(standing(node))), node.since_s !== null && ` for ${span(node.since_s)}`),
                 h(
                   'td',
-                  {'data-label': 'Not reached by'},
+                  {'data-label': 'Unreachable from'},
                   missedBy(node, here, nodes.filter(one => one.state !== 'down' && one !== node).length).text,
                 ),
                 h(
                   'td',
                   {'data-label': `Seen from ${here}`},
-                  node.against.map(why => seenAs[why] || why).join(', ') || 'it answers',
+                  node.against.map(why => seenAs[why] || why).join(', ') || 'responding',
                 ),
                 h('td', {'data-label': 'Hints pending', class: 'number'}, count(node.hints_pending)),
               ),
             ),
         ),
-    doubted.length > 8 && h('p', null, h('a', {href: '#/nodes?state=trouble'}, `All ${doubted.length}`)),
+    doubted.length > 8 && h('p', null, h('a', {href: '#/nodes?state=trouble'}, `Show all ${doubted.length}`)),
   );
 };
 
@@ -221,31 +221,31 @@ export const overview = {
         {class: 'facts'},
         [
           [
-            'Survives the loss of',
+            'Tolerates the loss of',
             nodes.length === 1 ? 'No node' : [!seen.may_lose.nodes && [icon('warning'), ' '], loses(seen.may_lose)],
             seen.may_lose.nodes
-              ? 'and every table still serves'
+              ? 'with all tables still available'
               : nodes.length === 1
-                ? 'this node is alone'
+                ? 'this is a single-node cluster'
                 : seen.health === 'refusing'
-                  ? 'too many are down already'
-                  : 'else requests are refused',
+                  ? 'too many nodes are already down'
+                  : 'another failure would make requests fail',
           ],
           [
-            'Replicas proven equal',
+            'Replicas verified in sync',
             [
               seen.convergence_age_ms > seen.convergence_target_ms && [icon('warning'), ' '],
               seen.never_proven ? 'Not all yet' : `${span(seen.convergence_age_ms / 1000)} ago`,
             ],
             seen.never_proven
               ? `${count(seen.partitions - seen.never_proven)} of ${many(seen.partitions, 'partition')} since ${seen.node} started`
-              : `within ${span(seen.convergence_target_ms / 1000)} is the aim`,
+              : `the target is ${span(seen.convergence_target_ms / 1000)}`,
           ],
-          ['Data, all replicas', bytes(seen.data_bytes), `fullest disk: ${share(used(full))}, ${full.name}`],
+          ['Data, all replicas', bytes(seen.data_bytes), `fullest disk: ${share(used(full))} on ${full.name}`],
           [
             'Hints pending',
             many(seen.hints_pending, 'write'),
-            seen.hints_pending ? 'for nodes that were down, which get them when they return' : 'no node has missed any',
+            seen.hints_pending ? 'to be delivered to the nodes that missed them' : 'no hinted handoff is pending',
           ],
         ].map(([name, figure, more]) =>
           h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more))),
@@ -270,7 +270,7 @@ export const overview = {
             nodes.some(node => standing(node) === 'doubted' || standing(node) === 'slow'),
           ),
         ),
-        h('div', {class: 'charts'}, h('h2', {class: 'hidden'}, 'What clients feel'), felt(seen), charts(seen), moving(seen.move)),
+        h('div', {class: 'charts'}, h('h2', {class: 'hidden'}, 'Client traffic'), felt(seen), charts(seen), moving(seen.move)),
       ),
       doubts(nodes, seen.node),
     ];

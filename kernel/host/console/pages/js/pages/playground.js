@@ -43,7 +43,7 @@ export const playground = {
         h(
           'p',
           null,
-          'This node belongs to a real cluster. A playground starts with ',
+          'This node is not part of a playground. To start one, run ',
           h('code', null, 'ashlar playground --open'),
           '.',
         ),
@@ -75,7 +75,7 @@ export const playground = {
       h(
         'h1',
         {class: 'grand'},
-        `${many(up, 'node')} answer${up === 1 ? 's' : ''} ${count(seen.requests_s)} requests a second`,
+        `${many(up, 'node')} serving ${count(seen.requests_s)} requests per second`,
       ),
       h(
         'p',
@@ -86,8 +86,8 @@ export const playground = {
         'dl',
         {class: 'facts'},
         [
-          ['Answered', count(seen.answered), 'requests since the start'],
-          ['Lost', many(seen.missing, 'write'), 'of all that were acknowledged'],
+          ['Served', count(seen.answered), 'requests since the start'],
+          ['Lost', many(seen.missing, 'write'), 'among all acknowledged writes'],
           ['p99 latency', took(seen.p99_us), 'in the last second'],
         ].map(([name, figure, more]) =>
           h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more))),
@@ -99,8 +99,8 @@ export const playground = {
         h(
           'section',
           {class: 'ringed', 'aria-label': 'Ring'},
-          ring({nodes, moves, chosen: view.state.chosen, does: 'kills one, or starts it again', onchoose: choose, onopen: change}),
-          h('p', {class: 'legend'}, 'Click a node to kill it, and again to start it.'),
+          ring({nodes, moves, chosen: view.state.chosen, does: 'kills or restarts it', onchoose: choose, onopen: change}),
+          h('p', {class: 'legend'}, 'Click a node to kill it, and click again to restart it.'),
         ),
         h(
           'section',
@@ -118,13 +118,13 @@ export const playground = {
               step: 10,
               live: Math.round(load),
               oninput: (/** @type {any} */ event) => say(view, {load: Number(event.target.value)}),
-              'aria-valuetext': `${count(load)} requests a second`,
+              'aria-valuetext': `${count(load)} requests per second`,
             }),
             h('output', {for: 'load'}, `${count(load)}/s`),
             h(
               'button',
               {type: 'button', 'aria-pressed': wave ? 'true' : 'false', onclick: () => say(view, {wave: !wave})},
-              'It rises and falls',
+              'Vary the load',
             ),
             h(
               'button',
@@ -147,7 +147,7 @@ export const playground = {
                         : {kill: `machine:${nodes[Math.floor(Math.random() * nodes.length)].machine}`},
                     ),
                 },
-                down.length ? `Start all of ${down[0].machine}` : 'Kill a machine',
+                down.length ? `Start machine ${down[0].machine}` : 'Kill a machine',
               ),
           ),
           h(

@@ -26,15 +26,15 @@ const quiet = (...kids) => h('p', {class: 'quiet'}, kids);
 /** @type {(seen: Rights) => string} */
 function verdict({cluster, tables}) {
   const closed = tables.filter(one => one.closed).length;
-  if (!cluster.named_only && !cluster.tables_named_only && closed === 0) return 'Nothing is closed: everybody who gets in may do everything.';
+  if (!cluster.named_only && !cluster.tables_named_only && closed === 0) return 'Nothing is restricted: any client that can connect has full access.';
   const ofTables = cluster.tables_named_only
-    ? 'All tables are closed, new ones too.'
+    ? 'All tables are restricted, including new ones.'
     : closed === 0
-      ? 'All tables are open.'
-      : `${count(closed)} of ${many(tables.length, 'table')} ${closed === 1 ? 'is' : 'are'} closed.`;
+      ? 'No table is restricted.'
+      : `${count(closed)} of ${many(tables.length, 'table')} ${closed === 1 ? 'is' : 'are'} restricted.`;
   return cluster.named_only
-    ? `The cluster is closed: status, backups and changes need a grant. ${ofTables}`
-    : `${ofTables} The cluster is open: everybody who gets in may open a table again.`;
+    ? `The cluster is restricted: status, backups and changes require a grant. ${ofTables}`
+    : `${ofTables} The cluster is not restricted, so any client that can connect may lift a table’s restriction.`;
 }
 
 /** @type {(seen: Rights) => Kid} */
@@ -52,17 +52,17 @@ function users({cluster, tables, you}) {
     for (const name of one.writers) of(name).writes.push(one.name);
   }
   if (all.size === 0)
-    return quiet('Nobody was granted anything. With TLS, begin with yourself: ', command(`ashlar cluster grant ${quoted(you || 'USER')} admin`));
+    return quiet('No permissions have been granted. With TLS enabled, start by making yourself an administrator: ', command(`ashlar cluster grant ${quoted(you || 'USER')} admin`));
   return table(
-    heads([['User'], ['In the cluster'], ['Reads'], ['Writes']]),
+    heads([['User'], ['Cluster permissions'], ['Can read'], ['Can write']]),
     [...all.keys()].sort(inOrder).map(name =>
       h(
         'tr',
         {key: name},
         h('th', {scope: 'row'}, name, name === you && h('span', {class: 'under'}, 'you')),
-        h('td', {'data-label': 'In the cluster', class: 'full'}, names(of(name).cluster)),
-        cell('Reads', names(of(name).reads)),
-        cell('Writes', names(of(name).writes)),
+        h('td', {'data-label': 'Cluster permissions', class: 'full'}, names(of(name).cluster)),
+        cell('Can read', names(of(name).reads)),
+        cell('Can write', names(of(name).writes)),
       ),
     ),
     'Users',
@@ -76,50 +76,50 @@ function limits({tables}) {
   return [
     shown.length > 0 &&
       table(
-        heads([['Table'], ['For others'], ['Requests a second, at each node'], ['Readers'], ['Writers']]),
+        heads([['Table'], ['Access'], ['Rate limit per node (req/s)'], ['Readers'], ['Writers']]),
         shown.map(one =>
           h(
             'tr',
             {key: one.name},
             h('th', {scope: 'row'}, one.name),
-            cell('For others', one.closed ? 'closed' : 'open'),
-            cell('Requests a second, at each node', one.requests_a_second ? count(one.requests_a_second) : 'no limit'),
+            cell('Access', one.closed ? 'restricted' : 'unrestricted'),
+            cell('Rate limit per node (req/s)', one.requests_a_second ? count(one.requests_a_second) : 'no limit'),
             cell('Readers', names(one.readers)),
             cell('Writers', names(one.writers)),
           ),
         ),
         'Tables',
       ),
-    others > 0 && quiet(`${many(others, shown.length ? 'more table' : 'table')} ${others === 1 ? 'is' : 'are'} open, without a grant or a limit.`),
+    others > 0 && quiet(`${many(others, shown.length ? 'more table' : 'table')} ${others === 1 ? 'is' : 'are'} unrestricted, with no grants and no rate limit.`),
   ];
 }
 
 /** @type {(seen: Unnamed) => Kid} */
 function withoutGrant({uses, silent, counted}) {
-  if (!counted) return quiet('Nodes count this from the first grant on.');
+  if (!counted) return quiet('Nodes start recording this once the first permission has been granted.');
   return [
     uses.length === 0
-      ? quiet('Nobody, since the nodes started.')
+      ? quiet('None since the nodes started.')
       : table(
-          heads([['User'], ['Uses'], ['Since the nodes started'], ['To grant it']]),
+          heads([['User'], ['Permission used'], ['Since the nodes started'], ['To grant it']]),
           uses.map(use =>
             h(
               'tr',
               {key: JSON.stringify([use.user, use.table, use.right])},
-              h('th', {scope: 'row'}, use.user || 'Without a name'),
-              cell('Uses', `${use.right} ${use.table}`),
+              h('th', {scope: 'row'}, use.user || 'Anonymous'),
+              cell('Permission used', `${use.right} ${use.table}`),
               cell(
                 'Since the nodes started',
                 many(use.times, 'time'),
                 h('span', {class: 'under'}, `last ${span(use.ago_s)} ago${use.address && ` from ${use.address}`}`),
               ),
-              h('td', {'data-label': 'To grant it', class: 'full'}, use.grant ? command(use.grant) : 'It needs a certificate with a name.'),
+              h('td', {'data-label': 'To grant it', class: 'full'}, use.grant ? command(use.grant) : 'The client needs a certificate with a user name.'),
             ),
           ),
-          'Uses without a grant',
+          'Access without a grant',
         ),
-    uses.length > 0 && quiet('These are served now, and refused once the table or the cluster is closed.'),
-    silent.length > 0 && h('p', {class: 'less'}, `No answer from ${list(silent)}: what was counted there is missing.`),
+    uses.length > 0 && quiet('These requests succeed now, but will be denied once the table or the cluster is restricted.'),
+    silent.length > 0 && h('p', {class: 'less'}, `No response from ${list(silent)}, so the counts are incomplete.`),
   ];
 }
 
@@ -128,18 +128,18 @@ function withoutGrant({uses, silent, counted}) {
  * @type {(entry: string) => string}
  */
 const certificate = entry =>
-  entry.startsWith('name:') ? `All of the user ${entry.slice('name:'.length)}` : `Serial number ${entry.split(':')[1]}`;
+  entry.startsWith('name:') ? `All certificates of user ${entry.slice('name:'.length)}` : `Serial number ${entry.split(':')[1]}`;
 
 /** @type {(all: Rights['history']) => Kid} */
 function changed(all) {
-  if (all.length === 0) return quiet('Changes of tables, rights and the ring are listed from the first grant on.');
+  if (all.length === 0) return quiet('Changes to tables, permissions and the ring are recorded once the first permission has been granted.');
   const lines = all.map(one => {
     const at = new Date(one.at_ms).toISOString();
     return h(
       'li',
       null,
       h('time', {datetime: at}, `${at.slice(0, 10)} ${at.slice(11, 19)} UTC`),
-      h('span', null, one.what, h('span', {class: 'under'}, `${one.who}, at ${one.node}`)),
+      h('span', null, one.what, h('span', {class: 'under'}, `${one.who}, on ${one.node}`)),
     );
   });
   return h('ul', {class: 'log'}, lines.reverse());
@@ -147,7 +147,7 @@ function changed(all) {
 
 /** @type {Page} */
 export const rights = {
-  title: 'Rights',
+  title: 'Permissions',
   every: 10000, // each time the node asks all others
   asks: () => ['rights', 'unnamed'],
   draw(answers) {
@@ -155,17 +155,17 @@ export const rights = {
     const seen = answers.rights;
     const revoked = seen.cluster.revoked;
     return [
-      h('h1', null, 'Rights'),
+      h('h1', null, 'Permissions'),
       h('p', {class: 'lead'}, verdict(seen)),
       section('users', 'Users', users(seen)),
-      section('unnamed', 'Without a grant', withoutGrant(answers.unnamed)),
+      section('unnamed', 'Access without a grant', withoutGrant(answers.unnamed)),
       section('closed', 'Tables', limits(seen)),
       section(
         'revoked',
         'Revoked certificates',
         revoked.length === 0 ? quiet('None.') : h('ul', {class: 'log'}, revoked.map(one => h('li', null, certificate(one)))),
       ),
-      section('history', 'Who changed what', changed(seen.history)),
+      section('history', 'Change history', changed(seen.history)),
     ];
   },
 };

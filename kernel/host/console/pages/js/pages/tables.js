@@ -7,14 +7,14 @@ import {bytes, count, icon, many, share, short, span} from '../words.js';
 /** @type {[string, string, number?][]} */
 const columns = [
   ['name', 'Table'],
-  ['keys', 'Keys, about', 1],
-  ['bytes', 'Size of a replica', 1],
+  ['keys', 'Keys (approx.)', 1],
+  ['bytes', 'Size per replica', 1],
   ['replicas', 'Replicas', 1],
   ['read', 'Read level'],
   ['write', 'Write level'],
   ['', 'Other settings'],
   ['convergence_age_ms', 'Convergence age', 1],
-  ['tombstones_waiting', 'Tombstones waiting', 1],
+  ['tombstones_waiting', 'Pending tombstones', 1],
 ];
 /** @type {(name: string) => string} */
 const level = name => name.replaceAll('_', ' ');
@@ -22,9 +22,9 @@ const level = name => name.replaceAll('_', ' ');
 const rules = {
   dotted_version_vector: 'keeps siblings',
   vector_clock: 'keeps siblings',
-  last_write_wins: 'the last write wins',
-  serial: 'one is stored, and the others are told',
-  crdt: 'values merge',
+  last_write_wins: 'last write wins',
+  serial: 'linearizable',
+  crdt: 'CRDTs',
 };
 
 /**
@@ -59,10 +59,10 @@ export const tables = {
         'p',
         {class: 'lead'},
         late.length
-          ? `The replicas of ${many(late.length, 'table')} were not proven equal within ${span(aim / 1000)}. If one dies now, what only it had is lost.`
+          ? `The replicas of ${many(late.length, 'table')} have not been verified in sync in the last ${span(aim / 1000)}. If a node is lost now, writes that only it has are lost too.`
           : unproven.length
             ? `The replicas of ${many(unproven.length, 'table')} have not all been compared since ${answer.node} started.`
-            : found.length > 0 && `All replicas were proven equal within ${span(aim / 1000)}.`,
+            : found.length > 0 && `All replicas were verified in sync in the last ${span(aim / 1000)}.`,
       ),
       h(
         'div',
@@ -88,13 +88,13 @@ export const tables = {
               h(
                 'span',
                 {class: 'under'},
-                [rules[one.resolver] || one.resolver, one.ttl_s > 0 && `kept ${span(one.ttl_s)}`]
+                [rules[one.resolver] || one.resolver, one.ttl_s > 0 && `TTL ${span(one.ttl_s)}`]
                   .filter(Boolean)
                   .join(', '),
               ),
             ),
-            h('td', {'data-label': 'Keys, about', class: 'number'}, short(one.keys)),
-            h('td', {'data-label': 'Size of a replica', class: 'number'}, bytes(one.bytes)),
+            h('td', {'data-label': 'Keys (approx.)', class: 'number'}, short(one.keys)),
+            h('td', {'data-label': 'Size per replica', class: 'number'}, bytes(one.bytes)),
             h('td', {'data-label': 'Replicas', class: 'number'}, one.replicas),
             h('td', {'data-label': 'Read level'}, level(one.read)),
             h('td', {'data-label': 'Write level'}, level(one.write)),
@@ -109,7 +109,7 @@ export const tables = {
             ),
             h(
               'td',
-              {'data-label': 'Tombstones waiting', class: 'number'},
+              {'data-label': 'Pending tombstones', class: 'number'},
               one.tombstones_waiting ? count(one.tombstones_waiting) : '–',
             ),
           ),
@@ -117,8 +117,8 @@ export const tables = {
         'Tables',
       ),
       found.length === 0
-        ? h('p', {class: 'quiet'}, 'No table fits.')
-        : h('p', {class: 'quiet'}, `As ${answer.node} knows it from its part of the data, ${share(answer.seen_ppm / 1e6)}.`),
+        ? h('p', {class: 'quiet'}, 'No matching tables.')
+        : h('p', {class: 'quiet'}, `These figures are estimated from the ${share(answer.seen_ppm / 1e6)} of the data that ${answer.node} stores.`),
       further(found.length, answer.total, view),
     ];
   },
