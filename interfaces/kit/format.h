@@ -22,8 +22,8 @@ inline std::string release_of(std::uint64_t format) {
 inline Error newer_format(View what, std::uint64_t found, std::uint64_t newest) {
     const std::string reader =
         found < 100 ? std::string("a later version of Ashlar") : text("Ashlar ", release_of(found), " or later");
-    return fail(Code::unsupported,
-                text(what, " has format ", found, ", and this version reads formats up to ", newest, ": use ", reader));
+    return fail(Code::unsupported, text(what, " has format ", found, ", but this version supports only formats up to ",
+                                        newest, ": use ", reader));
 }
 
 }  // namespace ashlar::kit

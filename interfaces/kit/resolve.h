@@ -26,9 +26,9 @@ inline bool has_expired(WallTime expires, WallTime now) {
 
 inline Error refuse_head(const EntryHead& head, const EntryHead& mine, View name) {
     if (head.tag == mine.tag && head.format > mine.format)
-        return fail(Code::unsupported,
-                    text("the entry has ", name, " format ", head.format, ", this node reads up to ", mine.format));
-    return fail(Code::corrupt, text("the bytes are not an entry of ", name));
+        return fail(Code::unsupported, text("the entry has ", name, " format ", head.format,
+                                            ", but this node supports only formats up to ", mine.format));
+    return fail(Code::corrupt, text("the stored data is not a valid entry of ", name));
 }
 
 /// Fills a reading, values first, as of `now`. Values with one request id and the same bytes are one write
@@ -67,9 +67,11 @@ inline Result<void> read_versions(View entry, const EntryHead& mine, View name, 
 /// The context a write builds on. Refuses bytes that are none, and a dot that cannot name a version.
 inline Result<CausalContext> context_of(const Change& change) {
     std::optional<CausalContext> context = CausalContext::parse(change.context);
-    if (!context) return fail(Code::invalid_request, "the context is damaged: send the bytes of a read unchanged");
+    if (!context)
+        return fail(Code::invalid_request,
+                    "the causal context is corrupt: pass the context returned by a read without modifying it");
     if (change.dot.counter == 0 || change.dot.counter > counter_max)
-        return fail(Code::invalid_request, text("a write needs a dot from 1 to ", counter_max));
+        return fail(Code::invalid_request, text("the dot of a write must have a counter from 1 to ", counter_max));
     return std::move(*context);
 }
 
@@ -77,7 +79,7 @@ inline Result<CausalContext> context_of(const Change& change) {
 inline Result<CausalContext> context_before(const Change& change) {
     Result<CausalContext> context = context_of(change);
     if (context && context->contains(change.dot))
-        return fail(Code::invalid_request, "the context claims to have seen the write it comes with");
+        return fail(Code::invalid_request, "the causal context already contains the write that it was sent with");
     return context;
 }
 
@@ -224,7 +226,8 @@ inline Result<Bytes> update_versions(View held, const Change& change, const Entr
     }
     // The join law needs a dot nobody has seen; a used one means that a lease was broken.
     if (parts.context.contains(change.dot))
-        return fail(Code::invalid_request, text("counter ", change.dot.counter, " of this actor is already used"));
+        return fail(Code::invalid_request,
+                    text("counter ", change.dot.counter, " of this actor has already been used"));
     for (const StoredVersion& v : parts.versions)
         if (is_retry(v, change)) return Bytes(held);
 

@@ -119,12 +119,13 @@ public:
     std::string sentence(const CertificateId& certificate) const {
         for (const std::string* name : {&certificate.name, &certificate.first_name})
             if (names_.contains(*name))
-                return text("all certificates of ", quoted_name(*name), " were revoked: use one of another name");
+                return text("all certificates of ", quoted_name(*name),
+                            " have been revoked: use a certificate with a different name");
         if (const SigningCa* ca = revoked_ca(certificate))
-            return text("the CA ", quoted_name(ca->name), " on the chain of this certificate of ",
-                        quoted_name(certificate.name), " was revoked: use a certificate from another CA");
+            return text("the CA ", quoted_name(ca->name), " in the certificate chain of ",
+                        quoted_name(certificate.name), " has been revoked: use a certificate from another CA");
         return text("this certificate of ", quoted_name(certificate.name),
-                    " was revoked: use the files of `ashlar keys renew ", certificate.name, "`");
+                    " has been revoked: use the new files from `ashlar cert renew ", certificate.name, "`");
     }
     bool operator==(const Revocations&) const = default;
 

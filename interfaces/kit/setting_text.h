@@ -54,7 +54,7 @@ template <>
 struct Form<bool> {
     static bool read(View text, std::uint32_t, bool& out) { return (out = text == "true") || text == "false"; }
     static std::string write(bool value) { return text(value); }
-    static std::string wrong(std::uint32_t) { return "is neither true nor false"; }
+    static std::string wrong(std::uint32_t) { return "must be true or false"; }
 };
 template <>
 struct Form<std::uint32_t> {
@@ -66,7 +66,7 @@ template <>
 struct Form<std::string> {
     static bool read(View text, std::uint32_t, std::string& out) { return (out = text).size() <= name_bytes_max; }
     static std::string write(const std::string& value) { return value; }
-    static std::string wrong(std::uint32_t) { return text("has more than ", name_bytes_max, " bytes"); }
+    static std::string wrong(std::uint32_t) { return text("is longer than ", name_bytes_max, " bytes"); }
 };
 template <>
 struct Form<Duration> {
@@ -80,7 +80,7 @@ struct Form<Duration> {
     }
     static std::string write(Duration value) { return written_seconds(value.us / 1'000'000); }
     static std::string wrong(std::uint32_t) {
-        return "is not a time in whole seconds, such as 30s, 1h30m or 7d, of at most 100 years";
+        return "is not a duration in whole seconds of at most 100 years, such as 30s, 1h30m or 7d";
     }
 };
 template <>
@@ -102,7 +102,8 @@ struct Form<Consistency> {
                                            : text("level ", level);
     }
     static std::string wrong(std::uint32_t) {
-        return "is not a level: one two three quorum all local_one local_quorum each_quorum any, or a number";
+        return "is not a consistency level: use one, two, three, quorum, all, local_one, local_quorum, each_quorum, "
+               "any or a number";
     }
 };
 template <>
@@ -126,7 +127,9 @@ struct Form<Replication> {
             out += text(out.empty() ? "" : ",", datacentre, "=", replicas);
         return out.empty() ? text(value.replicas) : out;
     }
-    static std::string wrong(std::uint32_t) { return "is neither a number nor like east=3,west=2, up to 1000"; }
+    static std::string wrong(std::uint32_t) {
+        return "is not a replica count of at most 1000, or a list of counts such as east=3,west=2";
+    }
 };
 /// "ann,bob" is the whole list. "+ann,-bob" changes it, so that two who do so at once do not undo each other.
 template <>
@@ -153,7 +156,8 @@ struct Form<Names> {
         return out;
     }
     static std::string wrong(std::uint32_t most) {
-        return text("does not make a list of at most ", most, " names: ann,bob, or +ann,-bob to change one");
+        return text("does not result in a list of at most ", most,
+                    " names: write ann,bob to set the list, or +ann,-bob to change it");
     }
 };
 

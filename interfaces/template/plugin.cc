@@ -82,19 +82,20 @@ private:
 constexpr std::int64_t hour = seconds(3600).us;
 constexpr std::array settings{
     SettingSpec{"suspect_after", SettingType::duration, "5s", 100'000, hour, nullptr,
-                "A node not heard for this long is suspect: requests avoid it."},
+                "Time without a heartbeat after which a node is suspect. Requests avoid suspect nodes."},
     SettingSpec{"down_after", SettingType::duration, "10s", 200'000, hour, nullptr,
-                "A node not heard for this long is down, if a second source agrees. Must be above suspect_after."},
+                "Time without a heartbeat after which a node is marked down, if a second source confirms it. Must be "
+                "longer than suspect_after."},
 };
 
 Result<std::unique_ptr<FailureDetector>> make(Host& host, const Settings& given) {
     const Duration suspect_after = given.duration("suspect_after"), down_after = given.duration("down_after");
     if (down_after <= suspect_after) return fail(Code::invalid_request, "down_after must be longer than suspect_after");
-    host.log().write(LogLevel::info, "time-outs are fixed");
+    host.log().write(LogLevel::info, "using fixed timeouts");
     return std::unique_ptr<FailureDetector>(new FixedTimeout(suspect_after, down_after));
 }
 
 }  // namespace
 
 ASHLAR_PLUGIN(failure_detector, FailureDetector, name, "1.0.0",
-              "A node that is not heard for a fixed time is suspect, then down.", deterministic, settings, make)
+              "Marks a node suspect, and then down, after fixed timeouts.", deterministic, settings, make)

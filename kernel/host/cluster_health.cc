@@ -40,19 +40,18 @@ std::string first_few(const std::vector<std::string>& names) {
 std::string doubt_about(const NodeStatus& node) {
     const std::string& name = node.entry.name;
     if (!node.refusal.empty())
-        return kit::text(name, " runs, but is refused: ", node.refusal,
-                         ". Install the same version on both, and restart that node");
+        return kit::text(name, " is running but was rejected: ", node.refusal,
+                         ". Install the same version on both nodes, then restart the rejected node");
     if (!node.lacks.empty())
-        return kit::text(name, " has no conflict resolver ", node.lacks,
+        return kit::text(name, " lacks the conflict resolver ", node.lacks,
                          ", which a table uses: install conflict_resolver_", node.lacks,
-                         ".so in its plugins.directory, and restart it");
+                         ".so in its plugins.directory and restart the node");
     if (node.state == PeerState::suspect)
-        return kit::text(name, " may be down, and requests avoid it: check it, and the network to it");
+        return kit::text(name, " may be down, so requests avoid it: check the node and its network");
     if (node.state == PeerState::slow)
-        return kit::text(name, " answers slowly, and reads prefer others: check its load and its disk");
+        return kit::text(name, " is responding slowly, so reads prefer other replicas: check its load and its disk");
     if (!node.accusers.empty())
-        return kit::text(first_few(node.accusers), node.accusers.size() == 1 ? " does" : " do", " not reach ", name,
-                         ": check the network between them");
+        return kit::text(first_few(node.accusers), " cannot reach ", name, ": check the network between them");
     return {};
 }
 
@@ -84,12 +83,13 @@ void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Causes& causes)
             emptied.push_back(node.entry.name);
     }
     if (emptied.empty() || 2 * up > members) return;
-    causes.warnings.push_back(kit::text(
-        first_few(emptied), " came back with an empty data directory and cannot rejoin: that takes a majority of the ",
-        members, " members, and only ", up, up == 1 ? " is" : " are",
-        " up. Start the others with their data. If the data is lost, ",
-        2 * up == members ? "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"
-                          : "run `ashlar backup create --allow-missing` and restore it into a new cluster"));
+    causes.warnings.push_back(
+        kit::text(first_few(emptied),
+                  " restarted with an empty data directory and cannot rejoin, because that requires a majority of the ",
+                  members, " members and only ", up, up == 1 ? " is" : " are",
+                  " up. Start the other nodes with their data. If their data is lost, ",
+                  2 * up == members ? "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"
+                                    : "run `ashlar backup create --allow-missing` and restore it into a new cluster"));
     causes.about.push_back(emptied.front());
 }
 
@@ -99,7 +99,7 @@ Causes causes_of(const std::vector<NodeStatus>& nodes) {
     for (const auto& [machine, names] : machines) {
         out.down.push_back("machine " + machine);
         out.warnings.push_back(
-            kit::text("machine ", machine, " is down (", first_few(names), "): start it, or check its network"));
+            kit::text("machine ", machine, " is down (", first_few(names), "): start it or check its network"));
         out.about.push_back(names.front());
     }
     for (auto& [warning, node] : misplaced_nodes(nodes)) {
@@ -119,23 +119,23 @@ Causes causes_of(const std::vector<NodeStatus>& nodes) {
         };
         if (node.state != PeerState::down && node.entry.refilling_milli > 0) {
             out.refilling.push_back(name);
-            warn(kit::text(name, " does not count for reads of ", (node.entry.refilling_milli + 9) / 10,
-                           " % of the data until it has compared it with the other replicas: wait, "
-                           "and keep them running"));
+            warn(kit::text(name, " is being rebuilt and does not yet count towards read quorums for ",
+                           (node.entry.refilling_milli + 9) / 10,
+                           " % of the data: keep the other replicas running until the rebuild finishes"));
         }
         if (node.state != PeerState::down && node.entry.filling_milli > 0)
-            out.filling += kit::text("; ", name, " is being sent its data, ", (node.entry.filling_milli + 9) / 10,
-                                     " % of all is still to come");
+            out.filling += kit::text("; ", name, " is receiving its partitions, ", (node.entry.filling_milli + 9) / 10,
+                                     " % of the cluster's data remains to be transferred");
         if (node.state == PeerState::down) {
             out.down.push_back(name);
-            warn(kit::text(name, " is down: start it, or check its network"));
+            warn(kit::text(name, " is down: start it or check its network"));
         } else if (node.entry.disk == wire::DiskRoom::none) {
             out.full.push_back(name);
-            warn(kit::text(name, " refuses writes: see its status and log (", megabytes(node.entry.disk_free_bytes),
-                           " free on its disk)"));
+            warn(kit::text(name, " is rejecting writes: check its status and log (",
+                           megabytes(node.entry.disk_free_bytes), " free on its disk)"));
         } else if (node.entry.disk == wire::DiskRoom::little) {
-            warn(kit::text("the disk of ", name, " is nearly full: ", megabytes(node.entry.disk_free_bytes),
-                           " free; make room"));
+            warn(kit::text("the disk of ", name, " is nearly full (", megabytes(node.entry.disk_free_bytes),
+                           " free): free some disk space"));
         }
     }
     for (const NodeStatus& node : nodes) {
@@ -153,13 +153,14 @@ std::string because(const Causes& causes) {
     if (!causes.down.empty()) out = kit::joined(causes.down) + (causes.down.size() == 1 ? " is down" : " are down");
     if (!causes.refused.empty())
         out += (out.empty() ? "" : ", ") + kit::joined(causes.refused) +
-               (causes.refused.size() == 1 ? " is refused" : " are refused") + " for other plugins or protocols";
+               (causes.refused.size() == 1 ? " was rejected" : " were rejected") +
+               " because of incompatible plugins or protocols";
     if (!causes.full.empty())
         out += (out.empty() ? "" : ", ") + kit::joined(causes.full) +
-               (causes.full.size() == 1 ? " refuses writes" : " refuse writes");
+               (causes.full.size() == 1 ? " is rejecting writes" : " are rejecting writes");
     if (!causes.refilling.empty())
         out += (out.empty() ? "" : ", ") + kit::joined(causes.refilling) +
-               (causes.refilling.size() == 1 ? " is" : " are") + " being refilled";
+               (causes.refilling.size() == 1 ? " is" : " are") + " being rebuilt";
     return out.empty() ? out : ": " + out;
 }
 
@@ -177,23 +178,23 @@ Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& ref
     }
     if (facts.epoch.value == 0) {
         out.health = Health::refusing;
-        out.sentence = "no request is served: there is no ring yet";
+        out.sentence = "no requests can be served: this node has not joined a ring yet";
         return out;
     }
     const std::string levels_refused = refusals(refused);
     if (!refused.tables.empty()) {
         out.health = Health::refusing;
-        out.sentence = kit::text("requests of ", kit::joined(refused.tables), " are refused (", levels_refused,
-                                 ", for some keys at least)", because(causes));
+        out.sentence = kit::text("requests to ", kit::joined(refused.tables), " are failing (", levels_refused,
+                                 ", for at least some keys)", because(causes));
     } else if (!levels_refused.empty()) {
         out.health = Health::warning;
-        out.sentence =
-            kit::text("all tables serve at their own levels; ", levels_refused, " are refused", because(causes));
+        out.sentence = kit::text("all tables are available at their default consistency levels, but ", levels_refused,
+                                 " are failing", because(causes));
     } else if (!out.warnings.empty() || !facts.problem.empty()) {
         out.health = Health::warning;
-        out.sentence = "every level is served";
+        out.sentence = "all consistency levels are available";
     } else {
-        out.sentence = "every level is served by every node";
+        out.sentence = "all consistency levels are available on every node";
     }
     out.sentence += causes.filling;
     return out;

@@ -39,8 +39,8 @@ std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vect
         const bool is_alone = node.ring_machine == 0 && members[machine] == 1;
         if (is_alone || !told.insert(machine).second) continue;
         out.emplace_back(kit::text(node.entry.name, " runs on machine ", machine,
-                                   ", which the ring does not know of it, so replicas of a key may share a machine: "
-                                   "ashlar cluster plan --join ",
+                                   ", but the ring does not record that, so replicas of a key may share a machine. To "
+                                   "fix this, run: ashlar cluster plan --join ",
                                    kit::machine_word(machine)),
                          node.entry.name);
     }

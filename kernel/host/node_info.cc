@@ -135,9 +135,9 @@ std::vector<std::string> unreached(const NodeInfo& at, const node::Facts& facts,
         if (!lost || now - lost->since < least) continue;
         out.push_back(kit::text(entry.name, " cannot be reached at ", entry.background_at,
                                 lost->tried == entry.background_at ? "" : kit::text(" (", lost->tried, ")"),
-                                ": open the way to there, or set listen.advertise_background and "
-                                "listen.advertise_peers of ",
-                                entry.name, " to an address that other nodes reach"));
+                                ": open the network path to that address, or set listen.advertise_background and "
+                                "listen.advertise_peers on ",
+                                entry.name, " to addresses that other nodes can reach"));
     }
     return out;
 }
@@ -149,21 +149,22 @@ std::string waiting_for(const NodeInfo& at, const node::Facts& facts) {
     std::size_t count = 0;
     for (const member::MemberStatus& standing : facts.standings) {
         if (standing.state == PeerState::down) continue;
-        if (standing.entry->epoch.value != 0) return "the other nodes have a ring already: this node is fetching it";
+        if (standing.entry->epoch.value != 0)
+            return "the other nodes have already formed a ring, and this node is fetching it";
         here += (here.empty() ? "" : ", ") + standing.entry->name;
         ++count;
     }
     const auto expected = static_cast<std::size_t>(at.setup.config.section("cluster").integer("initial_size"));
     std::string out = kit::text(count, " of ", expected, " nodes (cluster.initial_size) are up (", here, "): ",
-                                count < expected ? "waiting for the others to form the first ring"
-                                                 : "the first ring is formed once all of them see each other");
+                                count < expected ? "waiting for the others before forming the ring"
+                                                 : "the ring will be formed once they can all reach each other");
     if (const std::string silent = silent_seeds(at, facts); !silent.empty())
-        out += kit::text("; no answer from cluster.seeds (", silent,
-                         "): check that these nodes run and have the same cluster.name",
+        out += kit::text("; no response from cluster.seeds (", silent,
+                         "): check that those nodes are running and have the same cluster.name",
                          at.security.mode() != SecurityMode::off
                              ? ""
-                             : ". If they demand TLS, make the keys of this node (`ashlar keys node`), and set its "
-                               "security.mode");
+                             : ". If they require TLS, create a certificate for this node with `ashlar cert node` and "
+                               "set its security.mode");
     for (const std::string& one : unreached(at, facts, Duration{0})) out += "; " + one;
     for (const std::string& failure : {facts.failure, at.transports.newest_refusal()})
         if (!failure.empty()) out += kit::text("; rejected: ", failure);
@@ -197,7 +198,7 @@ void add_repair_figures(const repair::Convergence& from, StatusFacts& out) {
     add("repair_partitions", partitions);
     add("repair_partitions_never_proven", never_proven);
     add("repair_rounds_equal", from.rounds_equal, "ashlar_repair_rounds_equal_total",
-        "Comparisons without a difference.");
+        "Anti-entropy rounds that found no difference.");
     add("repair_tombstones_waiting", from.waiting_tombstones);
     std::sort(out.counters.begin(), out.counters.end());
 }

@@ -58,7 +58,7 @@ int refuse_start(const Error& error, ConsoleLog& log, ServiceManager& service) {
     const bool may_pass = error.code == Code::no_space || error.code == Code::overloaded ||
                           error.code == Code::unavailable || error.code == Code::timed_out;
     log.last_word(LogLevel::error, "cannot serve: " + error.detail);
-    service.status(kit::text(may_pass ? "cannot start yet, will try again: " : "cannot start: ", error.detail));
+    service.status(kit::text(may_pass ? "cannot start yet, will retry: " : "cannot start: ", error.detail));
     if (!may_pass) return 1;
     // systemd gives up on a service that ends again and again at once. What passes must not keep a node down for good.
     constexpr unsigned pause_s = 30;
@@ -105,9 +105,9 @@ int start(const Flags& flags) {
 
     for (const std::string& warning : setup->warnings) log.write(LogLevel::warn, warning);
     if (setup->is_open_to_others())
-        log.write(
-            LogLevel::warn,
-            "listening beyond this machine without encryption or authentication, as listen.insecure_without_tls says");
+        log.write(LogLevel::warn,
+                  "listening on a non-loopback address without encryption or authentication, because "
+                  "listen.insecure_without_tls is set");
     for (const std::string& note :
          {shares.note, cores_note,
           memory_note(memory_needed(setup->config, setup->clustered), memory_share(setup->config))})

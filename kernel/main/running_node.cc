@@ -58,7 +58,7 @@ struct StartingNode {
 
 Result<void> StartingNode::open() {
     const std::string& data = process.setup.config.section("node").text("data_directory");
-    progress.enter("reading the data in " + data);
+    progress.enter("loading the data in " + data);
     secure(security, process.setup.config, process.keys);
     const auto answers = http.open([this] { return progress.sentence(); });
     written = last_written(data);
@@ -68,7 +68,7 @@ Result<void> StartingNode::open() {
     if (!answers) return answers;
     DataDirectory& directory = process.directory.emplace(std::move(*opened));
     directory.engine->tell_size(process.meter.metric("ashlar_disk_size_bytes",
-                                                     "Size of the disk of the data, without what only root may fill."));
+                                                     "Size of the data disk, excluding the space reserved for root."));
     auto read = ledger::Ledger::open(*directory.own);
     if (!read) return read.error();
     ledger = std::move(*read);
@@ -124,7 +124,7 @@ private:
     std::string mistake_;  ///< in the configuration, since a reload
     Meter::Counter& refused_reloads_ = meter_.metric(
         "ashlar_reloads_refused_total",
-        "Reloads of the configuration that changed nothing because of a mistake; a restart would be refused, too.");
+        "Configuration reloads that were rejected because of an error. A restart would fail with the same error.");
 
     /// Requests that wait for their answer. Handlers add them and the loop answers them, so it outlives both.
     PendingCalls calls_;
@@ -199,7 +199,7 @@ Result<void> RunningNode::bind_ports() {
 
 /// Checks the configuration against the ledger, and makes the ledger at the first start.
 Result<void> RunningNode::find_identity() {
-    if (setup_.clustered) start_.progress.enter("looking for the address that leads to the other nodes");
+    if (setup_.clustered) start_.progress.enter("looking for a local address with a route to the other nodes");
     find_own_address(setup_, log_);
     last_stop_ = last_stop(ledger_);
     auto self = identity(setup_, ledger_, clients_at_);
@@ -216,8 +216,8 @@ Result<void> RunningNode::find_identity() {
     if (auto prepared = node::prepare(ledger_, self_, process_.random, plugins_.partitioner()); !prepared)
         return prepared;
     if (earlier != self_.cluster)
-        log_.write(LogLevel::info, kit::text("nothing was stored here as cluster ", earlier,
-                                             ": the node begins anew in cluster ", self_.cluster));
+        log_.write(LogLevel::info, kit::text("this data directory belonged to cluster ", earlier,
+                                             " but holds no data: starting as a new node in cluster ", self_.cluster));
     return {};
 }
 
@@ -229,7 +229,7 @@ Result<void> RunningNode::open_engine() {
 
 /// Begins a new incarnation, later than any that the other members remember, and announces it.
 Result<void> RunningNode::make_node() {
-    if (setup_.clustered) start_.progress.enter("asking the other nodes about this one");
+    if (setup_.clustered) start_.progress.enter("checking this node's identity with the other nodes");
     auto past = transports_.check_identity(ledger_.state(), clients_at_);
     if (!past) return past.error();
     if (ledger_.state().agreed.members().size() == 1) past->wall = start_.written;
@@ -264,11 +264,11 @@ Result<void> RunningNode::make_node() {
 void RunningNode::watch_signals() {
     loop_.delay_stop(config_.section("node").duration("stop_delay"), [this] {
         log_.write(LogLevel::info, kit::text("stopping in ", config_.entry("node.stop_delay").text,
-                                             " (node.stop_delay); another signal ends the wait"));
+                                             " (node.stop_delay); send another signal to skip the delay"));
     });
     loop_.on_stop([this] {
         report_.stopping();
-        log_.write(LogLevel::info, "stopping: closing the ports, syncing all data to the disk");
+        log_.write(LogLevel::info, "stopping: closing the ports and syncing all data to disk");
         clients_.stop_accepting();
         admin_.stop_accepting();
         process_.ready_file.remove();
@@ -317,7 +317,7 @@ Result<void> RunningNode::tell_ready() {
         std::printf("%s\n", line.c_str());
         std::fflush(stdout);
     } else {
-        log_.write(LogLevel::warn, "standard output is not being read; it would have said: " + line);
+        log_.write(LogLevel::warn, "standard output is not being read, so the ready line is logged instead: " + line);
     }
     return process_.ready_file.write(line);
 }
@@ -329,7 +329,7 @@ AdminInfo RunningNode::for_operators() {
 }
 
 std::string RunningNode::health() const {
-    return health_line(info_) + (mistake_.empty() ? "" : "; a restart would be refused: " + mistake_);
+    return health_line(info_) + (mistake_.empty() ? "" : "; a restart would fail: " + mistake_);
 }
 
 KeyWatch::Handlers RunningNode::on_renewal() {
@@ -341,7 +341,8 @@ KeyWatch::Handlers RunningNode::on_renewal() {
             .in_use = [this] { return security_.keys(); },
             .changed =
                 [this](Keys keys) {
-                    log_.write_fields(LogLevel::info, "renewed files are in use: " + use_keys(std::move(keys)),
+                    log_.write_fields(LogLevel::info,
+                                      "loaded the renewed certificate files: " + use_keys(std::move(keys)),
                                       {{"audit", "config"}});
                 }};
 }

@@ -67,5 +67,5 @@ Result<std::unique_ptr<ConflictResolver>> make(Host&, const Settings&) {
 
 }  // namespace
 
-ASHLAR_PLUGIN(conflict_resolver, ConflictResolver, name, "1.0.0", "Shows the greatest of concurrent values.",
+ASHLAR_PLUGIN(conflict_resolver, ConflictResolver, name, "1.0.0", "Returns the greatest of concurrent values.",
               deterministic | cluster_affecting, settings, make)

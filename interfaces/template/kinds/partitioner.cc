@@ -38,7 +38,7 @@ public:
         for (const Member& member : request.members)
             for (std::uint64_t i = 0; i < member.capacity * places_each; ++i)
                 ring.claims.push_back(Claim{kit::hash64(kit::text(member.node.value, " ", i)), member.node});
-        if (ring.claims.empty()) return fail(Code::invalid_request, "no node has capacity");
+        if (ring.claims.empty()) return fail(Code::invalid_request, "no node has a capacity above 0");
 
         std::sort(ring.claims.begin(), ring.claims.end(), [](const Claim& a, const Claim& b) {
             return std::tie(a.first, a.owner) < std::tie(b.first, b.owner);
@@ -55,16 +55,17 @@ private:
 };
 
 constexpr std::array settings{
-    SettingSpec{"separator", SettingType::text, ":", 0, 0, nullptr, "What ends the part of a key that decides."},
+    SettingSpec{"separator", SettingType::text, ":", 0, 0, nullptr,
+                "Separator that ends the key prefix. Only the prefix determines the token."},
 };
 
 Result<std::unique_ptr<Partitioner>> make(Host&, const Settings& given) {
     const Bytes& separator = given.text("separator");
-    if (separator.empty()) return fail(Code::invalid_request, "separator must have a character or more");
+    if (separator.empty()) return fail(Code::invalid_request, "separator must not be empty");
     return std::unique_ptr<Partitioner>(new ByPrefix(separator));
 }
 
 }  // namespace
 
-ASHLAR_PLUGIN(partitioner, Partitioner, name, "1.0.0", "Keeps keys with one prefix together.",
+ASHLAR_PLUGIN(partitioner, Partitioner, name, "1.0.0", "Stores keys with the same prefix in the same partition.",
               deterministic | cluster_affecting, settings, make)

@@ -43,7 +43,7 @@ public:
         const auto able = std::count_if(ring.members.begin(), ring.members.end(),
                                         [](const Member& member) { return member.capacity > 0; });
         const std::uint32_t owners = std::min(replication.replicas, static_cast<std::uint32_t>(able));
-        if (owners == 0) return fail(Code::unavailable, "no node of the ring has capacity");
+        if (owners == 0) return fail(Code::unavailable, "no node in the ring has a capacity above 0");
         std::uint32_t count = 1;
         switch (consistency.level) {
             case Level::count:
@@ -65,20 +65,23 @@ public:
                 count = owners;
                 break;
             default:
-                return fail(Code::invalid_request, kit::text("the replicator ", name,
-                                                             " does not count by data centre: ask for one, two, "
-                                                             "three, quorum or all"));
+                return fail(
+                    Code::invalid_request,
+                    kit::text(
+                        "the replicator ", name,
+                        " does not support per-data-centre consistency levels: use one, two, three, quorum or all"));
         }
         if (count == 0 || count > owners)
-            return fail(Code::invalid_request,
-                        kit::text(count, " replicas were asked for, the key has ", owners, ": ask for 1 to ", owners));
+            return fail(Code::invalid_request, kit::text(count, " replicas were requested, but the key has ", owners,
+                                                         ": request 1 to ", owners));
         return std::vector<Need>{Need{"", count, owners, consistency.level == Level::any}};
     }
 
     Result<void> check(const Replication& replication) const noexcept override {
         if (replication.replicas > 0 && replication.per_datacentre.empty()) return {};
-        return fail(Code::invalid_request, kit::text("the replicator ", name,
-                                                     " needs one number of replicas, 1 or more, for all data centres"));
+        return fail(Code::invalid_request,
+                    kit::text("the replicator ", name,
+                              " requires a single replica count of at least 1, not a count per data centre"));
     }
 };
 
@@ -90,5 +93,5 @@ Result<std::unique_ptr<Replicator>> make(Host&, const Settings&) {
 
 }  // namespace
 
-ASHLAR_PLUGIN(replicator, Replicator, name, "1.0.0", "Puts the replicas of a key on different racks.",
+ASHLAR_PLUGIN(replicator, Replicator, name, "1.0.0", "Places the replicas of a key in different racks.",
               deterministic | cluster_affecting, settings, make)

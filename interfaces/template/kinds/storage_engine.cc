@@ -110,7 +110,7 @@ public:
             made.insert_or_assign(Key{write.key.token, write.key.table, Bytes(write.key.key)}, std::move(*entry));
         }
         if (bytes_ + more > capacity_bytes_)
-            return fail(Code::no_space, kit::text(name, " holds ", bytes_, " bytes and may take ", capacity_bytes_,
+            return fail(Code::no_space, kit::text(name, " holds ", bytes_, " bytes and is limited to ", capacity_bytes_,
                                                   ": raise capacity_bytes, or drop a table"));
         for (auto& [key, entry] : made) put(key, std::move(entry));
         return applied_ += batch.size();
@@ -218,7 +218,7 @@ private:
 
 constexpr std::array settings{
     SettingSpec{"capacity_bytes", SettingType::bytes, "64MiB", 1 << 16, std::int64_t{1} << 40, nullptr,
-                "Memory for keys and entries. Above it writes are refused."},
+                "Maximum memory for keys and entries. Writes that would exceed it are rejected."},
 };
 
 Result<std::unique_ptr<StorageEngine>> make(Host& host, const Settings& given) {
@@ -228,5 +228,5 @@ Result<std::unique_ptr<StorageEngine>> make(Host& host, const Settings& given) {
 
 }  // namespace
 
-ASHLAR_PLUGIN(storage_engine, StorageEngine, name, "1.0.0", "Keeps a sorted map in memory.", deterministic, settings,
-              make)
+ASHLAR_PLUGIN(storage_engine, StorageEngine, name, "1.0.0", "Stores entries in a sorted map in memory.", deterministic,
+              settings, make)

@@ -7,7 +7,7 @@ namespace {
 
 Result<port::AdminCall> checkpoint_call(const thrift::CheckpointRequest& asked) {
     if (asked.__isset.checkpoint && asked.checkpoint < 1)
-        return out_of_range("checkpoint", asked.checkpoint, "leave it out to make one");
+        return out_of_range("checkpoint", asked.checkpoint, "omit it to create a checkpoint");
     return port::AdminCall(port::AskCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.files_after,
                                                asked.remove, asked.remove && asked.complete, asked.count});
 }
@@ -37,7 +37,8 @@ void tell_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointRespo
 }
 
 Result<port::AdminCall> piece_call(const thrift::ReadCheckpointRequest& asked) {
-    if (asked.checkpoint < 1) return out_of_range("checkpoint", asked.checkpoint, "it must be the number of one");
+    if (asked.checkpoint < 1)
+        return out_of_range("checkpoint", asked.checkpoint, "it must be the number of an existing checkpoint");
     if (asked.offset < 0) return out_of_range("offset", asked.offset, "it must be 0 or more");
     if (asked.bytes < 1) return out_of_range("bytes", asked.bytes, "it must be 1 or more");
     return port::AdminCall(port::ReadCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.file,

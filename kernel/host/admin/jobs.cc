@@ -153,13 +153,13 @@ Result<void> tell_jobs(const Asking& asking, const thrift::ErrandsRequest& asked
         if (wanted == 0 || job.number == wanted) answer.errands.push_back(described(job, facts));
     if (wanted == 0 || !answer.errands.empty()) return {};
     return fail(Code::not_found, kit::text("this node has no job ", wanted,
-                                           ": a node forgets old jobs, and all of them when it restarts"));
+                                           ": a node discards old jobs, and discards all jobs when it restarts"));
 }
 
 constexpr AskedOfNode scrub_method{"scrub", &Api::scrub, &scrub_call, &tell_job};
 constexpr AskedOfNode repair_method{"repair", &Api::repair, &repair_call, &tell_job};
 constexpr AskedOfNode cancel_method{"cancel_errand", &Api::cancel_errand, &cancel_call, &tell_job};
-constexpr AnsweredHere jobs_method{"errands", &Api::errands, kit::right::status, "see jobs", &tell_jobs};
+constexpr AnsweredHere jobs_method{"errands", &Api::errands, kit::right::status, "view jobs", &tell_jobs};
 constexpr const AdminMethod* job_list[] = {&scrub_method, &repair_method, &cancel_method, &jobs_method};
 
 }  // namespace

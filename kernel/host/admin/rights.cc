@@ -57,8 +57,9 @@ void tell_unnamed(const port::UnnamedUses& found, thrift::UnnamedUsesResponse& a
 
 constexpr AskedOfNode set_cluster_method{"set_cluster", &Api::set_cluster, &set_cluster_call, &tell_cluster_changed};
 constexpr AnsweredHere cluster_method{"describe_cluster", &Api::describe_cluster, kit::right::status,
-                                      "see the rights of others", &tell_cluster};
-constexpr AnsweredHere history_method{"history", &Api::history, kit::right::status, "see the history", &tell_history};
+                                      "view the permissions of other users", &tell_cluster};
+constexpr AnsweredHere history_method{"history", &Api::history, kit::right::status, "view the change history",
+                                      &tell_history};
 constexpr AskedOfNode unnamed_method{"unnamed_uses", &Api::unnamed_uses, &unnamed_call, &tell_unnamed, seconds(4)};
 constexpr const AdminMethod* rights_list[] = {&set_cluster_method, &cluster_method, &history_method, &unnamed_method};
 

@@ -71,13 +71,13 @@ Result<void> take_rules(const thrift::CapacityRules& from, port::CapacityRules& 
         return least <= value && value <= most;
     };
     if (!within(from.load_percent, 1, 100) || !within(from.disk_percent, 1, 100))
-        return fail(Code::invalid_request,
-                    kit::text("targets are from 1 to 100 %, not ", from.load_percent, " and ", from.disk_percent));
+        return fail(Code::invalid_request, kit::text("the load and disk targets must be from 1 to 100 %, not ",
+                                                     from.load_percent, " and ", from.disk_percent));
     if (from.requests < 0 || !within(from.least, 0, 4096))
-        return fail(Code::invalid_request, "a target of requests, or the least nodes, is out of range");
+        return fail(Code::invalid_request, "the target request rate or the minimum number of nodes is out of range");
     if (!within(from.short_for_s, 1, day_s) || !within(from.ample_for_s, 1, 2 * day_s) ||
         !within(from.machine_time_s, 0, day_s))
-        return fail(Code::invalid_request, "waits are from 1 s to 24 h, and 48 h for shrinking");
+        return fail(Code::invalid_request, "waiting times must be from 1 s to 24 h (48 h for scaling down)");
     into.load_milli = static_cast<std::uint32_t>(from.load_percent) * 10;
     into.disk_milli = static_cast<std::uint32_t>(from.disk_percent) * 10;
     into.requests = static_cast<std::uint32_t>(from.requests);
@@ -125,19 +125,19 @@ Result<void> take_ring(const thrift::ChangeRingRequest& from, port::RingRequest&
                                  0;
     if (into.balance && changes_members)
         return fail(Code::invalid_request,
-                    "a plan with balance changes no members: make two plans, one after the other");
+                    "a plan that balances the load cannot also change the membership: use two separate plans");
     if (!into.replicator.empty() && (into.balance || changes_members))
         return fail(Code::invalid_request,
-                    "a plan with another replicator changes nothing else: make two plans, one after the other");
+                    "a plan that changes the replicator cannot change anything else: use two separate plans");
     if (from.imagined_join < 0 || from.imagined_leave < 0)
-        return fail(Code::invalid_request, "imagined_join and imagined_leave are 0 or more");
+        return fail(Code::invalid_request, "imagined_join and imagined_leave must not be negative");
     if (from.__isset.imagined_join) into.imagined_join = static_cast<std::uint32_t>(from.imagined_join);
     if (from.__isset.imagined_leave) into.imagined_leave = static_cast<std::uint32_t>(from.imagined_leave);
     if (!from.__isset.plan) return {};
     auto [end, error] = std::from_chars(from.plan.data(), from.plan.data() + from.plan.size(), into.plan, 16);
     if (from.plan.size() <= 16 && error == std::errc{} && end == from.plan.data() + from.plan.size()) return {};
-    return fail(Code::invalid_request,
-                kit::text("plan '", View(from.plan).substr(0, 32), "' is not the name of a plan: up to 16 hex digits"));
+    return fail(Code::invalid_request, kit::text("plan '", View(from.plan).substr(0, 32),
+                                                 "' is not a plan ID, which has up to 16 hex digits"));
 }
 
 Result<port::AdminCall> ring_call(const thrift::ChangeRingRequest& asked) {

@@ -183,9 +183,10 @@ Result<void> tell_link(const Asking& asking, const thrift::OpenConsoleRequest&, 
     return {};
 }
 
-constexpr AnsweredHere status_method{"status", &Api::status, kit::right::status, "see the status", &tell_status};
-constexpr AnsweredHere config_method{"config", &Api::config, kit::right::status, "see the configuration", &tell_config};
-constexpr AnsweredHere plugins_method{"plugins", &Api::plugins, kit::right::status, "see the plugins", &tell_plugins};
+constexpr AnsweredHere status_method{"status", &Api::status, kit::right::status, "view the status", &tell_status};
+constexpr AnsweredHere config_method{"config", &Api::config, kit::right::status, "view the configuration",
+                                     &tell_config};
+constexpr AnsweredHere plugins_method{"plugins", &Api::plugins, kit::right::status, "view the plugins", &tell_plugins};
 constexpr AnsweredHere console_method{"open_console", &Api::open_console, kit::right::status, "open the console",
                                       &tell_link};
 constexpr const AdminMethod* status_list[] = {&status_method, &config_method, &plugins_method, &console_method};

@@ -49,7 +49,7 @@ Result<void> take_replication(const thrift::CreateTableRequest& from, Replicatio
     if (!from.__isset.per_datacentre) return {};
     for (const thrift::ReplicationEntry& entry : from.per_datacentre) {
         if (entry.replicas < 0 || entry.replicas > 1000)
-            return out_of_range("replicas of a data centre", entry.replicas, allowed);
+            return out_of_range("the replica count of a data centre", entry.replicas, allowed);
         into.per_datacentre.emplace_back(entry.datacentre, static_cast<std::uint32_t>(entry.replicas));
     }
     std::sort(into.per_datacentre.begin(), into.per_datacentre.end());
@@ -121,7 +121,8 @@ void tell_dropped(const port::TableChanged& changed, thrift::DropTableResponse& 
 Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesRequest& asked,
                          thrift::DescribeTablesResponse& answer) {
     const ledger::Agreed& state = asking.node.state().agreed;
-    if (state.epoch().value == 0) return fail(Code::unavailable, "there is no ring yet: `ashlar status` says why");
+    if (state.epoch().value == 0)
+        return fail(Code::unavailable, "this node has not joined a ring yet: run `ashlar status` to see why");
     answer.__set_node(kit::hex16(asking.node.state().node.value));
     const std::optional<TableSizes> sizes = asking.node.table_sizes();
     for (const port::Table& table : state.tables) {
@@ -171,9 +172,9 @@ constexpr AskedOfNode create_method{"create_table", &Api::create_table, &create_
 constexpr AskedOfNode alter_method{"alter_table", &Api::alter_table, &alter_call, &tell_table};
 constexpr AskedOfNode set_table_method{"set_table", &Api::set_table, &set_table_call, &tell_table};
 constexpr AskedOfNode drop_method{"drop_table", &Api::drop_table, &drop_call, &tell_dropped};
-constexpr AnsweredHere describe_method{"describe_tables", &Api::describe_tables, kit::right::none, "see tables",
+constexpr AnsweredHere describe_method{"describe_tables", &Api::describe_tables, kit::right::none, "list tables",
                                        &tell_tables};
-constexpr AnsweredHere ownership_method{"ownership", &Api::ownership, kit::right::status, "see the ring",
+constexpr AnsweredHere ownership_method{"ownership", &Api::ownership, kit::right::status, "view the ring",
                                         &tell_ownership};
 constexpr const AdminMethod* table_list[] = {&create_method, &alter_method,    &set_table_method,
                                              &drop_method,   &describe_method, &ownership_method};

@@ -116,7 +116,7 @@ template <class Contract>
 Result<PluginInstance<Contract>> BackupReader::make(PluginKind kind, const std::string& name, Disk* disk) {
     auto descriptor = setup_.registry.find(kind, name);
     if (!descriptor)
-        return fail(Code::not_found, kit::text("the backup needs the plugin ", kind_name(kind), " ", name,
+        return fail(Code::not_found, kit::text("reading the backup requires the plugin ", kind_name(kind), " ", name,
                                                " on this machine: ", descriptor.error().detail));
     const std::string section = kit::text(kind_name(kind), ".", name);
     auto host = std::make_unique<PluginHost>(log_, section, *meter_, 1, disk, disk != nullptr ? &*joiner_ : nullptr);
@@ -147,7 +147,7 @@ Result<void> BackupReader::open(OpenNode& node) {
     for (const std::string& name : setup_.registry.names(PluginKind::storage_engine))
         if (name != node.wanted.engine) names.push_back(name);
     Error unread = fail(Code::corrupt, kit::text("neither the storage engine ", node.wanted.engine,
-                                                 " nor any other that is installed here recognizes its files"));
+                                                 " nor any other installed engine recognises the files of the backup"));
     for (const std::string& name : names) {
         auto engine = make<StorageEngine>(PluginKind::storage_engine, name, &node.disk);
         if (!node.objects.was_read() && !node.wanted.objects.empty()) {
@@ -275,7 +275,8 @@ Result<void> BackupReader::run(FrameWriter& out) {
         const tables::DeduplicatingResolver reader(*resolvers_.at(resolver->second).get());
         if (auto read = reader.read(merged.entry(), now, reading); !read) return read;
         if (reading.values == 0) continue;
-        if (!write_key(merged, reading, out)) return fail(Code::closed, "nobody reads the entries any more");
+        if (!write_key(merged, reading, out))
+            return fail(Code::closed, "the process that was reading the entries has closed the pipe");
     }
     for (std::size_t i = 0; i < names.size(); ++i) {
         if (merged.damage()[i].blocks != 0) tell(names[i], merged.damage()[i]);

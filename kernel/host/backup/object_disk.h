@@ -41,7 +41,7 @@ public:
     Result<void> sync_directory(const std::string&) noexcept override { return refused(); }
 
 private:
-    static Error refused() { return fail(Code::unsupported, "a backup is never changed"); }
+    static Error refused() { return fail(Code::unsupported, "a backup is read-only"); }
 
     Disk& disk_;
     std::map<std::string, std::string> objects_;

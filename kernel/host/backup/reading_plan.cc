@@ -71,8 +71,8 @@ Result<ReadingPlan> read_plan(std::istream& from) {
     std::string line;
     if (!std::getline(from, line) || line != "ashlar-reading-plan 1")
         return fail(Code::invalid_request,
-                    "standard input does not begin as this version's `ashlar backup` begins it: use ashlar and ashlard "
-                    "of one version");
+                    "standard input is not a reading plan from this version of `ashlar backup`: use the same version "
+                    "of ashlar and ashlard");
     while (std::getline(from, line)) {
         if (line == "end") {
             out.counts = std::getline(from, line) && line == "count";
@@ -82,9 +82,9 @@ Result<ReadingPlan> read_plan(std::istream& from) {
         std::istringstream split(line);
         for (std::string word; std::getline(split, word, ' ');) words.push_back(word);
         if (line.size() > line_bytes_max || words.empty() || !take(words, out))
-            return fail(Code::invalid_request, kit::text("cannot use this line of the plan: ", line.substr(0, 200)));
+            return fail(Code::invalid_request, kit::text("invalid line in the reading plan: ", line.substr(0, 200)));
     }
-    return fail(Code::invalid_request, "the plan on standard input has no end");
+    return fail(Code::invalid_request, "the reading plan on standard input is truncated");
 }
 
 }  // namespace ashlar::host

@@ -56,7 +56,7 @@ bool is_set_twice(const WrittenSetting& one, const WrittenSetting& other) {
 
 std::string renamed(const WrittenSetting& setting, std::string_view now) {
     const bool variable = setting.origin.starts_with(environment);
-    return kit::text(setting.origin, ": ", variable ? "this variable" : setting.name, " is now called ",
+    return kit::text(setting.origin, ": ", variable ? "this variable" : setting.name, " has been renamed to ",
                      variable ? environment_name(now) : std::string(now), "; the old name still works");
 }
 
@@ -87,7 +87,8 @@ std::string_view missing_plugin(const ConfigSchema& schema, std::string_view nam
 std::string unknown(const ConfigSchema& schema, std::string_view name,
                     const std::map<std::string, Known, std::less<>>& known, const FormerNames& former) {
     if (const std::string_view plugin = missing_plugin(schema, name); !plugin.empty())
-        return kit::text("unknown setting ", name, " (there is no plugin ", plugin, ": install it, or remove this)");
+        return kit::text("unknown setting ", name, " (the plugin ", plugin,
+                         " is not installed: install it or remove the setting)");
     std::vector<std::string> names;
     for (const auto& [candidate, ignored] : known) names.push_back(candidate);
     for (const auto& [candidate, ignored] : former) names.push_back(candidate);
@@ -95,7 +96,7 @@ std::string unknown(const ConfigSchema& schema, std::string_view name,
     if (near.empty()) near = namesake(name, names);
     const std::string_view best = current_name(former, near);
     return kit::text("unknown setting ", name,
-                     best.empty() ? " (this version has none of that name: remove it. ashlard --explain lists all)"
+                     best.empty() ? " (remove it; `ashlard --explain` lists all settings of this version)"
                                   : kit::text(" (did you mean ", best, "?)"));
 }
 
@@ -145,11 +146,11 @@ Result<Config> Config::make(const ConfigSchema& schema, const std::vector<Writte
         if (name != setting.name) config.warnings_.push_back(renamed(setting, name));
         const WrittenSetting* before = found->second.winner;
         if (before != nullptr && is_set_twice(setting, *before))
-            mistake(setting, kit::text(setting.name, " is set already in ", before->origin, " as ", before->name, ": ",
-                                       "remove one, today's name is ", name));
+            mistake(setting, kit::text(setting.name, " is already set in ", before->origin, " as ", before->name, ": ",
+                                       "remove one of them; the current name is ", name));
         auto value = parse_setting(*found->second.spec, setting.text);
         if (setting.no_value)
-            mistake(setting, kit::text(setting.name, " has no value (write \"\" for an empty text)"));
+            mistake(setting, kit::text(setting.name, " has no value (write \"\" for an empty string)"));
         else if (!value)
             mistake(setting, kit::text(setting.name, ": ", value.error().detail));
         else

@@ -22,98 +22,107 @@ using port::Limits;
 
 constexpr std::array cluster{
     SettingSpec{"name", text, "ashlar", 0, 0, nullptr,
-                "Name of the cluster. Nodes reject other clusters and the data of other clusters."},
+                "Name of the cluster. A node rejects nodes and data directories that belong to a different cluster."},
     SettingSpec{"seeds", text, "", 0, 0, nullptr,
-                "Nodes to contact first: a list of host:port, the listen.background of each. May include this node."},
-    SettingSpec{"initial_size", integer, "1", 1, 4096, nullptr,
-                "Number of nodes that form the first ring. With 1 and no seeds the node runs alone.", "expect"},
-    SettingSpec{"replace_dead_node_after", duration, "30 s", 0, 24 * hour, nullptr,
-                "A new, empty node replaces a member of the same name, data centre and rack that has been down for "
-                "this long. 0: never automatically.",
-                "take_home_after"},
+                "Seed nodes, which this node contacts to discover the cluster: a list of their listen.background "
+                "addresses (host:port). The list may include this node."},
     SettingSpec{
-        "join", text, "no", 0, 0, "no|manual|auto",
-        "Of a new node: it forms no ring, and waits to be taken into that of cluster.seeds. manual: by `ashlar "
-        "cluster plan --join`. auto: by the cluster itself, beyond loopback only where security.mode is required."},
+        "initial_size", integer, "1", 1, 4096, nullptr,
+        "Number of nodes that form the initial ring. If it is 1 and there are no seeds, the node runs standalone.",
+        "expect"},
+    SettingSpec{"replace_dead_node_after", duration, "30 s", 0, 24 * hour, nullptr,
+                "A new node with an empty data directory automatically replaces a member with the same name, data "
+                "centre and rack once that member has been down for this long. 0 disables automatic replacement.",
+                "take_home_after"},
+    SettingSpec{"join", text, "no", 0, 0, "no|manual|auto",
+                "Whether a new node joins the existing cluster at cluster.seeds instead of forming a ring. With "
+                "manual, it waits until you add it with `ashlar cluster plan --join`. With auto, the cluster adds it "
+                "automatically; on addresses other than loopback, auto needs security.mode set to required."},
 };
 
 constexpr std::array node{
-    SettingSpec{"name", text, "", 0, 0, nullptr,
-                "Unique name of this node; it also identifies the node if it loses its disk. Fixed once there is a "
-                "ring. Empty: the stored name, at first the host name."},
-    SettingSpec{"data_directory", text, "/var/lib/ashlar", 0, 0, nullptr,
-                "Directory for all data of this node: an absolute path, not shared. Created if its parent exists."},
-    SettingSpec{"datacentre", text, "dc1", 0, 0, nullptr, "Data centre of this node, for placing replicas."},
-    SettingSpec{"rack", text, "rack1", 0, 0, nullptr, "Rack of this node: replicas are spread over racks."},
-    SettingSpec{"machine", text, "", 0, 0, nullptr,
-                "Name of the machine, where it runs several nodes: replicas are kept on different machines. `ashlar "
-                "machine setup` sets this and the next three. Empty: the node has a machine to itself."},
-    SettingSpec{"machine_nodes", integer, "1", 1, 256, nullptr,
-                "Number of nodes on node.machine. They are taken into a cluster together."},
-    SettingSpec{"cores", text, "", 0, 0, nullptr,
-                "Processors on which this node runs, such as 0-3,16-19. Empty: all that the system allows."},
-    SettingSpec{"memory_bytes", bytes, "0", 0, 65'536 * gib, nullptr,
-                "This node's share of the memory: default caches and buffers are lowered to fit, and the log warns of "
-                "settings that need more. 0: all that the system allows."},
-    SettingSpec{"capacity", integer, "1", 0, 1000, nullptr,
-                "Weight: a node of capacity 2 owns twice as much data as one of 1; one of 0 owns none."},
     SettingSpec{
-        "stop_delay", duration, "0 s", 0, hour, nullptr,
-        "On SIGTERM the node goes on serving for this long, while /ready says that it stops. So a load balancer "
-        "can send its clients elsewhere first."},
+        "name", text, "", 0, 0, nullptr,
+        "Unique name of this node. The name also identifies the node after it has lost its disk, and cannot change "
+        "once the ring exists. If empty, the node uses its stored name, or the host name on its first start."},
+    SettingSpec{"data_directory", text, "/var/lib/ashlar", 0, 0, nullptr,
+                "Absolute path of the directory for all data of this node. Nodes cannot share a directory. It is "
+                "created if its parent exists."},
+    SettingSpec{"datacentre", text, "dc1", 0, 0, nullptr, "Data centre of this node, used for replica placement."},
+    SettingSpec{"rack", text, "rack1", 0, 0, nullptr, "Rack of this node. Replicas are spread across racks."},
+    SettingSpec{"machine", text, "", 0, 0, nullptr,
+                "Name of the machine, if it runs several nodes. The replicas of a key are placed on different "
+                "machines. `ashlar machine setup` writes this setting and the next three. Leave it empty if the "
+                "machine runs only this node."},
+    SettingSpec{"machine_nodes", integer, "1", 1, 256, nullptr,
+                "Number of nodes on node.machine. They are added to a cluster together."},
+    SettingSpec{"cores", text, "", 0, 0, nullptr,
+                "CPUs to which this node is pinned, such as 0-3,16-19. If empty, it uses all available CPUs."},
+    SettingSpec{"memory_bytes", bytes, "0", 0, 65'536 * gib, nullptr,
+                "Memory budget of this node. Default cache and buffer sizes are reduced to fit, and the node logs a "
+                "warning if explicit settings need more. 0 means all available memory."},
+    SettingSpec{"capacity", integer, "1", 0, 1000, nullptr,
+                "Relative weight of this node. A node with capacity 2 stores twice as much data as a node with "
+                "capacity 1, and a node with capacity 0 stores none."},
+    SettingSpec{"stop_delay", duration, "0 s", 0, hour, nullptr,
+                "How long the node keeps serving requests after SIGTERM while /ready reports that it is stopping. This "
+                "gives a load balancer time to redirect clients."},
 };
 
 constexpr std::array listen{
     SettingSpec{"clients", text, "127.0.0.1:7311", 0, 0, nullptr,
-                "Address and port for clients. IPv6 in brackets and quotes: '[::1]:7311'. Port 0: any free port."},
-    SettingSpec{"admin", text, "127.0.0.1:7312", 0, 0, nullptr, "Address and port for operators."},
+                "Address and port for clients. Write an IPv6 address in brackets and quotes: '[::1]:7311'. Port 0 "
+                "selects any free port."},
+    SettingSpec{"admin", text, "127.0.0.1:7312", 0, 0, nullptr, "Address and port for the admin API."},
     SettingSpec{"http", text, "127.0.0.1:7315", 0, 0, nullptr,
-                "Address and port for the console and monitoring: /, /metrics, /health and /ready. Empty: none. If "
-                "another process uses the "
-                "default port, the node starts without it."},
+                "Address and port for the web console and for monitoring (/, /metrics, /health and /ready). An empty "
+                "value disables HTTP. If the default port is in use by another process, the node starts without HTTP."},
     SettingSpec{"http_names", text, "", 0, 0, nullptr,
-                "More names by which browsers may call the console at listen.http, such as that of a proxy: a list. IP "
-                "addresses, localhost and the names of node and machine are known."},
+                "List of additional host names under which browsers may open the console, such as the name of a proxy. "
+                "IP addresses, localhost and the names of the node and its machine are always accepted."},
     SettingSpec{"advertise", text, "", 0, 0, nullptr,
-                "host:port that clients on other machines use to reach listen.clients. Empty: the same; where that is "
-                "every address (0.0.0.0 or [::]), the one that leads to cluster.seeds."},
+                "Address (host:port) at which clients on other machines reach listen.clients. If empty, the node "
+                "advertises listen.clients; if that is a wildcard address (0.0.0.0 or [::]), it advertises the local "
+                "address that has a route to cluster.seeds."},
     SettingSpec{"peers", text, "127.0.0.1:7313", 0, 0, nullptr,
-                "Address and port for requests from other nodes. Not used by a node that runs alone."},
+                "Address and port for requests from other nodes. A standalone node does not use it."},
     SettingSpec{"background", text, "127.0.0.1:7314", 0, 0, nullptr,
-                "Address and port for gossip, consensus, hints and repair."},
+                "Address and port for gossip, consensus, hinted handoff and anti-entropy repair."},
     SettingSpec{"advertise_peers", text, "", 0, 0, nullptr,
-                "IP address and port that other nodes use to reach listen.peers. Empty: as listen.advertise."},
+                "IP address and port at which other nodes reach listen.peers. If empty, it is derived from "
+                "listen.peers as described for listen.advertise."},
     SettingSpec{"advertise_background", text, "", 0, 0, nullptr,
-                "host:port that other nodes use to reach listen.background. Empty: as listen.advertise."},
-    SettingSpec{
-        "insecure_without_tls", text, "no", 0, 0, "no|yes-i-know",
-        "Must be yes-i-know to listen on any address but loopback unless security.mode is required: traffic is neither "
-        "encrypted nor authenticated."},
+                "Address (host:port) at which other nodes reach listen.background. If empty, it is derived from "
+                "listen.background as described for listen.advertise."},
+    SettingSpec{"insecure_without_tls", text, "no", 0, 0, "no|yes-i-know",
+                "Set this to yes-i-know to listen on addresses other than loopback without setting security.mode to "
+                "required. Traffic is then neither encrypted nor authenticated."},
 };
 
 constexpr std::array security{
     SettingSpec{
         "mode", text, "off", 0, 0, "off|both|required",
-        "TLS on all ports. both: with or without, as the other side likes. required: only with a certificate of the "
-        "authority, and between nodes only with that of a node."},
+        "Whether all ports use TLS. With both, the node accepts connections with and without TLS. With required, "
+        "clients must present a certificate issued by the CA, and other nodes must present a node certificate."},
     SettingSpec{"bundle", text, "", 0, 0, nullptr,
-                "File with the key and certificate of this node and the authority: `ashlar keys node NAME` makes it. A "
-                "name without a slash is a credential of systemd (LoadCredential=)."},
-    SettingSpec{"certificate", text, "", 0, 0, nullptr,
-                "Instead of a bundle: the certificate that your own authority has issued for this node, in PEM."},
-    SettingSpec{"key", text, "", 0, 0, nullptr, "With security.certificate: its private key."},
-    SettingSpec{"authority", text, "", 0, 0, nullptr,
-                "With security.certificate: the authorities whose certificates clients may show."},
-    SettingSpec{"revoked", text, "", 0, 0, nullptr,
-                "Certificates that this node refuses beside those of `ashlar keys revoke`, also while it is cut off: "
-                "serial:HEX or name:USER, with commas between them."},
-    SettingSpec{"audit_file", text, "", 0, 0, nullptr,
-                "A file that also gets the log's lines on who changed what, was refused or connected, such as "
-                "/var/log/ashlar/audit.jsonl. The last 8 files of 64 MiB are kept. Empty: none."},
+                "File that contains this node's private key, its certificate and the CA certificate. Create it with "
+                "`ashlar cert node NAME`. A name without a slash refers to a systemd credential (LoadCredential=)."},
     SettingSpec{
-        "core_dumps", text, "no", 0, 0, "no|yes",
-        "Whether a crash may leave the memory of the process in a file, with keys and values. Asked only if mode "
-        "is required."},
+        "certificate", text, "", 0, 0, nullptr,
+        "PEM file with a certificate that your own CA has issued for this node. Use it instead of security.bundle."},
+    SettingSpec{"key", text, "", 0, 0, nullptr, "PEM file with the private key for security.certificate."},
+    SettingSpec{"authority", text, "", 0, 0, nullptr,
+                "PEM file with the trusted CA certificates, used together with security.certificate."},
+    SettingSpec{"revoked", text, "", 0, 0, nullptr,
+                "Certificates that this node rejects in addition to those revoked with `ashlar cert revoke`, even "
+                "while it cannot reach the cluster: a comma-separated list of serial:HEX and name:USER."},
+    SettingSpec{"audit_file", text, "", 0, 0, nullptr,
+                "File that receives a copy of the audit records (changes, denied requests and connections), such as "
+                "/var/log/ashlar/audit.jsonl. The last 8 files of 64 MiB each are kept. If empty, the records go only "
+                "to the log."},
+    SettingSpec{"core_dumps", text, "no", 0, 0, "no|yes",
+                "Whether a crash may write a core dump, which would contain keys and values. This setting applies only "
+                "if security.mode is required."},
 };
 
 /// The sections whose rows name members. They are made at the first use, since their defaults are no constants.
@@ -143,93 +152,104 @@ struct MemberRows {
     }
 
     const std::vector<SettingSpec> limits{
-        member("limits.entry_bytes", &Limits::entry_bytes, 64, 4 * mib, "Largest entry: key and value together."),
-        member("limits.context_bytes", &Limits::context_bytes, 256, mib, "Largest context that a client may send."),
+        member("limits.entry_bytes", &Limits::entry_bytes, 64, 4 * mib,
+               "Maximum combined size of a key and its value."),
+        member("limits.context_bytes", &Limits::context_bytes, 256, mib,
+               "Maximum size of a causal context sent by a client."),
         member("limits.siblings_warn", &Limits::siblings_warn, 1, 10'000,
-               "Number of siblings of a key that counts as a warning."),
+               "Number of siblings at which a key is counted as a warning."),
         member("limits.siblings_refuse", &Limits::siblings_refuse, 2, 10'000,
-               "Number of siblings from which a key refuses writes without a context."),
+               "Number of siblings at which a key rejects writes that have no causal context."),
         member("limits.group_keys_warn", &Limits::group_keys_warn, 2, 1'000'000'000,
-               "Number of keys from which the status names a group of keys."),
+               "Number of keys at which the status reports a key group as large."),
         member("limits.group_bytes_warn", &Limits::group_bytes_warn, 1024, 1024 * 1024 * mib,
-               "Size from which the status names a group of keys."),
+               "Size at which the status reports a key group as large."),
         member("limits.batch_items", &Limits::batch_items, 1, 1024,
-               "Largest number of items in a multi_get or multi_put."),
+               "Maximum number of items in a multi_get or multi_put."),
         member("limits.page_entries", &Limits::page_entries, 1, 100'000,
-               "Entries in a scan page: default and maximum."),
+               "Default and maximum number of entries in one page of a scan."),
         member("limits.page_bytes", &Limits::page_bytes, 64 * kib, 64 * mib,
-               "Size at which a scan page ends. Values above 12 MiB count as 12 MiB."),
+               "Size at which a page of a scan ends. Values above 12 MiB are treated as 12 MiB."),
         member("limits.scan_bytes", &Limits::scan_bytes, mib, 64 * gib,
-               "Memory for scans of clients, and as much again for scans of other nodes. More scans wait or are "
-               "refused as overloaded."),
+               "Memory for client scans. The same amount is available for scans on behalf of other nodes. Further "
+               "scans wait or are rejected as overloaded."),
         member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
-               "Requests that may wait for the disk or other nodes; more are refused as overloaded.", "waiting_orders"),
+               "Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as "
+               "overloaded.",
+               "waiting_orders"),
         member("limits.tombstone_grace", &Limits::tombstone_grace, second, 400 * 24 * hour,
-               "Minimum age at which tombstones and request ids are purged. At least limits.request_timeout_max + 1 "
-               "min, so that no write in flight brings deleted data back."),
+               "Minimum age at which tombstones and request IDs are purged. The node uses at least "
+               "limits.request_timeout_max + 1 min, so that a delayed write cannot resurrect deleted data."),
         member("limits.request_timeout", &DeadlineRules::usual, ms, hour, "Default timeout of a request."),
         member("limits.request_timeout_max", &DeadlineRules::longest, ms, hour,
-               "Longest timeout that a request may ask for."),
+               "Maximum timeout that a request may specify."),
         member("limits.frame_bytes", &ListenerLimits::frame_bytes, 64 * kib, 256 * mib,
-               "Largest request; a larger one is refused, and `hello` tells clients this limit."),
+               "Maximum size of a request. Larger requests are rejected. Clients learn this limit from `hello`."),
         member("limits.connections", &ListenerLimits::connections, 1, 1'000'000,
                "Maximum number of client connections."),
         member("limits.connections_per_address", &ListenerLimits::connections_per_address, 1, 1'000'000,
                "Maximum number of client connections from one address."),
-        SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr, "Maximum number of operator connections."},
+        SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr,
+                    "Maximum number of connections to the admin port."},
         member("limits.peer_connections", &PeerLimits::connections, 8, 65'536,
-               "Maximum number of connections from other nodes to each port; a quarter of it from one address."),
+               "Maximum number of connections from other nodes to each port. One address may use a quarter of them."),
         member("limits.hint_bytes", &Limits::hint_bytes, mib, 1024 * gib,
-               "Disk space for hints. When it is used up, writes go to the next stand-in or fail."),
+               "Disk space for hinted handoff. When it is exhausted, writes go to the next fallback node or fail."),
         member("limits.clock_skew", &Limits::clock_skew, second, 24 * hour,
-               "Clock difference between nodes above which status and log warn. With last_write_wins, contexts "
-               "further in the future are refused."),
+               "Clock skew between nodes above which the status and the log show a warning. With last_write_wins, a "
+               "causal context that is further in the future than this is rejected."),
         member("limits.speculative_read_after", &Limits::speculative_read_after, ms, hour,
-               "If a replica has not answered a read after this time, another one is asked, too. Sooner if the "
-               "table's p99 is lower.",
+               "If a replica has not answered a read within this time, the coordinator also asks another replica. It "
+               "does so sooner if the table's p99 latency is lower.",
                "speculate_after"),
         member("limits.background_backoff_p99", &Limits::background_backoff_p99, ms, hour,
-               "Hints and repair slow down while the p99 latency of clients is above this.", "foreground_p99"),
+               "Hinted handoff and repair are throttled while the p99 latency of client requests exceeds this value.",
+               "foreground_p99"),
         member("limits.peer_queue_bytes", &PeerLimits::queue_bytes, mib, gib,
-               "Send queue for each node. When it is full, requests to that node fail."),
+               "Size of the send queue for each other node. When a queue is full, requests to that node fail."),
         member("limits.pipeline_depth", &ListenerLimits::pipeline_depth, 1, 10'000,
-               "Requests of one connection processed at once; more wait in the socket."),
+               "Maximum number of requests from one connection that are processed concurrently. Further requests wait "
+               "in the socket buffer."),
         SettingSpec{"buffer_bytes", bytes, "256 MiB", mib, 64 * gib, nullptr,
-                    "Memory for all connection buffers. Above it the node stops reading, then closes connections."},
+                    "Total memory for connection buffers. Above this limit, the node first stops reading and then "
+                    "closes connections."},
         member("limits.idle_timeout", &ListenerLimits::idle, 100 * ms, 24 * hour,
                "Idle connections are closed after this time."),
         member("limits.handshake_timeout", &ListenerLimits::handshake, 10 * ms, hour,
-               "Time for the first complete request of a connection. At the connection limit, a new connection "
-               "replaces the one idle longest, if it has been idle for this time."),
+               "Time allowed for the first complete request on a new connection. At the connection limit, a new "
+               "connection also evicts the longest-idle connection if that has been idle for this long."),
         member("limits.frame_timeout", &ListenerLimits::frame, 10 * ms, hour,
-               "Time for receiving a complete request, and for sending a reply."),
+               "Time allowed for receiving a complete request or for sending a reply."),
     };
 
     const std::vector<SettingSpec> sync{
-        SettingSpec{
-            "mode", text, "always", 0, 0, "always|interval|never",
-            "When a write is acknowledged. always: after it is synced to the disk. interval: in memory, synced every "
-            "sync.interval. never: in memory, synced when the operating system does. Requests can override it."},
-        member("sync.interval", &Limits::sync_interval, ms, hour,
-               "With mode interval: the most that a power failure can lose."),
+        SettingSpec{"mode", text, "always", 0, 0, "always|interval|never",
+                    "When a write is acknowledged. With always, the write is first synced to disk. With interval, it "
+                    "is acknowledged from memory and synced every sync.interval. With never, syncing is left to the "
+                    "operating system. A request can override this setting."},
+        member(
+            "sync.interval", &Limits::sync_interval, ms, hour,
+            "How often the commit log is synced in interval mode. A power failure can lose the writes of this period."),
         member("sync.write_interval", &Limits::write_interval, ms, hour,
-               "With modes interval and never: the most that a crash of the process can lose."),
+               "How often the commit log is written to the operating system in the interval and never modes. A process "
+               "crash can lose the writes of this period."),
     };
 
     const std::vector<SettingSpec> repair{
         member("repair.convergence_target", &Limits::convergence_target, second, 400 * 24 * hour,
-               "Replicas are compared three times in this period. Status reports partitions not verified for longer."),
+               "Target time for replicas to converge. Replicas are compared three times per period, and the status "
+               "reports partitions that have not been verified in sync for longer than this."),
         SettingSpec{"window", text, "", 0, 0, nullptr,
-                    "Daily period (UTC) for comparing replicas, such as 22:00-06:00. Empty: always. Known gaps and "
-                    "operator requests are repaired at any time."},
+                    "Daily time window (UTC) in which replicas are compared, such as 22:00-06:00. If empty, they are "
+                    "compared all day. Repairs of known gaps and repairs requested by an operator run at any time."},
         member("repair.keys_per_bucket", &Limits::keys_per_bucket, 16, 1'000'000,
-               "Keys per leaf of the hash trees. Fewer use more memory (64 bytes per leaf), more cause more reads "
-               "after each write."),
+               "Number of keys per Merkle tree leaf. A lower value uses more memory (64 bytes per leaf), and a higher "
+               "value causes more reads after each write."),
     };
 
     const std::vector<SettingSpec> storage{
         member("storage.maintenance_slice_bytes", &Limits::maintain_slice_bytes, 64 * kib, gib,
-               "Input of one step of a flush or compaction.", "maintain_slice_bytes"),
+               "Amount of data that one step of a flush or compaction processes.", "maintain_slice_bytes"),
     };
 };
 
@@ -239,64 +259,71 @@ const MemberRows& member_rows() {
 }
 
 constexpr std::array threads{
-    SettingSpec{"read", integer, "4", 1, 256, nullptr, "Threads for reads and scans that need the disk.",
+    SettingSpec{"read", integer, "4", 1, 256, nullptr, "Number of threads for reads and scans that access the disk.",
                 "read_threads"},
     SettingSpec{"io", integer, "0", 0, 64, nullptr,
-                "Threads that read and write the sockets of clients, with their TLS. They relieve the event loop where "
-                "cores are idle. 0: the loop does it."},
+                "Number of threads for socket I/O and TLS on client connections. They offload the event loop if the "
+                "machine has idle cores. With 0, the event loop does this work itself."},
 };
 
 constexpr std::array log_{
-    SettingSpec{"level", text, "info", 0, 0, "debug|info|warn|error", "Lowest level that is logged."},
+    SettingSpec{"level", text, "info", 0, 0, "debug|info|warn|error",
+                "Minimum severity of the messages that are logged."},
 };
 
 constexpr std::array plugins{
     SettingSpec{"directory", text, "", 0, 0, nullptr,
-                "Directory of the plugins: an absolute path. It and the plugins must not be writable by group or "
-                "others. Empty: those built or installed with ashlard."},
+                "Absolute path of the plugin directory. The directory and the plugins must not be writable by group or "
+                "others. If empty, the node uses the plugins that were built or installed with ashlard."},
 };
 
 constexpr std::array partitioner{
     SettingSpec{"use", text, "equal_partitions", 0, 0, nullptr,
-                "Maps keys to tokens on the ring. Fixed while there is data."},
+                "Name of the partitioner plugin. It cannot be changed once the node has data."},
 };
 constexpr std::array replicator{
-    SettingSpec{"use", text, "simple", 0, 0, nullptr, "Chooses the nodes that store each key."},
+    SettingSpec{"use", text, "simple", 0, 0, nullptr, "Name of the replicator plugin."},
 };
 constexpr std::array failure_detector{
-    SettingSpec{"use", text, "heartbeat", 0, 0, nullptr, "Detects nodes that are slow or down."},
+    SettingSpec{"use", text, "heartbeat", 0, 0, nullptr, "Name of the failure detector plugin."},
 };
 constexpr std::array conflict_resolver{
     SettingSpec{"use", text, "dotted_version_vector", 0, 0, nullptr,
-                "Default for new tables. A table keeps the resolver it was created with."},
+                "Default conflict resolver for new tables. A table keeps the resolver that it was created with."},
     SettingSpec{"load", text, "", 0, 0, nullptr,
-                "Resolvers that tables may use, as a list. Empty: all that are installed."},
+                "List of the resolvers that tables may use. If empty, all installed resolvers are loaded."},
 };
 constexpr std::array storage_engine{
-    SettingSpec{"use", text, "lsm", 0, 0, nullptr, "Stores the entries. Fixed while there is data."},
+    SettingSpec{"use", text, "lsm", 0, 0, nullptr,
+                "Name of the storage engine plugin. It cannot be changed once the node has data."},
 };
 
 }  // namespace
 
 ConfigSchema kernel_schema() {
     return {
-        {"cluster", "The cluster this node belongs to.", cluster},
-        {"node", "This node.", node},
-        {"listen", "Addresses the node listens on; loopback by default.", listen},
-        {"security", "Encryption, and who gets in. `systemctl reload ashlard` takes changed settings and files.",
+        {"cluster", "The cluster that this node belongs to.", cluster},
+        {"node", "The identity, location and resources of this node.", node},
+        {"listen", "The addresses that the node listens on. By default it listens only on loopback.", listen},
+        {"security",
+         "TLS, authentication and auditing. `systemctl reload ashlard` applies changed settings and certificate files.",
          security},
-        {"limits", "Limits. A request above one gets an error.", member_rows().limits},
+        {"limits", "Size, resource and time limits. A request that exceeds a limit fails with an error.",
+         member_rows().limits},
         {"sync", "Durability of acknowledged writes.", member_rows().sync},
         {"repair", "Anti-entropy: comparing and repairing replicas.", member_rows().repair},
         {"threads", "Worker threads.", threads, "lanes"},
-        {"storage", "Work that every storage engine does.", member_rows().storage, "lanes"},
-        {"log", "The log, on standard error.", log_},
-        {"plugins", "Plugins: shared modules.", plugins},
-        {"partitioner", "The partitioner. Its own settings are in the section with its name.", partitioner},
-        {"replicator", "The replicator.", replicator},
-        {"failure_detector", "The failure detector.", failure_detector},
-        {"conflict_resolver", "The conflict resolvers.", conflict_resolver},
-        {"storage_engine", "The storage engine.", storage_engine},
+        {"storage", "Settings that apply to every storage engine.", member_rows().storage, "lanes"},
+        {"log", "Logging. The log is written to standard error.", log_},
+        {"plugins", "Plugins, which are loaded as shared libraries.", plugins},
+        {"partitioner",
+         "The partitioner maps keys to tokens on the ring. Each plugin has its settings in a subsection with its name.",
+         partitioner},
+        {"replicator", "The replicator chooses the nodes that store each key.", replicator},
+        {"failure_detector", "The failure detector decides which nodes are slow or down.", failure_detector},
+        {"conflict_resolver", "Conflict resolvers decide what happens to concurrent writes of a key.",
+         conflict_resolver},
+        {"storage_engine", "The storage engine stores the data of this node.", storage_engine},
     };
 }
 

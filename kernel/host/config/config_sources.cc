@@ -23,8 +23,8 @@ Result<void> add_file(const std::string& file, std::vector<WrittenSetting>& writ
     if (in.bad() || (!in.eof() && in.fail()) || !in.is_open()) {
         const int why = errno;
         return fail(Code::not_found,
-                    kit::text(file, ": cannot be read: ", why == 0 ? "no file" : std::strerror(why),
-                              why == EACCES ? " (it must be readable for the user who runs ashlard)" : ""));
+                    kit::text(file, ": cannot be read: ", why == 0 ? "not a regular file" : std::strerror(why),
+                              why == EACCES ? " (it must be readable by the user that runs ashlard)" : ""));
     }
     text.resize(static_cast<std::size_t>(in.gcount()));
     auto settings = read_config_text(text, file);
@@ -54,7 +54,8 @@ Result<std::vector<std::string>> find_drop_ins(const std::filesystem::path& dire
         if (end == ".yaml" || end == ".yml")
             out.push_back(path.string());
         else if (!is_leftover(path.filename().string()))
-            passed_over.push_back(kit::text(path.string(), " is ignored: only *.yaml and *.yml are read there"));
+            passed_over.push_back(
+                kit::text(path.string(), " is ignored: only *.yaml and *.yml files are read from this directory"));
     }
     // A link that leads nowhere is no missing directory: its settings were meant.
     std::error_code unknown;
@@ -104,8 +105,9 @@ Result<void> add_node_file(const std::string& file, unsigned node, std::vector<W
     if (node == 0 || (node == 1 && is_missing)) return {};
     // Without it this would be the first node once more.
     if (is_missing)
-        return fail(Code::not_found, kit::text(own.string(), ": this machine has no node ", node,
-                                               ": `ashlar machine setup` writes the files of its nodes"));
+        return fail(Code::not_found,
+                    kit::text(own.string(), ": this machine has no node ", node,
+                              ": run `ashlar machine setup` to create the configuration files of its nodes"));
     return add_file(own.string(), written);
 }
 
@@ -122,8 +124,8 @@ void add_environment(const ConfigSources& sources, const ConfigSchema& schema, s
 
 EnvironmentNotes unknown_environment(const ConfigSources& sources, const ConfigSchema& schema) {
     // Variables of the command `ashlar`. A shell that sets them may also start a node.
-    constexpr std::array<std::string_view, 5> of_the_client{"ASHLAR_ENDPOINTS", "ASHLAR_ADMIN", "ASHLAR_TABLE",
-                                                            "ASHLAR_TIMEOUT", "ASHLAR_KEYS"};
+    constexpr std::array<std::string_view, 6> of_the_client{"ASHLAR_ENDPOINTS", "ASHLAR_ADMIN", "ASHLAR_TABLE",
+                                                            "ASHLAR_TIMEOUT",   "ASHLAR_KEYS",  "ASHLAR_TLS_DIR"};
     std::vector<std::string> known;
     for (const ConfigSection& section : schema)
         for (const SettingSpec& spec : section.settings)
@@ -145,12 +147,12 @@ EnvironmentNotes unknown_environment(const ConfigSources& sources, const ConfigS
                    (!section.formerly.empty() && name.starts_with(environment_name(section.formerly) + "_"));
         });
         if (is_of_a_service(name) || (near.empty() && !is_of_a_section)) {
-            out.warnings.push_back(kit::text("environment ", name, " names no setting and is ignored"));
+            out.warnings.push_back(kit::text("environment ", name, " does not match any setting and is ignored"));
             continue;
         }
-        const std::string hint =
-            near.empty() ? "ashlard --explain lists all, with their variables" : kit::text("did you mean ", near, "?");
-        out.mistakes += kit::text("environment ", name, ": names no setting (", hint, "): unset it\n");
+        const std::string hint = near.empty() ? "`ashlard --explain` lists all settings and their variables"
+                                              : kit::text("did you mean ", near, "?");
+        out.mistakes += kit::text("environment ", name, ": does not match any setting (", hint, "): unset it\n");
     }
     return out;
 }
@@ -159,7 +161,8 @@ Result<void> add_command_line(const ConfigSources& sources, std::vector<WrittenS
     for (const std::string& setting : sources.command_line) {
         std::size_t equals = setting.find('=');
         if (equals == std::string::npos || equals == 0)
-            return fail(Code::invalid_request, kit::text("command line: '--set ", setting, "' is not name=value"));
+            return fail(Code::invalid_request,
+                        kit::text("command line: '--set ", setting, "' is not of the form name=value"));
         written.push_back(WrittenSetting{setting.substr(0, equals), setting.substr(equals + 1), "command line", false});
     }
     return {};

@@ -43,7 +43,7 @@ public:
                          YAML::EmitterStyle::value) override {
         if (anchor != YAML::NullAnchor) no_anchor(mark);
         if (levels_.empty() || levels_.back().sequence || levels_.back().key.empty())
-            refuse(mark, "a list stands where a setting is expected");
+            refuse(mark, "expected a setting, but found a list");
         Level level;
         level.sequence = true;
         level.line = mark.line + 1;
@@ -57,9 +57,9 @@ public:
     void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
                     YAML::EmitterStyle::value) override {
         if (anchor != YAML::NullAnchor) no_anchor(mark);
-        if (levels_.size() >= config_depth_max) refuse(mark, "nested too deep");
+        if (levels_.size() >= config_depth_max) refuse(mark, "sections are nested too deeply");
         if (!levels_.empty() && (levels_.back().sequence || levels_.back().key.empty()))
-            refuse(mark, "a section stands where a value is expected");
+            refuse(mark, "expected a value, but found a section");
         levels_.emplace_back();
     }
     void OnMapEnd() override {
@@ -82,15 +82,16 @@ private:
         throw Refused{mark.line + 1, std::move(reason)};
     }
     [[noreturn]] static void no_anchor(const YAML::Mark& mark) {
-        refuse(mark, "anchors and aliases are not used here");
+        refuse(mark, "YAML anchors and aliases are not supported");
     }
 
     void scalar(const YAML::Mark& mark, const std::string& value, bool no_value) {
-        if (levels_.empty()) refuse(mark, "settings are expected, as 'section:' and below it 'name: value'");
+        if (levels_.empty())
+            refuse(mark, "expected settings: a 'section:' line followed by indented 'name: value' lines");
         Level& level = levels_.back();
         if (level.sequence) {
             if (no_value || value.find(',') != std::string::npos)
-                refuse(mark, "an item of a list is empty or holds a comma");
+                refuse(mark, "a list item is empty or contains a comma");
             if (level.listed) level.list += ",";
             level.list += value;
             level.listed = true;
@@ -110,7 +111,7 @@ private:
         levels_.back().key.clear();
         if (out_.size() >= config_settings_max) throw Refused{line, "too many settings"};
         auto [before, fresh] = lines_.emplace(name, line);
-        if (!fresh) throw Refused{line, kit::text(name, " is set already in line ", before->second)};
+        if (!fresh) throw Refused{line, kit::text(name, " is already set on line ", before->second)};
         out_.push_back(WrittenSetting{std::move(name), text, kit::text(file_, ":", line), no_value});
     }
 
@@ -128,9 +129,9 @@ std::string_view hint(std::string_view text, int line) {
     const std::size_t close = text.find("]:", std::min(open, text.size()));
     const bool is_address =
         close != std::string_view::npos && text.substr(open, close - open).find(':') != std::string_view::npos;
-    if (is_address) return " (an IPv6 address stands in quotes: \"[::1]:7311\")";
+    if (is_address) return " (put an IPv6 address in quotes: \"[::1]:7311\")";
     if (text.find_first_not_of(' ') != std::string_view::npos && text[text.find_first_not_of(' ')] == '\t')
-        return " (lines are indented by spaces, not by tabs)";
+        return " (indent lines with spaces, not tabs)";
     return {};
 }
 
@@ -142,14 +143,15 @@ Error at_line(const std::string& file, int line, std::string_view reason) {
 
 Result<std::vector<WrittenSetting>> read_config_text(const std::string& text, const std::string& file) {
     if (text.size() > config_bytes_max)
-        return at_line(file, 1,
-                       kit::text("the file has ", text.size(), " bytes; at most ", config_bytes_max, " are read"));
+        return at_line(
+            file, 1, kit::text("the file has ", text.size(), " bytes, but the limit is ", config_bytes_max, " bytes"));
     try {
         std::istringstream in(text);
         YAML::Parser parser(in);
         Flattener flattener(file);
         parser.HandleNextDocument(flattener);
-        if (parser.HandleNextDocument(flattener)) return at_line(file, 1, "holds more than one document");
+        if (parser.HandleNextDocument(flattener))
+            return at_line(file, 1, "the file contains more than one YAML document");
         return flattener.take();
     } catch (const Refused& refused) {
         return at_line(file, refused.line, kit::text(refused.reason, hint(text, refused.line)));

@@ -8,23 +8,21 @@ namespace ashlar::host {
 
 const char* const usage =
     "usage: ashlard [options]\n"
-    "  --config FILE            read FILE and conf.d/*.yaml beside it (default: /etc/ashlar/ashlar.yaml if it exists)\n"
-    "  --node NUMBER            of a machine with several: also read nodes/NUMBER.yaml beside FILE (default: 1, if "
-    "any)\n"
+    "  --config FILE            read FILE and conf.d/*.yaml next to it (default: /etc/ashlar/ashlar.yaml, if any)\n"
+    "  --node NUMBER            on a machine with several nodes, also read nodes/NUMBER.yaml (default: 1)\n"
     "  --set SECTION.KEY=VALUE  override one setting; may be repeated\n"
     "  --plugins DIR            the same as --set plugins.directory=DIR\n"
-    "  --ready-file FILE        write the ready line to FILE once the node serves\n"
-    "  --check-config [FILE]    say ok, or every mistake as file:line: reason (exit 2)\n"
-    "  --config-json            print the settings in force and what they need, for programs\n"
-    "  --give-to USER           as root, before a start as USER: make the data directory, and give it and the keys to "
-    "USER\n"
-    "  --explain                print the manual of all settings, those of the installed plugins included\n"
+    "  --ready-file FILE        write the ready line to FILE once the node is serving requests\n"
+    "  --check-config [FILE]    print ok, or print every error as file:line: reason and exit with 2\n"
+    "  --config-json            print the effective settings and their resource requirements as JSON\n"
+    "  --give-to USER           as root: create the data directory and make USER own it and the TLS files\n"
+    "  --explain                describe every setting, including those of the installed plugins\n"
     "  --print-default-config   print a configuration file with every default\n"
-    "  --read-backup DIR        for `ashlar backup`: write the entries of a backup to standard output\n"
-    "  --simulate-ring TEXT     for `ashlar cluster simulate`: print what a described cluster would be like\n"
+    "  --read-backup DIR        write the entries of a backup to standard output (used by `ashlar backup`)\n"
+    "  --simulate-ring TEXT     simulate the ring of a described cluster (used by `ashlar cluster simulate`)\n"
     "  --version, --help\n"
-    "Settings can also be set in the environment as ASHLAR_SECTION_KEY.\n"
-    "Exit: 0 clean stop, 1 failure, 2 bad configuration or usage, 75 failure that may pass.\n";
+    "Settings can also be given as environment variables named ASHLAR_SECTION_KEY.\n"
+    "Exit codes: 0 clean shutdown, 1 failure, 2 invalid configuration or usage, 75 temporary failure.\n";
 
 Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
     Flags flags;
@@ -54,7 +52,7 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
                          name == "--give-to" || name == "--node";
             if (!known)
                 return fail(Code::invalid_request,
-                            kit::text("unknown argument '", arguments[i], "'; ashlard --help lists all"));
+                            kit::text("unknown argument '", arguments[i], "'; see `ashlard --help`"));
             if (name == "--check-config") act(Flags::Act::check_config);
             // Without a file it checks what a start would read.
             const bool is_last = i + 1 >= arguments.size();
@@ -64,8 +62,9 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
             if (name == "--node") {
                 const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), flags.node);
                 if (error != std::errc{} || end != value.data() + value.size())
-                    return fail(Code::invalid_request,
-                                kit::text("--node ", value, " is no number: `ashlar machine status` lists the nodes"));
+                    return fail(
+                        Code::invalid_request,
+                        kit::text("--node ", value, " is not a number: `ashlar machine status` lists the nodes"));
             } else if (name == "--set")
                 flags.set.push_back(value);
             else if (name == "--plugins")

@@ -110,15 +110,15 @@ constexpr std::string_view how_to_write(SettingType type) {
         case SettingType::integer:
             return "is not a whole number";
         case SettingType::bytes:
-            return "is not a number of bytes (write 4096, 4 KiB, 4 MiB or 4 GiB)";
+            return "is not a size (write 4096, 4 KiB, 4 MiB or 4 GiB)";
         case SettingType::duration:
-            return "is not a length of time (write 10 ms, 10 s, 10 min, 10 h or 10 d)";
+            return "is not a duration (write 10 ms, 10 s, 10 min, 10 h or 10 d)";
         case SettingType::text:
-            return "holds control characters";
+            return "contains control characters";
         case SettingType::boolean:
-            return "is neither true nor false";
+            return "must be true or false";
     }
-    return "is of a type this version does not know";
+    return "has a type that this version does not support";
 }
 
 /// The minute of the day at "HH:MM".
@@ -136,7 +136,7 @@ std::optional<std::uint16_t> minute_of(std::string_view text) {
 
 Result<Settings::Value> parse_setting(const SettingSpec& spec, std::string_view text) {
     if (!is_utf8(text))
-        return fail(Code::invalid_request, "is not UTF-8: save the file in that encoding, or write plain letters");
+        return fail(Code::invalid_request, "is not valid UTF-8: save the file as UTF-8, or use only ASCII characters");
     Settings::Value value;
     value.text = std::string(text);
     bool good = false;
@@ -210,10 +210,11 @@ Result<port::DayWindow> parse_window(std::string_view text) {
         through = minute_of(text.substr(6));
     }
     if (!from || !through)
-        return fail(Code::invalid_request, kit::text("'", text, "' is not a time of day such as 22:00-06:00 (UTC)"));
+        return fail(Code::invalid_request, kit::text("'", text, "' is not a time window such as 22:00-06:00 (UTC)"));
     if (*from % (24 * 60) == *through % (24 * 60) && !(*from == 0 && *through == 24 * 60))
-        return fail(Code::invalid_request,
-                    kit::text("'", text, "' begins when it ends: leave it empty to mean the whole day"));
+        return fail(
+            Code::invalid_request,
+            kit::text("'", text, "' starts and ends at the same time: leave the setting empty for the whole day"));
     port::DayWindow out{*from, *through};
     if (*from == 0 && *through == 24 * 60) out = port::DayWindow{};
     return out;

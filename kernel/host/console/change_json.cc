@@ -26,9 +26,9 @@ Result<std::vector<std::string>> names_in(const json::object& object, const char
     const json::value* found = object.if_contains(name);
     if (found == nullptr) return out;
     const bool is_list = found->is_array() && found->get_array().size() <= names_max;
-    if (!is_list) return fail(Code::invalid_request, kit::text(name, " is no list of up to ", names_max, " nodes"));
+    if (!is_list) return fail(Code::invalid_request, kit::text(name, " must be a list of up to ", names_max, " nodes"));
     for (const json::value& one : found->get_array()) {
-        if (!one.is_string()) return fail(Code::invalid_request, kit::text(name, " is no list of names"));
+        if (!one.is_string()) return fail(Code::invalid_request, kit::text(name, " must be a list of names"));
         out.emplace_back(one.get_string());
     }
     return out;
@@ -53,7 +53,7 @@ Result<port::RingRequest> parse_change(const json::object& asked) {
     for (const auto& [name, action] : actions)
         if (name == wanted) out.action = action;
     if (out.action == Action::status)
-        return fail(Code::invalid_request, "action is none of plan, commit, pause, resume, cancel");
+        return fail(Code::invalid_request, "action must be plan, commit, pause, resume or cancel");
     for (const auto& [name, into] : {std::pair{"join", &out.join}, {"leave", &out.leave}, {"dead", &out.dead}}) {
         auto names = names_in(asked, name);
         if (!names) return names.error();
@@ -65,7 +65,7 @@ Result<port::RingRequest> parse_change(const json::object& asked) {
     const char* end = plan.data() + plan.size();
     if (out.action == Action::commit &&
         (plan.size() != 16 || std::from_chars(plan.data(), end, out.plan, 16).ptr != end))
-        return fail(Code::invalid_request, "plan is no number of a plan: 16 hex digits");
+        return fail(Code::invalid_request, "plan must be a plan ID of 16 hex digits");
     return out;
 }
 

@@ -61,7 +61,7 @@ HttpResponse error_response(const port::Failure& failure) {
 }
 
 HttpResponse no_ticket() {
-    return error_response(403, "this needs a ticket: `ashlar console` prints a link that has one");
+    return error_response(403, "this action requires a ticket: open the link that `ashlar console` prints");
 }
 
 std::optional<json::object> parse_body(View body) {
@@ -124,7 +124,7 @@ bool Console::serve(const HttpRequest& request, const HttpServer::Answer& answer
         harden(page);
         answer(page);
     } else if (!request.path.starts_with(api)) {
-        answer(error_response(404, "there is no such route: they begin with /api/v1/"));
+        answer(error_response(404, "unknown route: all routes begin with /api/v1/"));
     } else if (request.is_post) {
         answer_post(request, answer);
     } else {
@@ -137,7 +137,7 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
     const Instant now = node_.clock.now().steady;
     const std::optional<port::User> ticket = ticket_of(request);
     const port::User& user = ticket ? *ticket : *request.user;
-    if (auto allowed = info_.admit(user, {kit::right::status, "see the console"}); !allowed)
+    if (auto allowed = info_.admit(user, {kit::right::status, "view the console"}); !allowed)
         return answer(error_response(403, allowed.error().detail));
     const std::string wanted =
         kit::text(request.path.substr(api.size()), "?", request.query, ticket ? "&ticket" : "", " ", request.host, "\n",
@@ -148,14 +148,14 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             made_now_ = 0;
         }
         if (++made_now_ > made_a_second_max) {
-            HttpResponse later = error_response(429, "too many questions at once: ask again in a second");
+            HttpResponse later = error_response(429, "too many requests: retry in a second");
             later.headers += "Retry-After: 1\r\n";
             return answer(later);
         }
         const View route = request.path.substr(api.size());
         if (route == "unnamed") return ask_unnamed(user, wanted, answer);
         auto body = made(route, parse_query(request.query), request.host, user);
-        if (!body) return answer(error_response(404, "there is no such route"));
+        if (!body) return answer(error_response(404, "unknown route"));
         if (route == "overview") (*body)["login"] = login_json(user, ticket.has_value());
         std::erase_if(made_, [&](const auto& one) { return one.second.until <= now; });
         if (made_.size() >= made_max) made_.clear();
@@ -169,7 +169,7 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
 /// The one route that asks all members.
 void Console::ask_unnamed(const port::User& user, const std::string& wanted, const HttpServer::Answer& answer) {
     if (node_calls_.under_way() >= calls_max)
-        return answer(error_response(429, "the node looks up other things just now: ask again in a second"));
+        return answer(error_response(429, "the node is busy with other console requests: retry in a second"));
     const port::AdminRequest request{port::AskUnnamed{}, node_.clock.now().steady + call_time, {}, user};
     node_calls_.ask(request, [this, wanted, answer](const NodeCalls::Told& told) {
         const auto* uses = NodeCalls::answer_in<port::UnnamedUses>(told);
@@ -212,11 +212,11 @@ std::optional<json::object> Console::made(View route, const Query& query, View a
 void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& answer) {
     const View route = request.path.substr(api.size());
     const auto asked = parse_body(request.body);
-    if (!asked) return answer(error_response(400, "the body is no JSON object of at most 4 levels"));
+    if (!asked) return answer(error_response(400, "the body must be a JSON object with at most 4 levels of nesting"));
     if (node_calls_.under_way() >= calls_max)
-        return answer(error_response(429, "the node looks up other things just now: ask again in a second"));
+        return answer(error_response(429, "the node is busy with other console requests: retry in a second"));
     const bool lists = route == "list" || route == "remove";
-    if (route != "key" && route != "change" && !lists) return answer(error_response(404, "there is no such route"));
+    if (route != "key" && route != "change" && !lists) return answer(error_response(404, "unknown route"));
     const std::optional<port::User> user = ticket_of(request);
     if (!user) return answer(no_ticket());
     if (route == "key") return look_up_key(*user, *asked, answer);
@@ -236,7 +236,7 @@ void Console::answer_post(const HttpRequest& request, const HttpServer::Answer& 
 void Console::look_up_key(const port::User& user, const json::object& asked, const HttpServer::Answer& answer) {
     const std::string shown = asked_text(asked, "key"), table = asked_text(asked, "table");
     const auto key = asked_flag(asked, "hex") ? from_hex(shown) : shown;
-    if (!key) return answer(error_response(400, "a key in hex has two digits for each byte"));
+    if (!key) return answer(error_response(400, "invalid hex key: each byte needs two hex digits"));
 
     struct Found {
         std::vector<FoundValue> values;

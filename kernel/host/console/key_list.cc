@@ -15,7 +15,7 @@ constexpr std::uint32_t keys_listed = 50;
 constexpr std::size_t value_listed_bytes = 120;
 
 Error no_hex() {
-    return fail(Code::invalid_request, "what is in hex has two digits for each byte");
+    return fail(Code::invalid_request, "invalid hex string: each byte needs two hex digits");
 }
 
 json::object listed_json(const port::ReplyItem& entry) {
@@ -68,7 +68,9 @@ void list_keys(NodeCalls& calls, const port::User& user, const json::object& ask
 void remove_listed(NodeCalls& calls, const port::User& user, const json::object& asked, Instant until, Listed then) {
     const auto key = from_hex(asked_text(asked, "hex")), context = from_hex(asked_text(asked, "context"));
     if (!key || !context) return then(no_hex());
-    if (context->empty()) return then(fail(Code::invalid_request, "a key is removed with the context of its list"));
+    if (context->empty())
+        return then(
+            fail(Code::invalid_request, "removing a key requires the causal context that the listing returned"));
     const std::string table = asked_text(asked, "table");
     port::Request remove;
     remove.call = port::Call::remove;

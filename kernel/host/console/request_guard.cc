@@ -45,20 +45,19 @@ std::string lowered(View text) {
 std::optional<HttpResponse> refusal_of(const HttpRequest& request, const std::vector<std::string>& names) {
     const std::string name = lowered(name_in(request.host));
     if (!may_be_called(name, names))
-        return refused(
-            403,
-            "the console is not served under this name (header Host): call the node by its address, or add the "
-            "name to listen.http_names");
+        return refused(403,
+                       "the console is not served under this name (Host header): use the node's IP address, or add the "
+                       "name to listen.http_names");
     const bool is_page = !request.path.starts_with("/api/");
     if (is_page) return std::nullopt;
     if (!request.fetch_site.empty() && request.fetch_site != "same-origin" && request.fetch_site != "none")
-        return refused(403, "only the console's own page may ask this (header Sec-Fetch-Site)");
+        return refused(403, "cross-site requests are not allowed (Sec-Fetch-Site header)");
     if (!request.is_post) return std::nullopt;
     if (lowered(request.content_type.substr(0, request.content_type.find(';'))) != "application/json")
-        return refused(415, "send JSON, with the header Content-Type: application/json");
+        return refused(415, "the request must be JSON, with the header Content-Type: application/json");
     const View origin = request.origin.substr(std::min(request.origin.find("://"), request.origin.size()));
     if (!request.origin.empty() && lowered(origin) != "://" + lowered(request.host))
-        return refused(403, "only the console's own page may ask this (header Origin)");
+        return refused(403, "cross-origin requests are not allowed (Origin header)");
     return std::nullopt;
 }
 

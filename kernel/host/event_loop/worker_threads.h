@@ -5,7 +5,7 @@
 // wake-up of the loop serves a batch. The node owns the Work objects throughout. Work whose deadline has passed is
 // reported back without being run.
 //
-// docs/architecture.md, "5. Threads", lists the others.
+// docs/internals/code.md, "Threads", lists the others.
 #pragma once
 
 #include <array>

@@ -26,7 +26,7 @@ Result<void> sync_name_of(const std::string& path) {
     if (above.is_open() ? ::fsync(above.get()) == 0 : ::syncfs(here.get()) == 0) return {};
     // The file system is read-only or does not support this sync: then the directory was not created just now.
     if (errno == EINVAL || errno == EROFS) return {};
-    return disk_error("sync the directory above", path, errno);
+    return disk_error("sync the parent directory of", path, errno);
 }
 
 /// How the node is let to a directory: by its owner, and if it is a service by the sandbox of its unit. A unit that
@@ -37,7 +37,7 @@ std::string steps_to(const std::string& directory) {
     const std::string make = kit::text("sudo install -d -o ", user, " -g ", user, " -m 700 ", directory);
     if (std::getenv("NOTIFY_SOCKET") == nullptr) return make;
     const bool is_home = directory.starts_with("/home/") || directory.starts_with("/root/");
-    return kit::text("(1) ", make, " (2) sudo systemctl edit ashlard, with the lines [Service] and ",
+    return kit::text("(1) ", make, " (2) run sudo systemctl edit ashlard and add the lines [Service] and ",
                      is_home ? "ProtectHome=tmpfs and BindPaths=" : "ReadWritePaths=", directory);
 }
 
@@ -67,11 +67,11 @@ Result<void> check_rights(const std::string& directory) {
 }  // namespace
 
 Result<DataDirectory> DataDirectory::open(const std::string& path, std::size_t open_files) {
-    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return refused("make data directory", path, errno);
+    if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return refused("create data directory", path, errno);
     struct stat facts {};
     if (::stat(path.c_str(), &facts) != 0 && errno == ENOENT)
         return fail(Code::not_found, kit::text("the data directory ", path,
-                                               " is a dangling symbolic link: mount the disk it leads to, or ",
+                                               " is a dangling symbolic link: mount the disk that it points to, or ",
                                                steps_to(real_path(path))));
     if (S_ISDIR(facts.st_mode))
         if (auto may = check_rights(path); !may) return may.error();

@@ -23,11 +23,9 @@ Result<void> OpenDirectory::still_there() const {
     // Any other error does not prove that the directory was moved.
     if (!found && errno != ENOENT && errno != ENOTDIR) return {};
     if (found && named.st_dev == device && named.st_ino == inode) return {};
-    return fail(
-        Code::unavailable,
-        kit::text(
-            "the directory ", path, " was ", found ? "replaced by another" : "removed or moved away",
-            " while the node is running, and a restart would not find new writes: put it back, or stop the node"));
+    return fail(Code::unavailable, kit::text("the directory ", path, " was ", found ? "replaced" : "removed or moved",
+                                             " while the node was running, so new writes would be lost at a restart: "
+                                             "put the directory back or stop the node"));
 }
 
 }  // namespace ashlar::host

@@ -51,7 +51,7 @@ Result<void> PosixDisk::check(const std::string& path, bool may_be_empty) const 
         at = end + 1;
     }
     if (good) return {};
-    return fail(Code::io, kit::text("path '", path, "' does not stay inside ", place_->path));
+    return fail(Code::io, kit::text("path '", path, "' points outside ", place_->path));
 }
 
 Result<std::unique_ptr<AppendFile>> PosixDisk::create(const std::string& path) noexcept {
@@ -99,7 +99,7 @@ Result<void> PosixDisk::make_directory(const std::string& path) noexcept {
         return fail(Code::not_found,
                     kit::text(place_->path, "/", path,
                               " is a dangling symbolic link: create its target, or mount the disk it is on"));
-    return refused("make directory", path, error_number);
+    return refused("create directory", path, error_number);
 }
 
 Result<void> PosixDisk::remove(const std::string& path) noexcept {

@@ -61,7 +61,8 @@ void write_counters(std::span<const Figure> figures, MetricText& out) {
         if (!out.has(series.first)) out.metric(series.first, figure->help);
         out.value(figure->value, series.second);
     }
-    if (!others.empty()) out.metric(plugin_value, "Figures of plugins, as `ashlar status --counters` names them.");
+    if (!others.empty())
+        out.metric(plugin_value, "Plugin counters, under the names that `ashlar status --counters` shows.");
     for (const Figure* figure : others) out.value(figure->value, label_text({{"name", figure->name}}));
 }
 

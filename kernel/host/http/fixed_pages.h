@@ -9,8 +9,8 @@ inline constexpr const char* metrics_type = "text/plain; version=0.0.4; charset=
 
 /// `/health`, or that there is no such page.
 inline HttpResponse fixed_page(View path) {
-    if (path == "/health") return {200, "ok: the process runs\n"};
-    return {404, "there is no such page: /metrics, /health and /ready are served\n"};
+    if (path == "/health") return {200, "ok: the process is running\n"};
+    return {404, "page not found: try /metrics, /health or /ready\n"};
 }
 
 }  // namespace ashlar::host

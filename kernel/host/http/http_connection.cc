@@ -129,14 +129,14 @@ void HttpConnection::take_input() {
     in_.erase(0, parser_->put(boost::asio::buffer(in_), error));
     const HttpLimits& limits = server_.limits();
     if (error == http::error::header_limit)
-        return refuse({431, kit::text("the header of the request has more than ", limits.header_bytes,
-                                      " bytes. If they are cookies: call the node by another name or address, or "
-                                      "delete those of this one\n")});
+        return refuse({431, kit::text("the request header is larger than ", limits.header_bytes,
+                                      " bytes. If cookies are the cause, delete the cookies for this host, or use "
+                                      "another name or address of the node\n")});
     if (error == http::error::body_limit)
-        return refuse({413, kit::text("the body of the request has more than ", limits.body_bytes, " bytes\n")});
+        return refuse({413, kit::text("the request body is larger than ", limits.body_bytes, " bytes\n")});
     if (error && error != http::error::need_more) {
         if (begins_tls(in_)) tell(PortSecurity::no_tls);
-        return refuse({400, "this is no HTTP request\n"});
+        return refuse({400, "malformed HTTP request\n"});
     }
     if (!parser_->is_header_done()) return read();
     if (const auto why = fault()) return refuse(*why);
@@ -150,16 +150,17 @@ std::optional<HttpResponse> HttpConnection::fault() const {
     const auto target = read_target(view_of(request.target()));
     const bool is_api = target && target->path.starts_with("/api/"), is_post = request.method() == http::verb::post;
     if (request.method() != http::verb::get && request.method() != http::verb::head && !(is_post && is_api)) {
-        HttpResponse out{405, is_api ? "only GET, HEAD and POST are served\n" : "only GET and HEAD are served\n"};
+        HttpResponse out{405, is_api ? "only GET, HEAD and POST are allowed\n" : "only GET and HEAD are allowed\n"};
         out.headers = is_api ? "Allow: GET, HEAD, POST\r\n" : "Allow: GET, HEAD\r\n";
         return out;
     }
-    if (!target) return HttpResponse{400, "the address of a request begins with a slash or http://\n"};
+    if (!target) return HttpResponse{400, "the request target must begin with a slash or http://\n"};
     const std::size_t hosts = request.count(http::field::host);
     if (hosts > 1 || (hosts == 0 && request.version() >= 11))
-        return HttpResponse{400, kit::text("a request has one header Host, this one has ", hosts, "\n")};
+        return HttpResponse{400,
+                            kit::text("a request must have exactly one Host header, but this one has ", hosts, "\n")};
     if (!is_post && (!parser_->is_done() || !request.body().empty()))
-        return HttpResponse{413, "a request has no body here\n"};
+        return HttpResponse{413, "this request must not have a body\n"};
     return std::nullopt;
 }
 

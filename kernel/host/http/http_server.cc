@@ -60,7 +60,7 @@ HttpPort HttpServer::release() {
 Result<void> HttpServer::take(HttpPort port) {
     boost::system::error_code error;
     acceptor_.assign(port.protocol, port.socket.get(), error);
-    if (error) return fail(Code::io, "cannot go on listening for http: " + error.message());
+    if (error) return fail(Code::io, "cannot continue listening for http: " + error.message());
     port.socket.release();
     accept();
     tick();

@@ -36,8 +36,8 @@ Result<void> MonitoringPort::serve(const NodeInfo& node, PendingCalls& calls, st
 Result<void> MonitoringPort::without(const Error& error) {
     at_.clear();
     if (!setup_.http_is_default()) return error;
-    log_.write(LogLevel::warn, kit::text("this node has no metrics and health checks: ", error.detail,
-                                         " (listen.http; \"\" for none)"));
+    log_.write(LogLevel::warn, kit::text("metrics, health checks and the console are disabled: ", error.detail,
+                                         " (change listen.http, or set it to \"\" to disable HTTP)"));
     return {};
 }
 
@@ -48,8 +48,9 @@ std::string MonitoringPort::reached_at(const std::string& clients_at) const {
 
 Result<ConsoleLink> MonitoringPort::open_console(const port::User& user) {
     if (!console_)
-        return fail(Code::unavailable,
-                    "this node has no console: listen.http is empty, or its port was taken at the start");
+        return fail(
+            Code::unavailable,
+            "the console is disabled on this node: listen.http is empty, or its port was in use when the node started");
     return ConsoleLink{at_, console_->new_ticket(user), server_.security_mode() == SecurityMode::required};
 }
 

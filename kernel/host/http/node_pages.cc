@@ -21,7 +21,7 @@ WallTime started(const Now& now, Instant at) {
 
 Readiness readiness_of(const StatusFacts& status, bool stopping) {
     if (stopping) return {false, "this node is stopping"};
-    if (status.ring->epoch.value == 0) return {false, "there is no ring yet: " + status.problem};
+    if (status.ring->epoch.value == 0) return {false, "this node has not joined a ring yet: " + status.problem};
     if (!status.serves_requests) return {false, status.problem};
     std::size_t members = 0;
     std::size_t up = 0;
@@ -32,11 +32,12 @@ Readiness readiness_of(const StatusFacts& status, bool stopping) {
         up += node.member && node.state != PeerState::down ? 1 : 0;
     }
     if (2 * up < members && !status.refused_tables.empty())
-        return {false, kit::text("this node reaches ", up, " of ", members, " nodes; ", status.verdict.sentence)};
+        return {false,
+                kit::text("this node can reach only ", up, " of ", members, " nodes; ", status.verdict.sentence)};
     if (missing_milli != 0)
         return {false, kit::text("this node is being rebuilt from the other replicas, and ", (missing_milli + 9) / 10,
-                                 " % of the data is still to be compared. Keep the other nodes running")};
-    return {true, "the node answers requests"};
+                                 " % of the data remains to be synchronised. Keep the other nodes running")};
+    return {true, "the node is serving requests"};
 }
 
 NodePages::NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping)
@@ -55,7 +56,7 @@ const HttpResponse& NodePages::recent(Made& made, Make make) {
 
 std::optional<HttpResponse> NodePages::refusal(const HttpRequest& request) const {
     if (request.path != "/metrics") return std::nullopt;
-    const auto allowed = info_.admit(*request.user, {kit::right::status, "see /metrics"});
+    const auto allowed = info_.admit(*request.user, {kit::right::status, "read /metrics"});
     if (allowed) return std::nullopt;
     return HttpResponse{403, allowed.error().detail + "\n"};
 }
@@ -88,7 +89,7 @@ HttpResponse NodePages::ready() const {
     // This page needs no certificate, and these reasons may name tables.
     if (!found.ready && info_.state().agreed.settings.named_only &&
         (!status.refused_tables.empty() || !status.problem.empty()))
-        found.reason = "`ashlar status` says why";
+        found.reason = "run `ashlar status` to see why";
     return {found.ready ? 200 : unavailable, kit::text(found.ready ? "ready: " : "not ready: ", found.reason, "\n")};
 }
 

@@ -21,7 +21,7 @@ std::string metrics() {
     MetricText out;
     out.metric("ashlar_build_info", "The version of this node, as a label.")
         .value(1, label_text({{"version", ASHLAR_VERSION}}));
-    out.metric("ashlar_ready", "1: the node can answer requests (/ready).").value(0);
+    out.metric("ashlar_ready", "1 if the node is ready to serve requests (/ready), otherwise 0.").value(0);
     return out.text();
 }
 

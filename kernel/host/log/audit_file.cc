@@ -114,8 +114,9 @@ void AuditFile::write(WallTime at, View kind, View user, View text) {
 std::string AuditFile::problem() const {
     const int failure = failure_->load();
     if (failure == 0) return {};
-    return kit::text("the audit file ", path_, " cannot be written (", std::generic_category().message(failure),
-                     "), so its lines are in the node's log alone: make room, or mend security.audit_file");
+    return kit::text(
+        "the audit file ", path_, " cannot be written (", std::generic_category().message(failure),
+        "), so audit records go only to the node's log: free some disk space or correct security.audit_file");
 }
 
 }  // namespace ashlar::host

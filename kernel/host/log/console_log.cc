@@ -44,7 +44,7 @@ std::string formatted(spdlog::formatter& formatter, LogLevel level, View text) {
 /// Called on the log thread.
 std::string lost_note(std::uint64_t lost, bool in_journal) {
     const std::string text =
-        kit::text(lost, " log lines were dropped here: the reader of the log was too slow, or its disk was full");
+        kit::text(lost, " log lines were dropped here because the log reader was too slow or its disk was full");
     spdlog::pattern_formatter formatter(pattern);
     return in_journal ? journal_line(LogLevel::warn, text, {}) : formatted(formatter, LogLevel::warn, text);
 }

@@ -59,7 +59,8 @@ struct LogWriter::SharedState {
         : outlet(std::move(o)),
           batch(outlet->batch_bytes(), '\0'),
           meter(std::move(m)),
-          lost_in_all(meter->metric("ashlar_log_lines_lost_total", "Lines of the log that nobody read in time.")),
+          lost_in_all(
+              meter->metric("ashlar_log_lines_lost_total", "Log lines dropped because they were not read in time.")),
           note(std::move(n)) {}
 
     void serve();

@@ -19,12 +19,13 @@ Error port_refused(const ListenAddress& address, View whom, int error) {
     // A machine that has just started may get its address later.
     Code code = Code::io;
     if (error == EADDRINUSE) {
-        advice = ": another process has this port. `ss -ltnp` names it: stop it, or give this node another port";
+        advice =
+            ": another process is using this port. Find it with `ss -ltnp` and stop it, or give this node another port";
     } else if (error == EACCES) {
-        advice = ": only root may open a port below 1024. Give this node another one";
+        advice = ": only root may listen on a port below 1024. Give this node a higher port";
     } else if (error == EADDRNOTAVAIL || error == ENODEV) {
         code = Code::unavailable;
-        advice = ": this machine does not have this address. `ip address` lists those it has";
+        advice = ": this address does not belong to this machine. `ip address` lists the local addresses";
     }
     return fail(code, kit::text("cannot listen for ", whom, " on ", address_text(address.host, address.port), ": ",
                                 std::generic_category().message(error), advice));

@@ -71,7 +71,7 @@ Result<std::string> DnsResolver::find(const std::string& name, Instant now) {
     auto found = names_.find(name);
     if (found == names_.end()) {
         if (names_.size() >= names_max && !make_room())
-            return fail(Code::unavailable, "cannot be resolved: too many host names at once");
+            return fail(Code::unavailable, "cannot be resolved: too many host name lookups at once");
         found = names_.emplace(name, Known{}).first;
     }
     Known& known = found->second;
@@ -172,7 +172,7 @@ Result<std::vector<std::string>> look_up(const std::string& name) {
             out.emplace_back(text);
     }
     ::freeaddrinfo(found);
-    if (out.empty()) return fail(Code::unavailable, "it has no address");
+    if (out.empty()) return fail(Code::unavailable, "the host name has no address");
     return out;
 }
 

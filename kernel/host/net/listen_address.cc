@@ -17,7 +17,8 @@ Result<ListenAddress> parse_address(std::string_view text) {
     ListenAddress out;
     std::string_view port = text.substr(colon + 1);
     auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), out.port);
-    if (error != std::errc{} || end != port.data() + port.size()) return refused("has no port from 0 to 65535");
+    if (error != std::errc{} || end != port.data() + port.size())
+        return refused("does not have a port from 0 to 65535");
     std::string_view host = text.substr(0, colon);
     if (host == "localhost") host = "127.0.0.1";
     bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
@@ -32,7 +33,7 @@ Result<ListenAddress> parse_address(std::string_view text) {
         out.loopback = IN6_IS_ADDR_LOOPBACK(&six);
         out.any = IN6_IS_ADDR_UNSPECIFIED(&six);
     } else {
-        return refused("is no IP address with a port");
+        return refused("is not an IP address with a port");
     }
     return out;
 }

@@ -23,7 +23,7 @@ public:
     }
     Meter::Counter& accept_failed() const {
         return counter("accept_failed", "ashlar_connections_accept_failed_total",
-                       "Connections that could not be accepted, mostly for want of file descriptors.");
+                       "Connections that could not be accepted, usually because file descriptors ran out.");
     }
     Meter::Counter& refused(View reason, View formerly = {}) const {
         return counter(kit::text("refused_", reason), "ashlar_connections_refused_total", "Refused connections.",

@@ -175,7 +175,8 @@ void BackgroundGateway::welcome(tcp::socket socket) {
         return notes_.tell(LogLevel::warn, address,
                            all >= limits_.connections ? PeerProblem::refused_connections
                                                       : PeerProblem::refused_connections_per_address,
-                           "too many connections (limits.peer_connections) that have not said yet who they are", now());
+                           "too many connections that have not completed their handshake (limits.peer_connections)",
+                           now());
     set_up(socket);
     const Shared opening = open(std::move(socket), address);
     await_handshake(opening);
@@ -215,7 +216,7 @@ void BackgroundGateway::await_handshake(const Shared& opening) {
     opening->deadline.async_wait([this, opening](const error_code& stopped) {
         if (stopped || opening->is_closed) return;
         refuse(opening, PeerProblem::closed_no_greeting,
-               opening->handshake ? "did not finish its TLS handshake in time" : "connected and sent nothing");
+               opening->handshake ? "did not finish its TLS handshake in time" : "connected but sent nothing");
     });
 }
 
@@ -280,7 +281,7 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
     if (!has_spare_descriptors())
         return notes_.tell(
             LogLevel::warn, address, PeerProblem::closed_error,
-            "closed, since this process has hardly any file descriptors left: raise LimitNOFILE (ulimit -n)", now());
+            "closed because this process is running out of file descriptors: raise LimitNOFILE (ulimit -n)", now());
     zeromq.emplace(shared_.reactor.io());
     error_code error;
     zeromq->open(stream_protocol(), error);
@@ -289,7 +290,7 @@ void BackgroundGateway::admit(const Shared& opening, std::unique_ptr<TlsSession>
     const std::string name = name_of_socket(zeromq->native_handle(), ::getsockname);
     if (error || name.empty()) {
         return notes_.tell(LogLevel::warn, address, PeerProblem::closed_error,
-                           kit::text("cannot be passed on to ZeroMQ: ", error.message()), now());
+                           kit::text("cannot be handed over to ZeroMQ: ", error.message()), now());
     }
     auto ended = [this, name](const std::string&) { guests_.at(name).ended = now(); };
     Guest guest{std::make_shared<BackgroundRelay>(Socket(std::move(node)), std::move(session),
@@ -353,7 +354,8 @@ void BackgroundGateway::dial(const Shared& opening) {
     opening->deadline.expires_after(std::chrono::microseconds(limits_.handshake.us));
     opening->deadline.async_wait([this, opening](const error_code& stopped) {
         if (stopped || opening->is_closed || opening->handshake) return;
-        notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: no answer", now());
+        notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: no response",
+                    now());
         close(opening);
     });
     opening->node.async_connect(to, [this, opening](const error_code& refused) {

@@ -172,7 +172,7 @@ void BackgroundInbound::judge() {
         left_ -= left;
         shares_[worst->second.from.address].left -= left;
         refuse(worst, PeerProblem::refused_unread,
-               "sends an endless message; the memory for incomplete messages is used up");
+               "is sending an oversized message, and the memory for incomplete messages is exhausted");
     }
 }
 

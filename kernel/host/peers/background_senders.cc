@@ -40,7 +40,7 @@ Result<ParsedAddress> parse(View address) {
     auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), number);
     if (name.empty() || name.size() > name_max || name.find_first_not_of(letters) != View::npos ||
         error != std::errc{} || end != port.data() + port.size())
-        return fail(Code::invalid_request, "cannot connect: not a host:port");
+        return fail(Code::invalid_request, "cannot connect: the address is not host:port");
     return ParsedAddress{{}, std::string(name), std::string(port)};
 }
 

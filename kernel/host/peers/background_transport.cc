@@ -88,7 +88,7 @@ void BackgroundTransport::take_one() {
         more = listener_->receive(rest) && rest.more();
     }
     notes_.tell(LogLevel::warn, connections_.heard(descriptor_of(frame), 0).address, PeerProblem::refused_malformed,
-                "a message of several parts", now());
+                "unexpected multipart message", now());
     connections_.disconnect(descriptor_of(frame));
 }
 

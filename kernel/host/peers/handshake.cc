@@ -38,16 +38,16 @@ Difference difference(const PeerSelf& ours, const HeardGreeting& theirs) {
     std::string who = kit::text("node '", b.name, "' (", kit::hex16(theirs.sender.node.value), ") ");
     if (a.cluster != b.cluster)
         return {PeerProblem::refused_cluster,
-                kit::text(who, "is of cluster '", b.cluster, "', this node of '", a.cluster, "'")};
+                kit::text(who, "belongs to cluster '", b.cluster, "', but this node belongs to '", a.cluster, "'")};
     if (std::max(a.protocol_min, b.protocol_min) > std::min(a.protocol_max, b.protocol_max))
         return {PeerProblem::refused_protocol,
-                kit::text(who, "speaks protocols ", unsigned{b.protocol_min}, " to ", unsigned{b.protocol_max},
-                          ", this node ", unsigned{a.protocol_min}, " to ", unsigned{a.protocol_max}, ". ",
-                          wire::upgrade_advice(a.protocol_max, b.protocol_max))};
+                kit::text(who, "supports protocol versions ", unsigned{b.protocol_min}, " to ",
+                          unsigned{b.protocol_max}, ", but this node supports ", unsigned{a.protocol_min}, " to ",
+                          unsigned{a.protocol_max}, ". ", wire::upgrade_advice(a.protocol_max, b.protocol_max))};
     // Gossip compares the rest: it knows who is a member, and what tables use.
     const std::string differing =
         member::differing_parts(member::without_replicator(a.parts), member::without_replicator(b.parts));
-    if (!differing.empty()) return {PeerProblem::refused_parts, kit::text(who, "has other plugins: ", differing)};
+    if (!differing.empty()) return {PeerProblem::refused_parts, kit::text(who, "uses different plugins: ", differing)};
     if (ours.sender.node == theirs.sender.node)
         return {PeerProblem::refused_self, kit::text(who, "is this node itself")};
     return {};
@@ -57,7 +57,8 @@ std::string other_cluster(const PeerSelf& ours, View frame) {
     if (frame.size() <= wire::head_bytes + greeting_bytes_max)
         if (auto theirs = read_greeting(frame); theirs && theirs->greeting.cluster != ours.greeting.cluster)
             return difference(ours, *theirs).sentence;
-    return kit::text("a frame from another cluster than '", ours.greeting.cluster, "': compare cluster.name");
+    return kit::text("received a frame from a cluster other than '", ours.greeting.cluster,
+                     "': check cluster.name on both nodes");
 }
 
 std::uint8_t common_protocol(const wire::Greeting& ours, const wire::Greeting& theirs) {

@@ -61,7 +61,7 @@ void PeerConnection::await_first_byte() {
 void PeerConnection::find_protocol() {
     const FirstByte first = first_byte(new_socket_.native_handle());
     if (first == FirstByte::none) return await_first_byte();
-    if (first == FirstByte::ended) return close(PeerProblem::closed_by_peer, "ended before it said anything");
+    if (first == FirstByte::ended) return close(PeerProblem::closed_by_peer, "closed before sending any data");
     if (first == FirstByte::tls) return shake(TlsSession::Side::accepts);
     if (link_.security_mode() == SecurityMode::required)
         return close(PeerProblem::refused_identity, std::string(tls_needed));
@@ -81,7 +81,7 @@ void PeerConnection::shaken(std::unique_ptr<TlsSession> session, const std::stri
     handshake_.reset();
     if (!session && is_.dialled && link_.security_mode() == SecurityMode::both) {
         link_.dial_plainly(address_);
-        return close(PeerProblem::dial_failed, "does not speak TLS: it is dialled without");
+        return close(PeerProblem::dial_failed, "does not use TLS: reconnecting without it");
     }
     if (!session) return close(PeerProblem::refused_identity, kit::text(why, is_.dialled ? tls_missing : ""));
     auto name = link_.name_of(session->peer());

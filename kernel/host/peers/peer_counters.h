@@ -26,21 +26,23 @@ public:
     Meter::Counter& bytes_out = port.sent("bytes_out");
     Meter::Counter& bytes_in = port.received("bytes_in");
     Meter::Counter& messages_out =
-        port.counter("messages_out", "ashlar_peer_messages_sent_total", "Messages to other nodes.");
+        port.counter("messages_out", "ashlar_peer_messages_sent_total", "Messages sent to other nodes.");
     Meter::Counter& messages_in =
-        port.counter("messages_in", "ashlar_peer_messages_received_total", "Messages from other nodes.");
-    Meter::Counter& frames_out = port.counter("frames_out", "ashlar_peer_frames_sent_total",
-                                              "Frames to other nodes; one has the messages of a turn.");
-    Meter::Counter& frames_in = port.counter("frames_in", "ashlar_peer_frames_received_total",
-                                             "Frames from other nodes; one has the messages of a turn.");
+        port.counter("messages_in", "ashlar_peer_messages_received_total", "Messages received from other nodes.");
+    Meter::Counter& frames_out =
+        port.counter("frames_out", "ashlar_peer_frames_sent_total",
+                     "Frames sent to other nodes. A frame batches the messages of one event loop iteration.");
+    Meter::Counter& frames_in =
+        port.counter("frames_in", "ashlar_peer_frames_received_total",
+                     "Frames received from other nodes. A frame batches the messages of one event loop iteration.");
     Meter::Counter& not_taken = not_sent("not_taken", "queue_full");
-    Meter::Counter& unread_bytes = port.counter("unread_bytes", "ashlar_unread_bytes",
-                                                "Memory for messages of other nodes that are not complete yet.");
+    Meter::Counter& unread_bytes =
+        port.counter("unread_bytes", "ashlar_unread_bytes", "Memory used by incomplete messages from other nodes.");
 
 private:
     Meter::Counter& not_sent(View name, View reason) const {
-        return port.counter(name, "ashlar_peer_messages_dropped_total", "Messages to other nodes that were not sent.",
-                            reason);
+        return port.counter(name, "ashlar_peer_messages_dropped_total",
+                            "Messages to other nodes that were dropped before sending.", reason);
     }
     Meter::Counter& describe(PeerProblem problem) const {
         const View name = name_of(problem);

@@ -215,7 +215,7 @@ void RequestTransport::security_changed() {
             if (const auto why = security_->revoked_node(*connection->session()))
                 connection->close(PeerProblem::refused_identity, why->detail);
         } else if (security_mode() == SecurityMode::required) {
-            connection->close(PeerProblem::closed_superseded, "TLS is required from now on");
+            connection->close(PeerProblem::closed_superseded, "TLS is now required");
         }
     }
 }

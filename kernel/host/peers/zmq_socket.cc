@@ -38,7 +38,7 @@ Result<std::shared_ptr<ZmqSocket>> ZmqSocket::make(Reactor& reactor, zmq::contex
         out->set_bounds();
         boost::system::error_code error;
         out->watch_.assign(out->socket_.get(zmq::sockopt::fd), error);
-        if (error) return fail(Code::io, kit::text("a ZeroMQ socket cannot be watched: ", error.message()));
+        if (error) return fail(Code::io, kit::text("cannot poll a ZeroMQ socket: ", error.message()));
         return out;
     } catch (const zmq::error_t& error) {
         return fail(Code::io, kit::text("cannot open a ZeroMQ socket: ", error.what()));
@@ -60,8 +60,8 @@ Result<void> ZmqSocket::bind(const std::string& endpoint) {
     const pid_t own = ::getpid();
     if (::zmq_setsockopt(socket_.handle(), ZMQ_IPC_FILTER_PID, &own, sizeof own) != 0)
         return fail(Code::io,
-                    kit::text("this libzmq cannot keep other processes off its sockets (ZMQ_IPC_FILTER_PID): ",
-                              zmq::error_t().what(), ". Use that of your distribution"));
+                    kit::text("this libzmq cannot restrict its sockets to this process (ZMQ_IPC_FILTER_PID): ",
+                              zmq::error_t().what(), ". Use your distribution's libzmq"));
     try {
         socket_.set(zmq::sockopt::handshake_ivl, accepted_handshake_ms);
         socket_.bind(endpoint);
@@ -84,7 +84,7 @@ Result<void> ZmqSocket::connect(const std::string& endpoint) {
 Result<void> ZmqSocket::monitor(const std::string& endpoint) {
     if (::zmq_socket_monitor(socket_.handle(), endpoint.c_str(), ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED) == 0)
         return {};
-    return fail(Code::io, kit::text("ZeroMQ does not report connections: ", zmq::error_t().what()));
+    return fail(Code::io, kit::text("cannot monitor ZeroMQ connections: ", zmq::error_t().what()));
 }
 
 void ZmqSocket::watch(std::function<void()> changed) {

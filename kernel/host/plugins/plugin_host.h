@@ -22,7 +22,7 @@ public:
     Result<std::uint64_t> free_bytes() noexcept override { return none(); }
 
 private:
-    static Error none() { return fail(Code::unsupported, "only a storage engine has a disk"); }
+    static Error none() { return fail(Code::unsupported, "only storage engine plugins have disk access"); }
 };
 
 /// Refuses every call: for plugins that are not storage engines.
@@ -32,7 +32,7 @@ public:
     Result<Bytes> settle(TableId, View, const Keep&) const noexcept override { return none(); }
 
 private:
-    static Error none() { return fail(Code::unsupported, "only a storage engine has a joiner"); }
+    static Error none() { return fail(Code::unsupported, "only storage engine plugins can use the joiner"); }
 };
 
 /// Puts a name in front of each line.

@@ -50,7 +50,7 @@ class Comparison {
 public:
     void field(std::string_view name, std::string_view module_has, std::string_view needed) {
         if (module_has != needed)
-            add(kit::text(name, ": the module has ", module_has, ", this ashlard needs ", needed));
+            add(kit::text(name, ": the module has ", module_has, ", but this ashlard requires ", needed));
     }
     void field(std::string_view name, const char* module_has, std::string_view needed) {
         field(name, module_has == nullptr ? std::string_view("nothing") : std::string_view(module_has), needed);
@@ -79,31 +79,31 @@ bool is_setting_name(const char* name) {
 
 void check_settings(const Descriptor& descriptor, Comparison& compare) {
     if (descriptor.settings_count > settings_max) {
-        compare.add(kit::text("settings_count: ", descriptor.settings_count, ", at most ", settings_max));
+        compare.add(kit::text("settings_count: ", descriptor.settings_count, ", but the maximum is ", settings_max));
         return;
     }
     compare.present("settings", descriptor.settings_count == 0 || descriptor.settings != nullptr);
     for (std::uint32_t i = 0; descriptor.settings != nullptr && i < descriptor.settings_count; ++i) {
         const SettingSpec& spec = descriptor.settings[i];
         if (!is_setting_name(spec.name) || spec.default_value == nullptr || spec.sentence == nullptr) {
-            compare.add(kit::text("setting ", i, ": has no name of [a-z0-9_.], no default or no sentence"));
+            compare.add(kit::text("setting ", i, ": needs a name made of [a-z0-9_.], a default and a description"));
             continue;
         }
         if (spec.formerly != nullptr && !is_setting_name(spec.formerly))
-            compare.add(kit::text("former name of setting ", spec.name, ": is not made of [a-z0-9_.]"));
+            compare.add(kit::text("former name of setting ", spec.name, ": may contain only [a-z0-9_.]"));
         if (auto value = parse_setting(spec, spec.default_value); !value)
             compare.add(kit::text("default of setting ", spec.name, ": ", value.error().detail));
     }
 }
 
 Error refused(const std::string& path, std::string_view why) {
-    return fail(Code::unsupported, kit::text("plugin ", path, " is refused: ", why));
+    return fail(Code::unsupported, kit::text("plugin ", path, " was rejected: ", why));
 }
 
 Result<void> check_owner(const std::string& path, uid_t owner) {
     if (owner == 0 || owner == ::geteuid()) return {};
     return fail(Code::not_authorized,
-                kit::text(path, " belongs to user ", owner, "; it must be root's or user ", ::geteuid(), "'s"));
+                kit::text(path, " belongs to user ", owner, ", but it must belong to root or to user ", ::geteuid()));
 }
 
 /// Whoever can replace a link, or the file that it leads to, can replace the code.
@@ -111,7 +111,7 @@ Result<void> check_link(const std::string& path, uid_t owner, bool is_directory)
     if (auto fine = check_owner(path, owner); !fine) return fine;
     std::error_code unknown;
     const std::filesystem::path target = std::filesystem::canonical(path, unknown);
-    if (unknown) return fail(Code::not_found, kit::text(path, " is a link that leads nowhere: ", unknown.message()));
+    if (unknown) return fail(Code::not_found, kit::text(path, " is a dangling symbolic link: ", unknown.message()));
     if (!is_directory)
         if (auto fine = check_ownership(target.parent_path().string(), true); !fine) return fine;
     return check_ownership(target.string(), is_directory);
@@ -147,11 +147,11 @@ Result<void> check_ownership(const std::string& path, bool is_directory) {
         return fail(errno == ENOENT ? Code::not_found : Code::io, kit::text(path, ": ", std::strerror(errno)));
     if (S_ISLNK(facts.st_mode)) return check_link(path, facts.st_uid, is_directory);
     if (is_directory ? !S_ISDIR(facts.st_mode) : !S_ISREG(facts.st_mode))
-        return fail(Code::unsupported, kit::text(path, " is not a ", is_directory ? "directory" : "plain file"));
+        return fail(Code::unsupported, kit::text(path, " is not a ", is_directory ? "directory" : "regular file"));
     if ((facts.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         return fail(Code::not_authorized,
                     kit::text(path, " is writable by ", (facts.st_mode & S_IWOTH) != 0 ? "everybody" : "its group",
-                              ", so its code cannot be trusted: chmod go-w ", path));
+                              ", so its code cannot be trusted: run chmod go-w ", path));
     return check_owner(path, facts.st_uid);
 }
 

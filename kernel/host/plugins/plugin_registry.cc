@@ -58,8 +58,8 @@ Result<const Descriptor*> PluginRegistry::find(PluginKind kind, std::string_view
     }
     std::string there;
     for (const std::string& other : names(kind)) there += (there.empty() ? "" : ", ") + other;
-    return fail(Code::not_found, kit::text("no ", kind_name(kind), " '", name, "' in ", directory_, "; there is ",
-                                           there.empty() ? "none" : there));
+    return fail(Code::not_found, kit::text("no ", kind_name(kind), " '", name, "' in ", directory_,
+                                           "; available: ", there.empty() ? "none" : there));
 }
 
 std::vector<std::string> PluginRegistry::names(PluginKind kind) const {

@@ -27,9 +27,9 @@ Result<KeyHandle> read_key(std::string_view text) {
     const std::string reason = openssl_reason();
     if (is_locked)
         return fail(Code::invalid_request,
-                    "its private key is protected by a password, which a node cannot type: remove it with `openssl "
-                    "pkey -in FILE -out NEW`, and protect the file by its mode");
-    return fail(Code::invalid_request, kit::text("it has no private key in PEM (", reason, ")"));
+                    "the private key is protected by a passphrase, which a node cannot enter: remove it with `openssl "
+                    "pkey -in FILE -out NEW` and protect the file with its permissions instead");
+    return fail(Code::invalid_request, kit::text("no private key in PEM format was found (", reason, ")"));
 }
 
 Result<std::vector<CertificateHandle>> read_certificates(std::string_view text) {
@@ -38,7 +38,7 @@ Result<std::vector<CertificateHandle>> read_certificates(std::string_view text) 
     while (X509* one = PEM_read_bio_X509(in.get(), nullptr, no_password, nullptr)) out.emplace_back(one);
     const bool is_whole = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
     const std::string reason = openssl_reason();
-    if (!is_whole) return fail(Code::invalid_request, kit::text("a certificate in it is damaged (", reason, ")"));
+    if (!is_whole) return fail(Code::invalid_request, kit::text("a certificate in the file is corrupt (", reason, ")"));
     return out;
 }
 
@@ -92,10 +92,10 @@ Result<Credentials> Credentials::read(const KeyTexts& texts) {
     if (!key) return key.error();
     auto certificates = read_certificates(texts.certificates);
     if (!certificates) return certificates.error();
-    if (certificates->empty()) return fail(Code::invalid_request, "it has no certificate in PEM");
+    if (certificates->empty()) return fail(Code::invalid_request, "no certificate in PEM format was found");
     auto authority = read_certificates(texts.authority);
     if (!authority) return authority.error();
-    if (authority->empty()) return fail(Code::invalid_request, "the certificate of the authority is missing");
+    if (authority->empty()) return fail(Code::invalid_request, "the CA certificate is missing");
 
     const auto own = std::ranges::find_if(*certificates, [&](const CertificateHandle& one) {
         return X509_check_private_key(one.get(), key->get()) == 1;
@@ -103,7 +103,7 @@ Result<Credentials> Credentials::read(const KeyTexts& texts) {
     const std::string reason = openssl_reason();
     if (own == certificates->end())
         return fail(Code::invalid_request,
-                    kit::text("the private key does not belong to the certificate of '",
+                    kit::text("the private key does not match the certificate of '",
                               read_certificate(*certificates->front()).name, "' (", reason, ")"));
     Credentials out;
     out.key = std::move(*key);

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::chrono::milliseconds look_each{250};
 constexpr std::size_t read_bytes = 16 * 1024;
-constexpr const char* lost = "the connection was lost in the TLS handshake";
+constexpr const char* lost = "the connection was lost during the TLS handshake";
 
 }  // namespace
 
@@ -94,7 +94,7 @@ void Handshake::run() {
     std::array<char, read_bytes> into;
     const ssize_t got = ::recv(socket_->native_handle(), into.data(), into.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return read();
-    if (got <= 0) return end("the other side ended the connection in the TLS handshake");
+    if (got <= 0) return end("the peer closed the connection during the TLS handshake");
     silent_since_ = no_silence;
     received_.assign(into.data(), static_cast<std::size_t>(got));
     all_.run(shared_from_this());
@@ -206,7 +206,7 @@ void Handshakes::look_for_silence() {
             if (one->silent_since_ == Handshake::no_silence) continue;
             one->silent_since_ = std::min(one->silent_since_ + stood, now);
             if (now - one->silent_since_ >= limits_.silence)
-                one->end("the client was silent in the middle of its TLS handshake while others waited for theirs");
+                one->end("the client stalled during its TLS handshake while other handshakes were waiting");
         }
         admit();
     });
@@ -227,7 +227,7 @@ void Handshakes::leave(Handshake& one) {
 }
 
 void Handshakes::run(std::shared_ptr<Handshake> one) {
-    if (!start()) return one->end("there is no thread for TLS handshakes");
+    if (!start()) return one->end("cannot start a thread for TLS handshakes");
     {
         std::lock_guard lock(shared_->mutex);
         shared_->asked.push_back(std::move(one));

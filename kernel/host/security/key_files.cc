@@ -41,7 +41,7 @@ struct KeyFile {
         return fail(code, config.complaint(kit::text("security.", setting), kit::text(path, ": ", why)));
     }
     Error unseen(std::string_view path) const {
-        return refusal(path, "it is a credential of systemd that only the service sees, and was not checked",
+        return refusal(path, "not checked, because it is a systemd credential that only the service can read",
                        Code::not_found);
     }
 };
@@ -59,13 +59,15 @@ Result<void> check_mode(const KeyFile& file, const std::string& path, const stru
     // Root checks the file for a node that runs as another user.
     const bool is_only_checked = self == 0 && file.use == KeyUse::check;
     if (!is_roots && found.st_uid != self && !is_only_checked)
-        return file.refusal(path, kit::text("it has a private key and belongs to user ", found.st_uid,
-                                            ", but this node runs as user ", self, ": `chown ", self, " ", path, "`"));
+        return file.refusal(path,
+                            kit::text("the file contains a private key and belongs to user ", found.st_uid,
+                                      ", but this node runs as user ", self, ": run `chown ", self, " ", path, "`"));
     const bool may_group_read = is_roots && (self != 0 || is_only_checked);
     const mode_t too_much = may_group_read ? S_IWGRP | S_IXGRP | S_IRWXO : S_IRWXG | S_IRWXO;
     if ((found.st_mode & too_much) == 0) return {};
-    return file.refusal(path, kit::text("it has a private key, and others can read or change it: `chmod ",
-                                        may_group_read ? "0640 " : "0600 ", path, "`"));
+    return file.refusal(path,
+                        kit::text("the file contains a private key, but other users can read or modify it: run `chmod ",
+                                  may_group_read ? "0640 " : "0600 ", path, "`"));
 }
 
 Result<void> read_file(const KeyFile& file, std::string& into) {
@@ -76,8 +78,8 @@ Result<void> read_file(const KeyFile& file, std::string& into) {
         if (directory == nullptr && file.use == KeyUse::check) return file.unseen(path);
         if (directory == nullptr)
             return file.refusal(path,
-                                "a name without a slash is a credential of systemd, and this process has none: "
-                                "write the whole path, or set LoadCredential= (systemctl edit ashlard)");
+                                "a name without a slash refers to a systemd credential, but this process has no "
+                                "credentials: give the full path, or set LoadCredential= (systemctl edit ashlard)");
         path = kit::text(directory, "/", path);
     }
     const FileDescriptor opened(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
@@ -85,22 +87,23 @@ Result<void> read_file(const KeyFile& file, std::string& into) {
         const int why = errno;
         if (file.use == KeyUse::check && is_below_credentials(path)) return file.unseen(path);
         return file.refusal(
-            path, kit::text("it cannot be opened (", std::strerror(why), "): ",
-                            is_credential   ? "compare LoadCredential= (systemctl cat ashlard)"
-                            : why == EACCES ? kit::text("user ", ::geteuid(),
-                                                        " may not. If the node runs as this user, `sudo chown ",
-                                                        ::geteuid(), " ", path, "`, and restart it")
-                                            : "`ashlar keys node NAME` makes the bundle of a node; copy it there"));
+            path, kit::text("cannot open the file (", std::strerror(why), "): ",
+                            is_credential ? "check LoadCredential= (systemctl cat ashlard)"
+                            : why == EACCES
+                                ? kit::text("user ", ::geteuid(),
+                                            " has no access. If the node runs as this user, run `sudo chown ",
+                                            ::geteuid(), " ", path, "` and restart the node")
+                                : "create the node's bundle with `ashlar cert node NAME` and copy it to this path"));
     }
     struct stat found {};
-    if (::fstat(opened.get(), &found) != 0 || !S_ISREG(found.st_mode)) return file.refusal(path, "it is no file");
-    if (found.st_size > file_most) return file.refusal(path, "it is too large for a file with keys");
+    if (::fstat(opened.get(), &found) != 0 || !S_ISREG(found.st_mode)) return file.refusal(path, "not a regular file");
+    if (found.st_size > file_most) return file.refusal(path, "the file is too large to be a certificate or key file");
     if (file.has_key && !is_credential)
         if (auto good = check_mode(file, path, found); !good) return good;
     into.resize(static_cast<std::size_t>(found.st_size));
     for (std::size_t got = 0; got < into.size();) {
         const ssize_t n = ::read(opened.get(), into.data() + got, into.size() - got);
-        if (n < 0) return file.refusal(path, kit::text("it cannot be read: ", std::strerror(errno)));
+        if (n < 0) return file.refusal(path, kit::text("cannot read the file: ", std::strerror(errno)));
         if (n == 0) into.resize(got);
         got += static_cast<std::size_t>(n);
     }
@@ -117,7 +120,8 @@ std::string shortcoming(const TlsKeys& keys, const std::string& node) {
     need(node.empty() || keys.own().name == node, kit::text("the node.name '", node, "' as common name (CN)"));
     need(keys.can_connect(), "the extended key usage clientAuth");
     if (lacks.empty()) return {};
-    return kit::text("other nodes refuse this certificate. It lacks ", lacks, ": have the authority issue one with it");
+    return kit::text("other nodes will reject this certificate because it lacks ", lacks,
+                     ": have your CA issue a corrected certificate");
 }
 
 /// A node that began alone may have served clients with its certificate for long.
@@ -134,9 +138,10 @@ std::string owner_note(const Config& config, const TlsKeys& keys) {
     if (const std::string why = shortcoming(keys, config.section("node").text("name")); !why.empty())
         return certificate.refusal(certificate.name(), why).detail;
     if (keys.own().cluster == cluster) return {};
-    return config.complaint("security.certificate",
-                            kit::text("its organisation (O) is '", keys.own().cluster, "', not the cluster '", cluster,
-                                      "': nodes of other clusters with the same organisation are let in"));
+    return config.complaint(
+        "security.certificate",
+        kit::text("its organisation (O) is '", keys.own().cluster, "', not the cluster name '", cluster,
+                  "', so nodes of other clusters with the same organisation will be accepted"));
 }
 
 Result<std::shared_ptr<const TlsKeys>> read_keys(const Config& config, KeyUse use) {
@@ -148,20 +153,20 @@ Result<std::shared_ptr<const TlsKeys>> read_keys(const Config& config, KeyUse us
     const KeyFile authority{config, "authority", false, use};
     const bool is_company = key.is_set() || certificate.is_set() || authority.is_set();
     if (bundle.is_set() == is_company)
-        return fail(
-            Code::invalid_request,
-            config.complaint("security.mode", kit::text("is ", mode,
-                                                        ", which needs the keys of this node: set security.bundle to "
-                                                        "the file that `ashlar keys node NAME` has made, or "
-                                                        "security.certificate, .key and .authority to those of your "
-                                                        "own authority",
-                                                        is_company ? ", not both" : "")));
+        return fail(Code::invalid_request,
+                    config.complaint("security.mode",
+                                     kit::text("is ", mode,
+                                               ", which requires a certificate for this node: either set "
+                                               "security.bundle to the file created by `ashlar cert node NAME`, or set "
+                                               "security.certificate, .key and .authority to files from your own CA",
+                                               is_company ? ", but not both" : "")));
     if (is_company) {
         for (const KeyFile* one : {&key, &certificate, &authority})
             if (!one->is_set())
-                return fail(Code::invalid_request,
-                            config.complaint(kit::text("security.", one->setting),
-                                             "is missing: security.certificate, .key and .authority go together"));
+                return fail(
+                    Code::invalid_request,
+                    config.complaint(kit::text("security.", one->setting),
+                                     "is missing: security.certificate, .key and .authority must be set together"));
         Secret secret;
         std::string certificates;
         std::string trusted;
@@ -178,9 +183,10 @@ Result<std::shared_ptr<const TlsKeys>> read_keys(const Config& config, KeyUse us
     if (auto read = read_file(bundle, secret.text); !read) return read.error();
     auto keys = TlsKeys::from_bundle(secret.text);
     if (!keys)
-        return bundle.refusal(bundle.name(), kit::text(keys.error().detail,
-                                                       ". A bundle has the node's private key, its certificate and the "
-                                                       "authority's, in this order: `ashlar keys node NAME` makes it"));
+        return bundle.refusal(bundle.name(),
+                              kit::text(keys.error().detail,
+                                        ". A bundle contains the node's private key, its certificate and the CA "
+                                        "certificate, in that order: create one with `ashlar cert node NAME`"));
     return keys;
 }
 
@@ -194,15 +200,17 @@ Result<void> check_owner(const Config& config, const TlsKeys& keys, const std::s
     const Certificate& own = keys.own();
     const std::string& cluster = config.section("cluster").text("name");
     const auto refused = [&](const auto&... why) {
-        return bundle.refusal(bundle.name(), kit::text(why..., ": copy the one that `ashlar keys node ",
-                                                       node.empty() ? "NAME" : node, "` makes for it"));
+        return bundle.refusal(bundle.name(), kit::text(why..., ": use the bundle that `ashlar cert node ",
+                                                       node.empty() ? "NAME" : node, "` creates for this node"));
     };
     if (own.cluster != cluster)
-        return refused("it is for cluster '", own.cluster, "', and this node is in cluster '", cluster, "'");
+        return refused("the certificate is for cluster '", own.cluster, "', but this node is in cluster '", cluster,
+                       "'");
     if (own.kind != "node")
-        return refused("it is for a ", own.kind.empty() ? "stranger" : own.kind, ", not for a node");
+        return refused("the certificate is for a ", own.kind.empty() ? "different purpose" : own.kind,
+                       ", not for a node");
     if (!node.empty() && own.name != node)
-        return refused("it is for node '", own.name, "', and this is node '", node, "'");
+        return refused("the certificate is for node '", own.name, "', but this is node '", node, "'");
     return {};
 }
 

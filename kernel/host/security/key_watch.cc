@@ -46,7 +46,7 @@ std::string KeyWatch::fault_of(const Result<Keys>& found) const {
     if (!found) return found.error().detail;
     const bool is_new = *found && (*found)->mark() != handlers_.in_use()->mark();
     if (!is_new || (*found)->own().begins <= reactor_.now().wall) return {};
-    return kit::text("the new certificate begins on ", date_text((*found)->own().begins));
+    return kit::text("the new certificate is not valid until ", date_text((*found)->own().begins));
 }
 
 void KeyWatch::take(const Result<Keys>& found) {
@@ -63,10 +63,9 @@ void KeyWatch::take(const Result<Keys>& found) {
     if (!lasts) is_mistake_told_ = false;
     if (!lasts || is_mistake_told_) return;
     is_mistake_told_ = true;
-    log_.write(LogLevel::warn,
-               kit::text("the files with the keys of this node have changed and cannot be used yet, so it "
-                         "goes on with the old ones: ",
-                         mistake_));
+    log_.write(LogLevel::warn, kit::text("the certificate files of this node have changed but cannot be used yet, so "
+                                         "the node keeps using the old ones: ",
+                                         mistake_));
 }
 
 }  // namespace ashlar::host

@@ -68,8 +68,8 @@ CertificateNote PortSecurity::certificate_note(WallTime now) const {
 
 Error PortSecurity::tls_only() {
     return fail(Code::not_authorized,
-                "this port takes TLS only: connect with TLS and a certificate that `ashlar keys client NAME` makes "
-                "(`ashlar --keys FOLDER`)");
+                "this port requires TLS: create a client certificate with `ashlar cert client NAME` and connect with "
+                "it (`ashlar --tls-dir DIR`)");
 }
 
 Error PortSecurity::without_proof(const ProvenPeer& peer) const {
@@ -77,9 +77,8 @@ Error PortSecurity::without_proof(const ProvenPeer& peer) const {
     const std::string advice = peer.ended.us == 0  ? advice_.for_stranger()
                                : it.kind == "node" ? kit::text("To renew it, ", advice_.for_node(it.name))
                                                    : advice_.for_client(it.name);
-    return fail(
-        Code::not_authorized,
-        kit::text("this node serves only clients with a certificate of its authority: ", peer.why_not, ". ", advice));
+    return fail(Code::not_authorized,
+                kit::text("this node requires a client certificate issued by its CA: ", peer.why_not, ". ", advice));
 }
 
 bool PortSecurity::use_revocations(kit::Revocations revocations) {
@@ -136,20 +135,20 @@ std::optional<Error> PortSecurity::lapsed(const TlsSession& session, Duration gr
     if (it.digest == keys_->own().digest) return std::nullopt;
     if (peer.expires + grace <= reactor_.now().wall)
         return without_proof(
-            {it, kit::text("the certificate '", peer.first_to_expire, "' ended on ", date_text(peer.expires)),
+            {it, kit::text("the certificate '", peer.first_to_expire, "' expired on ", date_text(peer.expires)),
              peer.expires});
     if (accepted_.size() >= clients_most) accepted_.clear();
     const auto [verdict, is_new] = accepted_.try_emplace(it.digest, true);
     if (is_new) verdict->second = session.is_issued_by(*keys_);
     if (verdict->second) return std::nullopt;
-    return fail(Code::not_authorized, kit::text("this node has been given another authority, and the certificate '",
-                                                it.name, "' is of '", it.issuer, "'. ", advice_.for_client(it.name)));
+    return fail(Code::not_authorized, kit::text("this node now trusts a different CA, and the certificate '", it.name,
+                                                "' was issued by '", it.issuer, "'. ", advice_.for_client(it.name)));
 }
 
 void PortSecurity::tell(const boost::asio::ip::address& address, View port, View what) {
     const std::string from = address.to_string();
     if (!is_due(told_, from, told_each)) return;
-    log_.write_fields(LogLevel::warn, kit::text("a connection of ", from, " to ", port, ": ", what),
+    log_.write_fields(LogLevel::warn, kit::text("connection from ", from, " to ", port, ": ", what),
                       {{"client_address", from}});
 }
 
@@ -167,7 +166,7 @@ Result<std::string> PortSecurity::node_of(const ProvenPeer& peer) {
     if (auto why = listed(peer)) return std::move(*why);
     auto name = proven_node(peer, keys_->own(), reactor_.now().wall);
     if (name && !peer.is_proven() && is_due(told_ending_, kit::text("node ", *name), told_each))
-        log_.write(LogLevel::warn, kit::text("node ", *name, ": ", peer.why_not, ". Other nodes refuse it from ",
+        log_.write(LogLevel::warn, kit::text("node ", *name, ": ", peer.why_not, ". Other nodes will reject it from ",
                                              date_text(peer.ended + accepted_late), ": ", advice_.for_node(*name)));
     if (!name) return name;
     proven_[*name] = reactor_.now().steady;
@@ -225,8 +224,8 @@ void PortSecurity::remember(const Certificate& it) {
     client.seen = reactor_.now().steady;
     if (it.ends > reactor_.now().wall + renewed_before(it)) return;
     if (!is_due(told_ending_, kit::text("client ", it.name), told_daily)) return;
-    log_.write(LogLevel::warn, kit::text("the certificate of client '", it.name, "' ends on ", date_text(it.ends),
-                                         ", and is refused from then on: ", advice_.for_client(it.name)));
+    log_.write(LogLevel::warn, kit::text("the certificate of client '", it.name, "' expires on ", date_text(it.ends),
+                                         " and will then be rejected: ", advice_.for_client(it.name)));
 }
 
 void PortSecurity::closed(const ProvenPeer* peer) {

@@ -66,7 +66,7 @@ public:
     /// What an operator is to do about the certificate of this node.
     CertificateNote certificate_note(WallTime now) const;
 
-    static constexpr View no_tls = "it speaks TLS, and this node does not: security.mode is off";
+    static constexpr View no_tls = "the peer uses TLS, but security.mode is off on this node";
     /// Why somebody without TLS is not served.
     static Error tls_only();
     /// Why somebody with this certificate is not served.

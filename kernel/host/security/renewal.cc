@@ -33,7 +33,7 @@ std::vector<std::string> names_of_new(const std::vector<Certificate>& all, const
     for (const Certificate& one : all)
         if (!is_among(one, others))
             out.push_back(
-                kit::text("'", one.name.empty() ? one.cluster : one.name, "' (until ", date_text(one.ends), ")"));
+                kit::text("'", one.name.empty() ? one.cluster : one.name, "' (valid until ", date_text(one.ends), ")"));
     return out;
 }
 
@@ -57,37 +57,37 @@ RenewalAdvice::RenewalAdvice(const Config& config) {
 
 std::string RenewalAdvice::for_own(const std::string& name) const {
     const std::string made =
-        is_company_ ? "have your authority issue a new one, and put it and its key into "
-                    : kit::text("run `ashlar keys node ", word(name),
-                                " --renew` where the authority of the cluster is, and copy the file over ");
+        is_company_ ? "have your CA issue a new certificate, and copy it and its private key to "
+                    : kit::text("run `ashlar cert node ", word(name),
+                                " --renew` on the machine that has the cluster's CA, and copy the new bundle to ");
     if (is_credential_)
-        return kit::text(made, "what LoadCredential= names for ", files_,
+        return kit::text(made, "the path that LoadCredential= gives for ", files_,
                          " (`systemctl cat ashlard`); then run `sudo systemctl restart ashlard`");
-    return kit::text(made, files_, ". The node takes it within a minute");
+    return kit::text(made, files_, ". The node loads the new certificate within a minute");
 }
 
 std::string RenewalAdvice::for_node(const std::string& name) const {
-    if (is_company_) return "have your authority issue a new one, and put it there";
-    return kit::text("run `ashlar keys node ", word(name),
-                     " --renew` where the authority of the cluster is, and copy the file over that of its "
-                     "security.bundle");
+    if (is_company_) return "have your CA issue a new certificate and install it on that node";
+    return kit::text("run `ashlar cert node ", word(name),
+                     " --renew` on the machine that has the cluster's CA, and replace that node's security.bundle with "
+                     "the new file");
 }
 
 std::string RenewalAdvice::for_client(const std::string& name) const {
-    if (is_company_) return "your authority issues a new one";
-    return kit::text("`ashlar keys client ", word(name), " --renew` makes a new one");
+    if (is_company_) return "have your CA issue a new certificate";
+    return kit::text("run `ashlar cert client ", word(name), " --renew` to issue a new certificate");
 }
 
 std::string RenewalAdvice::for_authority() const {
     if (is_company_)
-        return "have your company issue certificates of one that holds for longer, and first add that to "
-               "security.authority of all nodes and to the files of all clients";
-    return "run `ashlar keys renew --authority` where the keys of the cluster are, and do what it says";
+        return "obtain certificates from a CA that is valid for longer, and first add that CA to security.authority on "
+               "all nodes and to the CA files of all clients";
+    return "run `ashlar cert renew --authority` on the machine that has the cluster's CA, and follow its instructions";
 }
 
 std::string RenewalAdvice::for_stranger() const {
-    return kit::text(is_company_ ? "Your authority issues one" : "`ashlar keys client NAME` makes one",
-                     "; the client must name it and its key");
+    return kit::text(is_company_ ? "Have your CA issue one" : "Create one with `ashlar cert client NAME`",
+                     ", and configure the client with the certificate and its private key");
 }
 
 CertificateNote note_of(const Certificate& own, const Certificate& first_to_end, const RenewalAdvice& advice,
@@ -100,12 +100,14 @@ CertificateNote note_of(const Certificate& own, const Certificate& first_to_end,
     const bool is_own = first_to_end.digest == own.digest;
     const WallTime last = end + accepted_late;
     const std::string what_happens =
-        now < end    ? kit::text("ends on ", date_text(end), ": clients refuse it from then on, and other nodes from ")
-        : now < last ? kit::text("ended on ", date_text(end), ": clients refuse it, and other nodes will from ")
-                     : "has ended: clients refuse it, and so do other nodes since ";
+        now < end
+            ? kit::text("expires on ", date_text(end), ": clients will reject it from then on, and other nodes from ")
+        : now < last
+            ? kit::text("expired on ", date_text(end), ": clients reject it now, and other nodes will reject it from ")
+            : "has expired: clients reject it, and other nodes have rejected it since ";
     out.remedy = is_own ? advice.for_own(own.name) : advice.for_authority();
     out.text = kit::text(
-        is_own ? "the certificate of this node " : kit::text("the authority '", first_to_end.name, "' of this node "),
+        is_own ? "the certificate of this node " : kit::text("the CA '", first_to_end.name, "' of this node "),
         what_happens, date_text(last), ". To renew it, ", out.remedy);
     return out;
 }
@@ -113,29 +115,30 @@ CertificateNote note_of(const Certificate& own, const Certificate& first_to_end,
 KeyChange change_of(const TlsKeys& before, const TlsKeys& now, const RenewalAdvice& advice) {
     KeyChange out;
     if (before.own().digest != now.own().digest)
-        add(out.told, kit::text("the certificate of this node is a new one of '", now.own().issuer, "', until ",
-                                date_text(now.own().ends), " (the old one: ", date_text(before.own().ends), ")"));
+        add(out.told, kit::text("this node has a new certificate issued by '", now.own().issuer, "', valid until ",
+                                date_text(now.own().ends), " (previously ", date_text(before.own().ends), ")"));
     const auto more = names_of_new(now.authorities(), before.authorities());
     const auto fewer = names_of_new(before.authorities(), now.authorities());
     if (!more.empty())
-        add(out.told, kit::text("certificates of the authority ", kit::joined(more), " are accepted, too"));
+        add(out.told, kit::text("certificates from the CA ", kit::joined(more), " are now also accepted"));
     if (!fewer.empty())
-        add(out.told, kit::text("certificates of the authority ", kit::joined(fewer), " are not accepted any more"));
-    if (out.told.empty() && before.mark() != now.mark()) out.told = "the files with keys differ, but not what they say";
+        add(out.told, kit::text("certificates from the CA ", kit::joined(fewer), " are no longer accepted"));
+    if (out.told.empty() && before.mark() != now.mark())
+        out.told = "the certificate files have changed, but they contain the same certificates";
 
     std::vector<std::string> lost;
     for (const std::string& address : before.addresses())
         if (std::ranges::find(now.addresses(), address) == now.addresses().end()) lost.push_back(address);
     if (lost.empty()) return out;
-    out.lost = kit::text("the new certificate of this node is not for ", kit::joined(lost),
-                         ", as the old one was: clients that call the node by such an address refuse it. ");
+    out.lost = kit::text("the new certificate of this node does not cover ", kit::joined(lost),
+                         ", which the old one did: clients that connect to such an address will reject it. ");
     if (!advice.is_by_hand()) {
-        out.lost += "If some do, have your authority issue one with these subject alternative names, too";
+        out.lost += "If any clients do, have your CA issue a certificate that includes these subject alternative names";
         return out;
     }
-    std::string command = kit::text("ashlar keys node ", word(now.own().name), " --renew");
+    std::string command = kit::text("ashlar cert node ", word(now.own().name), " --renew");
     for (const std::string& address : lost) command += kit::text(" --address ", word(address));
-    out.lost += kit::text("If some do, make one that has all: `", command, "`");
+    out.lost += kit::text("If any clients do, issue a certificate for all addresses: `", command, "`");
     return out;
 }
 

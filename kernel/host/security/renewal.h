@@ -34,7 +34,7 @@ public:
     bool is_by_hand() const { return !is_company_; }
 
 private:
-    std::string files_ = "the file of its security.bundle";  ///< where its new certificate belongs
+    std::string files_ = "its security.bundle file";  ///< where its new certificate belongs
     bool is_company_ = false;
     bool is_credential_ = false;  ///< systemd hands it over when the node starts
 };

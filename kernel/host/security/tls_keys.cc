@@ -42,11 +42,12 @@ Result<OwnChain> check_issuer(SSL_CTX& context, X509& own, const Certificate& fa
     const int why = X509_STORE_CTX_get_error(check.get());
     ERR_clear_error();
     if (why == X509_V_ERR_INVALID_PURPOSE)
-        return fail(Code::invalid_request, kit::text("the certificate of '", facts.name,
-                                                     "' is not made for nodes (extended key usage serverAuth)"));
+        return fail(Code::invalid_request,
+                    kit::text("the certificate of '", facts.name,
+                              "' cannot be used by a node (it lacks the extended key usage serverAuth)"));
     return fail(Code::invalid_request,
                 kit::text("the certificate of '", facts.name, "', issued by '", facts.issuer,
-                          "', does not fit the authority in it: ", X509_verify_cert_error_string(why)));
+                          "', cannot be verified with the configured CA: ", X509_verify_cert_error_string(why)));
 }
 
 SSL_CTX* new_context() {
@@ -86,7 +87,7 @@ Result<std::shared_ptr<const TlsKeys>> TlsKeys::make(const KeyTexts& texts) {
     std::shared_ptr<TlsKeys> out(new TlsKeys);
     out->context_.reset(new_context());
     SSL_CTX* context = out->context_.get();
-    if (context == nullptr) return fail(Code::io, kit::text("OpenSSL cannot begin: ", openssl_reason()));
+    if (context == nullptr) return fail(Code::io, kit::text("cannot initialise OpenSSL: ", openssl_reason()));
     X509& own = *read->own;
     out->own_ = read_certificate(own);
     out->addresses_ = addresses_of(own);

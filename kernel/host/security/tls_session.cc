@@ -114,7 +114,7 @@ TlsSession::Shake TlsSession::shake(View received, Bytes& out) {
     ERR_clear_error();
     unproductive_ += received.size();
     if (unproductive_ > unproductive_most) {
-        why_ = kit::text("the TLS handshake has more than ", unproductive_most, " bytes");
+        why_ = kit::text("the TLS handshake is larger than ", unproductive_most, " bytes");
         return Shake::failed;
     }
     pipe_->in = received;
@@ -137,7 +137,7 @@ TlsSession::Shake TlsSession::shake(View received, Bytes& out) {
 void TlsSession::judge_peer() {
     const X509* shown = SSL_get0_peer_certificate(session_.get());
     if (shown == nullptr) {
-        peer_.why_not = "no certificate was shown";
+        peer_.why_not = "no certificate was presented";
         return;
     }
     shown_ = std::make_unique<Shown>(session_.get());
@@ -159,25 +159,26 @@ void TlsSession::judge_peer() {
         case X509_V_OK:
             if (!pipe_->ended) break;
             peer_.ended = pipe_->ended->ends;
-            peer_.why_not = kit::text("the certificate '", pipe_->ended->name, "' ended on ", date_text(peer_.ended));
+            peer_.why_not = kit::text("the certificate '", pipe_->ended->name, "' expired on ", date_text(peer_.ended));
             break;
         case X509_V_ERR_CERT_NOT_YET_VALID:
-            peer_.why_not = kit::text(named, "begins on ", date_text(it.begins), ": compare the clocks");
+            peer_.why_not = kit::text(named, "is not valid until ", date_text(it.begins), ": check the clocks");
             break;
         case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-            peer_.why_not = kit::text(named, "is signed by itself, not by an authority");
+            peer_.why_not = kit::text(named, "is self-signed");
             break;
         case X509_V_ERR_INVALID_PURPOSE:
-            peer_.why_not = kit::text(named, SSL_is_server(session_.get()) == 1
-                                                 ? "is not made for clients (extended key usage clientAuth)"
-                                                 : "is not made for nodes (extended key usage serverAuth)");
+            peer_.why_not =
+                kit::text(named, SSL_is_server(session_.get()) == 1
+                                     ? "cannot be used by a client (it lacks the extended key usage clientAuth)"
+                                     : "cannot be used by a node (it lacks the extended key usage serverAuth)");
             break;
         case X509_V_ERR_CERT_SIGNATURE_FAILURE:
         case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
         case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
         case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-            peer_.why_not = kit::text(named, "was issued by another authority ('", it.issuer, "')");
+            peer_.why_not = kit::text(named, "was issued by an unknown CA ('", it.issuer, "')");
             break;
         default:
             peer_.why_not = kit::text(named, "is not valid: ", X509_verify_cert_error_string(pipe_->refused_for));
@@ -224,7 +225,7 @@ TlsSession::Plain TlsSession::read(View received, std::span<char> into) {
     if (out.bytes != 0) unproductive_ = 0;
     if (out.failed) fail("TLS failed");
     if (unproductive_ > unproductive_most) {
-        why_ = kit::text("more than ", unproductive_most, " bytes of TLS without data");
+        why_ = kit::text("more than ", unproductive_most, " bytes of TLS records without application data");
         out.failed = true;
     }
     return out;

@@ -19,8 +19,8 @@ bool AdminHandler::take(Connection& from, View payload) {
     Taken taken = method->take(to, payload, {info_, from.user()});
     if (taken.read == ReadOutcome::malformed) return false;
     if (taken.read == ReadOutcome::too_many)
-        taken.verdict =
-            fail(Code::invalid_request, kit::text("the request holds a list of more than ", container_max, " items"));
+        taken.verdict = fail(Code::invalid_request,
+                             kit::text("the request contains a list of more than ", container_max, " items"));
     if (!taken.verdict) return refuse_call(from, payload, taken.verdict.error());
     if (!taken.for_node) {
         from.answer_now([&](Bytes& out) { out += taken.reply; });

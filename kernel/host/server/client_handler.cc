@@ -13,8 +13,8 @@ void refuse_now(Connection& from, const ReplyTo& to, Error error) {
 }
 
 Error too_many_items() {
-    return fail(Code::invalid_request,
-                kit::text("the request holds a list of more than ", container_max, " items: send several"));
+    return fail(Code::invalid_request, kit::text("the request contains a list of more than ", container_max,
+                                                 " items: split it into several requests"));
 }
 
 /// Nothing for hello and ring.

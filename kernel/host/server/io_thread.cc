@@ -40,7 +40,7 @@ IoThread::IoThread(std::function<void()> wake)
 
 Result<std::unique_ptr<IoThread>> IoThread::start(std::function<void()> wake) {
     const auto refused = [](View why) {
-        return fail(Code::io, kit::text("a thread for sockets cannot start: ", why,
+        return fail(Code::io, kit::text("cannot start an I/O thread: ", why,
                                         ". Lower threads.io, or raise LimitNOFILE and TasksMax"));
     };
     std::unique_ptr<IoThread> out(new IoThread(std::move(wake)));

@@ -48,7 +48,7 @@ std::vector<port::ReplyItem> as_many_as_fit(std::span<const port::ReplyItem> ite
 
 port::Failure too_large(std::size_t bytes, View advice) {
     port::Failure out;
-    out.error = fail(Code::overloaded, kit::text("the answer has ", bytes, " bytes, and clients take at most ",
+    out.error = fail(Code::overloaded, kit::text("the response has ", bytes, " bytes, but clients accept at most ",
                                                  client_frame_max, ": ", advice));
     return out;
 }
@@ -94,7 +94,7 @@ void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
         if (fits()) return;
         const std::size_t bytes = out.size() - before;
         if (reply.call == port::Call::multi_get) {
-            const port::Failure failure = too_large(bytes, "ask for fewer keys at once");
+            const port::Failure failure = too_large(bytes, "request fewer keys at a time");
             const std::vector<port::ReplyItem> items = as_many_as_fit(reply.items, failure);
             port::Reply less = reply;
             less.items = items;
@@ -103,10 +103,10 @@ void ReplyWriter::reply(port::Ticket ticket, const port::Reply& reply) {
             if (fits()) return;
         }
         out.resize(before);
-        const View advice = reply.call == port::Call::scan ? "ask for fewer entries at once (limit)"
+        const View advice = reply.call == port::Call::scan ? "request fewer entries per page (limit)"
                             : reply.call == port::Call::get
-                                ? "the key has too many siblings to be read; write it with overwrite, or remove it"
-                                : "ask for less at once";
+                                ? "the key has too many siblings to be read; overwrite it or remove it"
+                                : "request less data at a time";
         encode_refusal(to, too_large(bytes, advice), out);
     });
 }

@@ -23,7 +23,7 @@ void ServiceReport::ready() {
 
 void ServiceReport::stopping() {
     is_stopping_ = true;
-    manager_.stopping("stopping: waiting for the disk");
+    manager_.stopping("stopping: syncing data to disk");
 }
 
 void ServiceReport::tick() {

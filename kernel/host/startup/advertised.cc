@@ -44,12 +44,14 @@ void find_own_address(Setup& setup, Log& log) {
     }
     setup.reached_at = routes.best();
     if (!is_found)
-        log.write(LogLevel::warn, kit::text("no way leads to cluster.seeds (", kit::joined(routes.missing()),
-                                            "): others are told ", setup.reached_at, ", one of ", kit::joined(own),
-                                            ". If that is wrong, start the node again, or set listen.advertise, "
-                                            "listen.advertise_peers and listen.advertise_background"));
+        log.write(LogLevel::warn,
+                  kit::text("no route to cluster.seeds (", kit::joined(routes.missing()), "): advertising ",
+                            setup.reached_at, ", one of the local addresses ", kit::joined(own),
+                            ". If that is the wrong address, restart the node, or set listen.advertise, "
+                            "listen.advertise_peers and listen.advertise_background"));
     else if (own.size() > 1)
-        log.write(LogLevel::info, kit::text("others are told ", setup.reached_at, ", of ", kit::joined(own)));
+        log.write(LogLevel::info,
+                  kit::text("advertising ", setup.reached_at, ", one of the local addresses ", kit::joined(own)));
 }
 
 std::string advertised(const Setup& setup, const char* setting, const std::string& bound) {

@@ -78,7 +78,7 @@ void ConfigReload::end() {
     if (read)
         take(*read);
     else
-        log_.write(LogLevel::error, "reloading the configuration failed, nothing was changed: " + mistake);
+        log_.write(LogLevel::error, "the configuration could not be reloaded, so nothing was changed: " + mistake);
     if (is_asked_again_) return begin();
     handlers_.ended(mistake);
 }
@@ -101,12 +101,13 @@ void ConfigReload::take(Read& again) {
     }
     const std::string keys = handlers_.changed(std::move(again.keys));
     if (!keys.empty()) taken += kit::text(taken.empty() ? "" : "; ", keys);
-    const std::string_view none = waiting.empty() ? "nothing has changed" : "no change applies without a restart";
+    const std::string_view none =
+        waiting.empty() ? "nothing has changed" : "none of the changes can be applied without a restart";
     if (taken.empty())
         log_.write(LogLevel::info, kit::text("the configuration was reloaded: ", none));
     else
         log_.write_fields(LogLevel::info, "the configuration was reloaded: " + taken, {{"audit", "config"}});
-    if (!waiting.empty()) log_.write(LogLevel::warn, "these changes need a restart: " + waiting);
+    if (!waiting.empty()) log_.write(LogLevel::warn, "these changes require a restart: " + waiting);
 }
 
 }  // namespace ashlar::host

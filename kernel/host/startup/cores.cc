@@ -23,8 +23,8 @@ Result<std::vector<unsigned>> parse_cores(View text) {
         unsigned first = 0, last = 0;
         if (!is_number(item.substr(0, dash), first) ||
             !is_number(dash == View::npos ? item : item.substr(dash + 1), last) || last < first)
-            return fail(Code::invalid_request,
-                        kit::text("'", text, "' is no list of processors below ", CPU_SETSIZE, ", such as 0-3,16-19"));
+            return fail(Code::invalid_request, kit::text("'", text, "' is not a list of CPU numbers below ",
+                                                         CPU_SETSIZE, ", such as 0-3,16-19"));
         for (unsigned core = first; core <= last; ++core) out.push_back(core);
     }
     return out;
@@ -36,11 +36,12 @@ std::string bind_to_cores(View text) {
     cpu_set_t cores, given;
     CPU_ZERO(&cores);
     for (const unsigned core : *wanted) CPU_SET(core, &cores);
-    constexpr const char* mend = ": run `ashlar machine setup` again, or correct it";
+    constexpr const char* mend = ": run `ashlar machine setup` again, or correct the setting";
     if (::sched_setaffinity(0, sizeof cores, &cores) != 0)
-        return kit::text("node.cores is ", text, ", and this process may use none of them, so it runs on any", mend);
+        return kit::text("node.cores is ", text,
+                         ", but this process may not use any of those CPUs, so it is not pinned", mend);
     if (::sched_getaffinity(0, sizeof given, &given) != 0 || CPU_EQUAL(&cores, &given)) return {};
-    return kit::text("node.cores is ", text, ", and this process may use only ", CPU_COUNT(&given), " of these ",
+    return kit::text("node.cores is ", text, ", but this process may use only ", CPU_COUNT(&given), " of those ",
                      CPU_COUNT(&cores), mend);
 }
 

@@ -26,7 +26,7 @@ Result<std::string> name_of(const Config& config, const ledger::Ledger& ledger) 
     SettingSpec any{};
     any.type = SettingType::text;
     if (auto good = parse_setting(any, machine); !good)
-        return fail(Code::invalid_request, "the name of this machine " + good.error().detail + ": set node.name");
+        return fail(Code::invalid_request, "the host name of this machine " + good.error().detail + ": set node.name");
     return std::string(machine);
 }
 
@@ -80,30 +80,32 @@ std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger
     const auto planned = partitioner.plan(request);
     if (!planned || planned->claims.size() == ring.claims.size()) return {};
     return kit::text(blamed(setup.config, "partitioner." + used, planned->claims.size()), "the ring has ",
-                     ring.claims.size(), " partitions, and these settings would make ", planned->claims.size(),
-                     keeps_first ? ": the ring keeps its own, and this node goes by them"
-                                 : ". A plan made by this node would cut the ring anew: set it back");
+                     ring.claims.size(), " partitions, but these settings specify ", planned->claims.size(),
+                     keeps_first
+                         ? ": the ring keeps its partitions, and this node uses them"
+                         : ". A plan created on this node would repartition the ring: restore the previous value");
 }
 
 std::string unused_replicator(const Setup& setup, const ledger::Ledger& ledger) {
     const std::string& said = setup.config.section("replicator").text("use");
     const std::string used = ledger.has_state() ? node::replicator_of(ledger.state(), said) : said;
     if (used == said) return {};
-    return setup.config.complaint("replicator.use", kit::text("the cluster places its keys with ", used,
-                                                              ", and this node does, too. Write that here; "
-                                                              "`ashlar cluster plan --replicator ",
-                                                              said, "` would change it"));
+    return setup.config.complaint("replicator.use",
+                                  kit::text("the cluster uses the replicator ", used,
+                                            ", so this node uses it too. Set that value here, or switch the cluster "
+                                            "with `ashlar cluster plan --replicator ",
+                                            said, "`"));
 }
 
 Result<void> check_metadata_present(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
     if (keeps != node::EngineKeeps::all || ledger.has_state()) return {};
     const auto files = engine.list("");
     if (!files || is_empty(*files)) return {};
-    return fail(
-        Code::corrupt,
-        "the node's metadata (the file `ledger` in node.data_directory) is missing, but engine/ holds data: restore "
-        "the whole data directory as it was when the node last ran. If it is lost, start with an empty data directory, "
-        "not with parts of the old one: in a cluster the node then replaces itself, and the others send it its data");
+    return fail(Code::corrupt,
+                "the node metadata (the file `ledger` in node.data_directory) is missing, but engine/ contains data: "
+                "restore the whole data directory as it was when the node last ran. If that is impossible, start with "
+                "a completely empty data directory. In a cluster, the node then replaces its former self and is "
+                "rebuilt from the other replicas");
 }
 
 Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps, Disk& engine) {
@@ -113,9 +115,9 @@ Result<void> check_engine(const ledger::Ledger& ledger, node::EngineKeeps keeps,
     if (!files || !is_empty(*files)) return {};
     return fail(
         Code::corrupt,
-        "the directory engine/ in node.data_directory is empty, but this node has stored entries in it: mount its disk "
-        "or restore the whole data directory. If the data is lost, start with an empty data directory, not with parts "
-        "of the old one: in a cluster the node then replaces itself, and the others send it its data");
+        "the directory engine/ in node.data_directory is empty, but this node has stored data there: mount its disk or "
+        "restore the whole data directory. If the data is lost, start with a completely empty data directory. In a "
+        "cluster, the node then replaces its former self and is rebuilt from the other replicas");
 }
 
 std::optional<ledger::State> stored_node(const Config& config) {
@@ -133,12 +135,13 @@ Result<void> check_data(const Setup& setup, PluginSet& plugins, std::vector<std:
     std::error_code unknown;
     const auto kind = std::filesystem::status(path, unknown).type();
     if (kind == std::filesystem::file_type::regular)
-        return fail(Code::invalid_request, setup.config.complaint("node.data_directory", path + " is a file"));
+        return fail(Code::invalid_request,
+                    setup.config.complaint("node.data_directory", path + " is a file, not a directory"));
     const auto above = std::filesystem::path(path).parent_path();
     if (kind == std::filesystem::file_type::not_found && !std::filesystem::is_directory(above, unknown))
         warnings.push_back(setup.config.complaint(
             "node.data_directory",
-            kit::text("a start on this machine would fail: ", above.string(), " does not exist")));
+            kit::text("the node would fail to start on this machine: ", above.string(), " does not exist")));
     auto disk = PosixDisk::on(path);
     if (!disk) return {};
     ReadOnlyDisk dry(**disk);

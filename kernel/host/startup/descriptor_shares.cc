@@ -41,16 +41,16 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
         const std::size_t least = std::max<std::size_t>(most, 2);
         if (number(config, setting) > least)
             config.lower(kit::text("limits.", setting), static_cast<std::int64_t>(least),
-                         kit::text("this process may open ", limit, " files"));
+                         kit::text("the open file limit is ", limit));
         return number(config, setting);
     };
     std::size_t taken = lower("connections", left / 2) + lower("admin_connections", left / 16);
     // Accepted connections, and as many as one port has that this node opens.
     if (clustered) taken += (for_accepted + 1) * lower("peer_connections", left / 16);
     const std::size_t files = std::max<std::size_t>(left > taken ? left - taken : 0, 8);
-    return {files, kit::text("this process may open ", limit, " files, and ", needed,
-                             " are needed: ", number(config, "connections"), " client connections, and ", files,
-                             " open table files. Raise LimitNOFILE (ulimit -n), or lower limits.connections")};
+    return {files, kit::text("the open file limit is ", limit, ", but ", needed, " descriptors are needed for ",
+                             number(config, "connections"), " client connections and ", files,
+                             " open SSTables. Raise LimitNOFILE (ulimit -n), or lower limits.connections")};
 }
 
 }  // namespace ashlar::host

@@ -21,7 +21,7 @@ namespace {
 constexpr const char* config_folder = "/etc/ashlar";
 
 Error refused(const std::string& path) {
-    return fail(Code::io, kit::text(path, " cannot be given to the node: ", std::strerror(errno)));
+    return fail(Code::io, kit::text(path, ": cannot change the owner: ", std::strerror(errno)));
 }
 
 /// What is in an open directory, which is closed. Names are opened one by one from there, so that nobody can lead root

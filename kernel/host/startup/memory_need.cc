@@ -107,7 +107,7 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
         const auto entry = std::ranges::find(all, share.setting, &Config::Entry::name);
         if (entry == all.end() || entry->origin != "default") continue;
         if (config.section(share.setting.substr(0, dot)).integer(share.setting.substr(dot + 1)) > bytes)
-            config.lower(share.setting, bytes, kit::text("of ", limit.bytes / mebibyte, " MiB of memory"),
+            config.lower(share.setting, bytes, kit::text("to fit ", limit.bytes / mebibyte, " MiB of memory"),
                          kit::text(share.bytes / mebibyte, " MiB"));
     }
 }
@@ -115,11 +115,11 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
 std::string memory_note(std::uint64_t needed, const MemoryLimit& limit) {
     if (needed <= limit.bytes) return {};
     if (limit.is_share)
-        return kit::text("the settings allow ", needed / mebibyte, " MiB of memory, and node.memory_bytes is ",
+        return kit::text("the settings may use ", needed / mebibyte, " MiB of memory, but node.memory_bytes is ",
                          limit.bytes / mebibyte,
                          " MiB: lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes");
-    return kit::text("the settings allow ", needed / mebibyte, " MiB of memory, and ",
-                     limit.is_of_cgroup ? "this process may have " : "this machine has ", limit.bytes / mebibyte,
+    return kit::text("the settings may use ", needed / mebibyte, " MiB of memory, but ",
+                     limit.is_of_cgroup ? "this process is limited to " : "this machine has ", limit.bytes / mebibyte,
                      " MiB: ", limit.is_of_cgroup ? "raise MemoryMax (systemctl edit ashlard), or " : "",
                      "lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes");
 }

@@ -71,11 +71,12 @@ Result<void> PluginSet::make_engine(Disk& disk, const ledger::Agreed& agreed) {
     joiner_ = std::make_unique<node::EntryJoiner>(resolvers, std::move(dropped));
 
     // Facts that mean the same whichever engine reports them, and that the alerts use.
-    meter_.describe("disk_free_bytes", "ashlar_disk_free_bytes", "Free space on the disk of the data.", {});
+    meter_.describe("disk_free_bytes", "ashlar_disk_free_bytes", "Free space on the data disk.", {});
     meter_.describe("disk_reserve_bytes", "ashlar_disk_reserve_bytes",
-                    "Writes are refused when less than this is free on the disk.", {});
+                    "Writes are rejected when the free space on the data disk falls below this value.", {});
     meter_.describe("disk_fullness", "ashlar_disk_fullness",
-                    "0: enough space; 1: nearly full, make room; 2: full, writes are refused.", {});
+                    "0 if the disk has enough space, 1 if it is nearly full, 2 if it is full and writes are rejected.",
+                    {});
     const std::string& name = setup_.config.section("storage_engine").text("use");
     auto engine = make_one<StorageEngine>(PluginKind::storage_engine, name, &disk);
     if (!engine) return engine.error();

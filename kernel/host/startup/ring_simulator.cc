@@ -26,7 +26,8 @@ Result<std::uint32_t> described_number(View word, View& name) {
     const char* const end = word.data() + word.size();
     const auto [stop, error] = std::from_chars(word.data() + std::min(equals + 1, word.size()), end, number);
     if (error != std::errc{} || stop != end || number > nodes_max)
-        return fail(Code::invalid_request, kit::text("'", word, "' is not NAME=NUMBER, up to ", nodes_max));
+        return fail(Code::invalid_request,
+                    kit::text("'", word, "' is not of the form NAME=NUMBER with a number up to ", nodes_max));
     return number;
 }
 
@@ -61,7 +62,8 @@ Result<Description> read_description(View text) {
         else if (name == "lost" && *number <= static_cast<std::uint32_t>(balance::Lost::datacentre))
             out.lost = static_cast<balance::Lost>(*number);
         else
-            return fail(Code::invalid_request, kit::text("a cluster is not described by ", name, " ", *number));
+            return fail(Code::invalid_request,
+                        kit::text("invalid item in the cluster description: ", name, " ", *number));
     }
     return out;
 }

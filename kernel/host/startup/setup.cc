@@ -130,7 +130,7 @@ ConfigSchema whole_schema(const Flags& flags, std::string& missing) {
     auto registry = PluginRegistry::open(written ? plugin_directory(*written) : own_plugins());
     if (!written) missing = written.error().detail;
     if (registry) return registry->with_plugins(kernel_schema());
-    missing = "without the plugins' settings: " + registry.error().detail;
+    missing = "the settings of plugins are omitted: " + registry.error().detail;
     return kernel_schema();
 }
 

@@ -50,11 +50,11 @@ void judge_address(const Config& config, const std::string& which, ListenAddress
     auto parsed = parse_address(listen.text(which));
     if (!parsed) return judge.against("listen." + which, parsed.error().detail);
     out = as_kernel_can(*parsed);
-    judge.need(out.loopback || is_secured || listen.text("insecure_without_tls") == "yes-i-know", "listen." + which,
-               kit::text("'", listen.text(which),
-                         "' can be reached from other machines, and traffic is neither encrypted nor "
-                         "authenticated: set security.mode: required, listen on 127.0.0.1, or set "
-                         "listen.insecure_without_tls: yes-i-know"));
+    judge.need(
+        out.loopback || is_secured || listen.text("insecure_without_tls") == "yes-i-know", "listen." + which,
+        kit::text("'", listen.text(which),
+                  "' is reachable from other machines, but traffic is neither encrypted nor authenticated: set "
+                  "security.mode: required, listen on 127.0.0.1, or set listen.insecure_without_tls: yes-i-know"));
 }
 
 /// Names are sent between nodes in fields of bounded size.
@@ -88,19 +88,18 @@ void judge_cluster(Setup& setup, SetupCheck& judge) {
     const std::string& join = config.section("cluster").text("join");
     const bool joins = join != "no";
     judge.need(!joins || names_others(setup.seeds, config.section("listen")), "cluster.join",
-               "needs cluster.seeds: the listen.background of some nodes of the cluster to join");
-    judge.need(
-        joins || expects_others || !names_others(setup.seeds, config.section("listen")), "cluster.initial_size",
-        "is 1, but cluster.seeds names other nodes: set it to the number of nodes in the first ring, the same on all");
+               "requires cluster.seeds: set that to the listen.background addresses of some nodes in the cluster");
+    judge.need(joins || expects_others || !names_others(setup.seeds, config.section("listen")), "cluster.initial_size",
+               "is 1, but cluster.seeds lists other nodes: set it to the number of nodes in the initial ring, with the "
+               "same value on every node");
     setup.clustered = !setup.seeds.empty() || expects_others;
     if (!setup.clustered) return;
     judge_address(config, "peers", setup.peers, judge);
     judge_address(config, "background", setup.background, judge);
     const bool is_secured = config.section("security").text("mode") == "required";
-    judge.need(
-        join != "auto" || is_secured || (setup.peers.loopback && setup.background.loopback), "cluster.join",
-        "auto works beyond loopback only if nodes prove who they are: set security.mode: required, or set this to "
-        "manual, and take the node in with `ashlar cluster plan --join`");
+    judge.need(join != "auto" || is_secured || (setup.peers.loopback && setup.background.loopback), "cluster.join",
+               "auto requires authenticated nodes on addresses other than loopback: set security.mode: required, or "
+               "set this to manual and add the node with `ashlar cluster plan --join`");
     const Settings& listen = config.section("listen");
     if (const std::string& peers = listen.text("advertise_peers"); !peers.empty()) {
         // An IP address, since names are not resolved on the loop.
@@ -128,8 +127,8 @@ void judge_ports(const Setup& setup, SetupCheck& judge) {
     for (std::size_t i = 1; i < ports.size(); ++i)
         for (std::size_t before = 0; before < i; ++before)
             judge.need(!collide(*ports[i].second, *ports[before].second), ports[i].first,
-                       kit::text("port ", ports[i].second->port, " is used by ", ports[before].first,
-                                 " already: give each its own port"));
+                       kit::text("port ", ports[i].second->port, " is already used by ", ports[before].first,
+                                 ": give each listener its own port"));
 }
 
 void judge_plugins(Setup& setup, SetupCheck& judge) {
@@ -148,11 +147,10 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
         if (!found) judge.against("conflict_resolver.load", found.error().detail);
     }
     judge.need(is_loaded, "conflict_resolver.load",
-               kit::text("does not name '", resolver.text("use"), "', the value of conflict_resolver.use"));
+               kit::text("does not include '", resolver.text("use"), "', the value of conflict_resolver.use"));
     const auto engine = setup.registry.find(PluginKind::storage_engine, config.section("storage_engine").text("use"));
     judge.need(resolver.text("use") != kit::serial_name || !engine || ((*engine)->capabilities & persistent) != 0,
-               "conflict_resolver.use",
-               "is serial, which needs a storage engine that keeps what is synced, such as lsm");
+               "conflict_resolver.use", "is serial, which requires a persistent storage engine such as lsm");
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);
 }
 
@@ -177,15 +175,15 @@ void judge_values(Setup& setup, SetupCheck& judge) {
     judge_name(config, "cluster", "name", judge);
     const Settings& node = config.section("node");
     judge.need(node.integer("machine_nodes") == 1 || !node.text("machine").empty(), "node.machine_nodes",
-               "needs node.machine, or replicas of a key could share this machine");
+               "requires node.machine, because otherwise several replicas of a key could be placed on this machine");
     if (const auto cores = parse_cores(node.text("cores")); !cores) judge.against("node.cores", cores.error().detail);
     if (auto window = parse_window(config.section("repair").text("window")); !window)
         judge.against("repair.window", window.error().detail);
     const Settings& limits = config.section("limits");
     judge.need(limits.integer("siblings_warn") <= limits.integer("siblings_refuse"), "limits.siblings_warn",
-               "is above limits.siblings_refuse");
+               "must not exceed limits.siblings_refuse");
     judge.need(limits.duration("request_timeout") <= limits.duration("request_timeout_max"), "limits.request_timeout",
-               "is above limits.request_timeout_max");
+               "must not exceed limits.request_timeout_max");
     judge.need(
         limits.integer("frame_bytes") >= limits.integer("entry_bytes") + limits.integer("context_bytes") + 4096,
         "limits.frame_bytes",

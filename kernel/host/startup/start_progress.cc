@@ -5,7 +5,7 @@
 namespace ashlar::host {
 
 StartProgress::StartProgress(Metrics& meter, ServiceManager& service)
-    : log_bytes_(meter.metric("ashlar_replay_bytes", "Size of the log that the last start had to read.")),
+    : log_bytes_(meter.metric("ashlar_replay_bytes", "Size of the commit log that was replayed at the last start.")),
       read_bytes_(meter.status_only("replayed_bytes")),
       service_(service) {}
 
@@ -24,7 +24,7 @@ std::string StartProgress::sentence() const {
     const std::lock_guard held(lock_);
     if (read >= all) return "starting: " + stage_;
     return kit::text("starting: ", stage_, ": ", read / megabyte, " of ", (all + megabyte - 1) / megabyte,
-                     " MB of its log are read");
+                     " MB of the commit log replayed");
 }
 
 }  // namespace ashlar::host

@@ -12,8 +12,8 @@ LastStop last_stop(const ledger::Ledger& ledger) {
 std::string start_line(LastStop before, std::uint32_t incarnation, const EngineStats& engine,
                        const EngineFigures& figures, Duration took) {
     const char* stop = before == LastStop::none    ? "first start"
-                       : before == LastStop::clean ? "the last stop was clean"
-                                                   : "the last stop was not clean";
+                       : before == LastStop::clean ? "the last shutdown was clean"
+                                                   : "the last shutdown was not clean";
     std::string out = kit::text("serving after ", took.us / 1000, " ms: ", stop, ", incarnation ", incarnation,
                                 ", about ", engine.entries_estimate, " entries, ", engine.disk_bytes, " bytes on disk");
     if (figures.replayed_records != 0)

@@ -118,7 +118,7 @@ void fill(const thrift::ScanRequest& from, ParsedRequest& out) {
     node_request.keys_only = from.__isset.keys_only && from.keys_only;
     if (from.purpose == "export") node_request.purpose = port::ScanPurpose::exports;
     if (from.purpose == "remove") node_request.purpose = port::ScanPurpose::removes;
-    if (from.limit < 0) out.verdict = fail(Code::invalid_request, "limit is negative");
+    if (from.limit < 0) out.verdict = fail(Code::invalid_request, "limit must not be negative");
     node_request.limit = static_cast<std::uint32_t>(from.limit);
 }
 

@@ -19,13 +19,15 @@ Error bad(std::string_view field, std::int64_t given, std::string_view allowed) 
 }  // namespace
 
 Result<Consistency> consistency_of(std::int32_t level, std::int32_t replicas) {
-    if (level < 0 || level > level_last) return bad("consistency.level", level, "LEVEL_* constants go from 0 to 10");
+    if (level < 0 || level > level_last)
+        return bad("consistency.level", level, "the LEVEL_* constants range from 0 to 10");
     Consistency out{static_cast<Level>(level), 0};
     // A number without a level means LEVEL_COUNT.
     if (out.level == Level::table_default && replicas != 0) out.level = Level::count;
     if (out.level != Level::count) {
         if (replicas == 0) return out;
-        return bad("consistency.replicas", replicas, "it goes with LEVEL_COUNT, and another level was asked for");
+        return bad("consistency.replicas", replicas,
+                   "it may be set only with LEVEL_COUNT, but the request specifies another level");
     }
     if (replicas < 1) return bad("consistency.replicas", replicas, "with LEVEL_COUNT it must be 1 or more");
     out.count = static_cast<std::uint32_t>(replicas);
@@ -40,7 +42,7 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     node_request.strict = options.owners_only;
     if (!options.owners_only && options.strict) node_request.strict = true;
     std::int32_t sync = options.sync.value_or(0);
-    if (sync < 0 || sync > 3) return bad("options.sync", sync, "SYNC_* constants go from 0 to 3");
+    if (sync < 0 || sync > 3) return bad("options.sync", sync, "the SYNC_* constants range from 0 to 3");
     node_request.sync = static_cast<Sync>(sync);
     node_request.repeated = options.repeated;
     if (options.request_id) {

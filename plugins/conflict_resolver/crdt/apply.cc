@@ -75,7 +75,8 @@ private:
     void clear(View path) {
         // The names begin behind one byte, their count.
         const View names = path.substr(1);
-        take_away([&names](const Fact& held) { return held.path.size() > 1 && held.path.substr(1).starts_with(names); });
+        take_away(
+            [&names](const Fact& held) { return held.path.size() > 1 && held.path.substr(1).starts_with(names); });
     }
     Result<void> increment(const Step& step) {
         Fact fact{step.path, Kind::counter, {}, step.amount};
@@ -94,8 +95,7 @@ private:
             item.extra.facts.erase(held);
             remember(item);
         }
-        if (over)
-            return fail(Code::invalid_request, "this node's part of the counter would leave the range of 64 bits");
+        if (over) return fail(Code::invalid_request, "this node's share of the counter would overflow 64 bits");
         fact.amount = sum;
         made_.insert_or_assign(fact.place(), fact);
         return {};
@@ -116,22 +116,21 @@ private:
 };
 
 bool is_tombstone(const Item& item, WallTime now) {
-    return !item.typed() &&
-           (item.version.kind != VersionKind::value || kit::has_expired(item.version.expires, now));
+    return !item.typed() && (item.version.kind != VersionKind::value || kit::has_expired(item.version.expires, now));
 }
 
 }  // namespace
 
 Result<void> apply(const Operation& operation, const Change& change, const kit::CausalContext& seen, State& state) {
     if (change.expires.us > 0)
-        return fail(Code::invalid_request, "an operation does not expire: give it a time to live of 0");
+        return fail(Code::invalid_request, "a CRDT operation cannot have a TTL: set the TTL to 0");
     for (const Item& item : state.items) {
         // What the client's read did not see was written at the same time, as if through another node.
         const bool unseen = !seen.empty() && !seen.contains(item.version.dot);
         if (item.extra.facet != operation.facet && !unseen && !is_tombstone(item, change.wall))
             return fail(Code::invalid_request,
-                        kit::text("the key holds ", kind_of(item.extra.facet), ", the operation is for ",
-                                  kind_of(operation.facet), ": remove the key first, or use another"));
+                        kit::text("the key holds ", kind_of(item.extra.facet), ", but the operation is for ",
+                                  kind_of(operation.facet), ": remove the key first, or use another key"));
     }
     Doing doing(change, seen, state);
     for (const Step& step : operation.steps)

@@ -80,7 +80,8 @@ Result<Bytes> Crdt::update(View held, const Change& change) const noexcept {
         state = std::move(*opened);
     }
     if (state.context.contains(change.dot))
-        return fail(Code::invalid_request, kit::text("counter ", change.dot.counter, " of this actor is already used"));
+        return fail(Code::invalid_request,
+                    kit::text("counter ", change.dot.counter, " of this actor has already been used"));
     if (known(state, change)) return Bytes(held);
     bool may_grow = true;
     if (!change.remove && is_operation(change.value)) {
@@ -99,8 +100,9 @@ Result<Bytes> Crdt::update(View held, const Change& change) const noexcept {
     state.context.add(change.dot);
     Bytes made = state.encoded();
     if (may_grow && made.size() > entry_bytes_max_ && made.size() > held.size())
-        return fail(Code::invalid_request, kit::text("the value would take ", made.size(), " bytes, over the limit of ",
-                                                     entry_bytes_max_, " (crdt.entry_bytes_max)"));
+        return fail(Code::invalid_request,
+                    kit::text("the value would take ", made.size(), " bytes, which exceeds the limit of ",
+                              entry_bytes_max_, " (crdt.entry_bytes_max)"));
     return made;
 }
 

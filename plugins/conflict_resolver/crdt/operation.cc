@@ -65,8 +65,8 @@ bool is_operation(View value) {
 
 Result<Operation> parse_operation(View value) {
     const Error malformed = fail(Code::invalid_request,
-                                 "the value begins like an operation of the resolver crdt and is none: 1 to 100 steps, "
-                                 "each a path of at most 8 UTF-8 names, a verb and its argument");
+                                 "the value has the prefix of a CRDT operation but is malformed: an operation has 1 to "
+                                 "100 steps, each with a path of at most 8 UTF-8 names, a verb and an argument");
     kit::Reader in(value.substr(mark.size()));
     const std::uint64_t steps = in.count(step_least);
     if (in.bad() || steps == 0 || steps > steps_most) return malformed;
@@ -81,11 +81,11 @@ Result<Operation> parse_operation(View value) {
     for (const Step& step : out.steps) {
         const Facet facet = facet_of(step);
         if (facet == Facet::plain)
-            return fail(Code::invalid_request,
-                        "clear needs the name of a field; remove the key to take all of it away");
+            return fail(Code::invalid_request, "clear requires a field name; to clear the whole value, remove the key");
         if (facet != out.facet)
-            return fail(Code::invalid_request, kit::text("one operation is about one kind of value, this one is about ",
-                                                         kind_of(out.facet), " and about ", kind_of(facet)));
+            return fail(Code::invalid_request,
+                        kit::text("an operation must apply to a single type, but this one applies to ",
+                                  kind_of(out.facet), " and to ", kind_of(facet)));
     }
     return out;
 }

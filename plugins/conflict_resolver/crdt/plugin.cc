@@ -10,8 +10,8 @@ namespace {
 
 constexpr std::array settings{
     ashlar::SettingSpec{"entry_bytes_max", ashlar::SettingType::integer, "1048576", 1024, 4194304, "bytes",
-                        "Largest value of a key; operations and puts that would exceed it are refused. Merging "
-                        "replicas may exceed it."},
+                        "Maximum size of a key's value. Operations and puts that would exceed it are rejected, but "
+                        "merging replicas may exceed it."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -21,6 +21,7 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 }  // namespace
 
-ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "crdt", "1.0.0",
-              "Counters, sets, registers and maps that merge on the server; other values are kept as siblings.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::applies_operations, settings, make)
+ASHLAR_PLUGIN(
+    conflict_resolver, ashlar::ConflictResolver, "crdt", "1.0.0",
+    "CRDTs: counters, sets, registers and maps that are merged on the server. Other values are kept as siblings.",
+    ashlar::deterministic | ashlar::cluster_affecting | ashlar::applies_operations, settings, make)

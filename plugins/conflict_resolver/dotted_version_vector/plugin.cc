@@ -18,6 +18,6 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 }  // namespace
 
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "dotted_version_vector", "1.0.0",
-              "Keeps concurrent writes as siblings, one dot each; a write replaces exactly what its context saw.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::prefers_later_expiry,
-              settings, make)
+              "Keeps concurrent writes as siblings, tracked by dotted version vectors. A write replaces exactly the "
+              "versions in its causal context.",
+              ashlar::deterministic | ashlar::cluster_affecting | ashlar::prefers_later_expiry, settings, make)

@@ -19,5 +19,5 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 // Not cluster_affecting: nodes of 0.6.0 accept only nodes that name the same such plugins as they do. No table has this
 // resolver until all members have it.
 ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "serial", "1.0.0",
-              "Of concurrent writes one is stored, and the others are told; needs a majority of the owners.",
+              "Makes a table linearizable and supports compare-and-set. Requires a majority of the replicas.",
               ashlar::deterministic, settings, make)

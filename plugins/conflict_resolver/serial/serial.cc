@@ -18,7 +18,8 @@ Result<Bytes> Serial::update(View held, const Change& change) const noexcept {
     below_all.writer = 1;
     if (held.empty() && change.remove) return kit::write_serial(below_all);
     return fail(Code::unsupported,
-                "keys of a serial table are written by their leader, and this node does not know that: upgrade it");
+                "writes to a serial table must go through the key's leader, which this node does not support: upgrade "
+                "the node");
 }
 
 Result<Bytes> Serial::join(View a, View b) const noexcept {

@@ -10,8 +10,8 @@ namespace {
 
 constexpr std::array settings{
     ashlar::SettingSpec{"clock_pairs_max", ashlar::SettingType::integer, "10", 2, 1000, nullptr,
-                        "Maximum number of [node, counter] pairs in a vector clock. Dropping older ones can bring "
-                        "replaced or removed values back as siblings."},
+                        "Maximum number of [node, counter] pairs in a vector clock. Pruning older pairs can bring "
+                        "overwritten or removed values back as siblings."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -21,7 +21,8 @@ ashlar::Result<std::unique_ptr<ashlar::ConflictResolver>> make(ashlar::Host&, co
 
 }  // namespace
 
-ASHLAR_PLUGIN(conflict_resolver, ashlar::ConflictResolver, "vector_clock", "1.0.0",
-              "Keeps concurrent writes as siblings by a vector clock per version, pruned past a threshold.",
-              ashlar::deterministic | ashlar::cluster_affecting | ashlar::per_key_counters | ashlar::prefers_later_expiry,
-              settings, make)
+ASHLAR_PLUGIN(
+    conflict_resolver, ashlar::ConflictResolver, "vector_clock", "1.0.0",
+    "Keeps concurrent writes as siblings, using one vector clock per version. Clocks are pruned above a size limit.",
+    ashlar::deterministic | ashlar::cluster_affecting | ashlar::per_key_counters | ashlar::prefers_later_expiry,
+    settings, make)

@@ -89,9 +89,12 @@ bool VectorClock::needs_held(const Change&) const noexcept {
 
 Result<Bytes> VectorClock::update(View held, const Change& change) const noexcept {
     std::optional<kit::CausalContext> seen = kit::CausalContext::parse(change.context);
-    if (!seen) return fail(Code::invalid_request, "the context is damaged: send the bytes of a read unchanged");
+    if (!seen)
+        return fail(Code::invalid_request,
+                    "the causal context is corrupt: pass the context returned by a read without modifying it");
     if (const auto* dropped = seen->of(nobody); dropped != nullptr && !dropped->dots.empty())
-        return fail(Code::invalid_request, "the context is damaged: dropped pairs have one counter");
+        return fail(Code::invalid_request,
+                    "the causal context is corrupt: the entry for pruned pairs must have a single counter");
     if (change.dot.actor == nobody) return fail(Code::invalid_request, "a write needs an actor");
     Versions versions;
     if (!held.empty()) {
@@ -108,7 +111,8 @@ Result<Bytes> VectorClock::update(View held, const Change& change) const noexcep
         if (c.version.dot.actor == change.dot.actor) counter = std::max(counter, c.version.dot.counter);
     }
     if (counter >= kit::counter_max)
-        return fail(Code::invalid_request, kit::text("the key's counter has reached its end, ", kit::counter_max));
+        return fail(Code::invalid_request,
+                    kit::text("the key's version counter has reached its maximum of ", kit::counter_max));
 
     std::vector<Actor> replaced;
     Clock clock = clock_of(versions, std::move(*seen), change.wall, replaced);

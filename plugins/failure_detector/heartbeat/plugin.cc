@@ -12,14 +12,15 @@ constexpr std::int64_t hour = ashlar::seconds(3600).us;
 
 constexpr std::array settings{
     ashlar::SettingSpec{"suspect_after", ashlar::SettingType::duration, "5s", 100'000, hour, nullptr,
-                        "A node not heard for this long is suspect: requests avoid it."},
+                        "Time without a heartbeat after which a node is suspect. Requests avoid suspect nodes."},
+    ashlar::SettingSpec{"down_after", ashlar::SettingType::duration, "10s", 200'000, hour, nullptr,
+                        "Time without a heartbeat after which a node is marked down, if a second source confirms it. "
+                        "Must be longer than suspect_after."},
     ashlar::SettingSpec{
-        "down_after", ashlar::SettingType::duration, "10s", 200'000, hour, nullptr,
-        "A node not heard for this long is down, if a second source agrees. Must be above suspect_after."},
-    ashlar::SettingSpec{"slow_after", ashlar::SettingType::duration, "1s", 1000, hour, nullptr,
-                        "A node whose answers mostly take at least this long is slow: reads prefer others."},
+        "slow_after", ashlar::SettingType::duration, "1s", 1000, hour, nullptr,
+        "A node is marked slow if most of its responses take at least this long. Reads then prefer other replicas."},
     ashlar::SettingSpec{"probe_every", ashlar::SettingType::duration, "1s", 10'000, hour, nullptr,
-                        "Interval for probing nodes that are suspect or down."},
+                        "Interval between probes of nodes that are suspect or down."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::FailureDetector>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -33,5 +34,5 @@ ashlar::Result<std::unique_ptr<ashlar::FailureDetector>> make(ashlar::Host&, con
 }  // namespace
 
 ASHLAR_PLUGIN(failure_detector, ashlar::FailureDetector, "heartbeat", "1.0.0",
-              "Fixed time-outs: a node not heard for a while is suspect, then down.", ashlar::deterministic, settings,
-              make)
+              "Marks a node suspect, and then down, after fixed timeouts without a heartbeat.", ashlar::deterministic,
+              settings, make)

@@ -17,27 +17,30 @@ constexpr std::int64_t hour = ashlar::seconds(3600).us;
 
 constexpr std::array settings{
     SettingSpec{"suspect_milli_phi", SettingType::integer, "3000", 500, 100'000, nullptr,
-                "A node is suspect from this phi on, in thousandths: at 3000 one silence in 1,000 is as long."},
+                "Value of phi, in thousandths, at which a node is suspect. At 3000, only one in 1,000 gaps between "
+                "heartbeats is expected to be this long."},
     SettingSpec{"down_milli_phi", SettingType::integer, "8000", 1000, 100'000, nullptr,
-                "A node whose silence, less acceptable_pause, has this phi is down, if a second source agrees. Not "
-                "below suspect_milli_phi."},
+                "Value of phi, in thousandths, at which a node is marked down, if a second source confirms it. It is "
+                "computed after subtracting acceptable_pause from the time since the last heartbeat. Must be at least "
+                "suspect_milli_phi."},
     SettingSpec{"deviation_min", SettingType::duration, "500ms", 1000, interval_max.us, nullptr,
                 "Minimum standard deviation assumed for the heartbeat interval."},
     SettingSpec{"acceptable_pause", SettingType::duration, "5s", 100'000, interval_max.us, nullptr,
-                "A pause this much longer than usual makes a node suspect, but not down."},
+                "Extra delay of a heartbeat that is tolerated before a suspect node is marked down."},
     SettingSpec{"down_at_most", SettingType::duration, "20s", 200'000, hour, nullptr,
-                "A node not heard for this long is down, however irregular its heartbeats were. Must be above "
-                "acceptable_pause."},
+                "Time without a heartbeat after which a node is marked down, however irregular its heartbeats have "
+                "been. Must be longer than acceptable_pause."},
     SettingSpec{"first_interval", SettingType::duration, "1s", 10'000, interval_max.us, nullptr,
                 "Heartbeat interval assumed for a new node."},
     SettingSpec{"window", SettingType::integer, "200", 10, window_max, nullptr,
-                "Number of intervals stored for each node, 4 bytes each."},
+                "Number of heartbeat intervals kept for each node. Each takes 4 bytes."},
     SettingSpec{"slow_factor", SettingType::integer, "10", 2, 1000, nullptr,
-                "A node is slow if its answers mostly take this many times as long as usual: reads prefer others."},
+                "A node is marked slow if most of its responses take this many times longer than usual. Reads then "
+                "prefer other replicas."},
     SettingSpec{"slow_floor", SettingType::duration, "200ms", 1000, hour, nullptr,
-                "Answers faster than this are never slow."},
+                "Responses faster than this never count as slow."},
     SettingSpec{"probe_every", SettingType::duration, "1s", 10'000, hour, nullptr,
-                "Interval for probing nodes that are suspect or down."},
+                "Interval between probes of nodes that are suspect or down."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::FailureDetector>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -62,5 +65,6 @@ ashlar::Result<std::unique_ptr<ashlar::FailureDetector>> make(ashlar::Host&, con
 }  // namespace
 
 ASHLAR_PLUGIN(failure_detector, ashlar::FailureDetector, "phi_accrual", "1.0.0",
-              "Phi accrual: suspicion grows with a silence, compared with the usual heartbeat interval.",
+              "The phi accrual failure detector, which compares the time since the last heartbeat with the usual "
+              "heartbeat interval.",
               ashlar::deterministic, settings, make)

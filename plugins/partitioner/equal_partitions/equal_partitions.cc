@@ -53,7 +53,7 @@ Token EqualPartitions::token(View key) const noexcept {
 Result<Ring> EqualPartitions::plan(const PlanRequest& request) const noexcept {
     const auto able = static_cast<std::uint32_t>(
         std::count_if(request.members.begin(), request.members.end(), [](const Member& m) { return m.capacity > 0; }));
-    if (able == 0) return fail(Code::invalid_request, "no node can own a partition: node.capacity is 0 on all");
+    if (able == 0) return fail(Code::invalid_request, "no node can own a partition: node.capacity is 0 on every node");
 
     const std::uint32_t window = std::min(request.replicas, able);
     const std::uint32_t partitions = partitions_of(request.current, partitions_);

@@ -13,9 +13,10 @@ namespace {
 using ashlar::equal_partitions::partitions_max;
 
 constexpr std::array settings{
-    ashlar::SettingSpec{"partitions", ashlar::SettingType::integer, "1024", 1, partitions_max, nullptr,
-                        "Number of partitions: a power of two. The first ring is made with it and keeps it. With at "
-                        "least 32 for each node, shares differ by at most 3 %."},
+    ashlar::SettingSpec{
+        "partitions", ashlar::SettingType::integer, "1024", 1, partitions_max, nullptr,
+        "Number of partitions, which must be a power of two. It is fixed when the ring is first formed. With at least "
+        "32 partitions per node, the nodes' shares of the ring differ by at most 3 %."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -29,5 +30,5 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 }  // namespace
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "equal_partitions", "1.0.0",
-              "A fixed number of equal partitions (strategy 3 of the Dynamo paper).",
+              "Consistent hashing with a fixed number of equal-sized partitions (strategy 3 in the Dynamo paper).",
               ashlar::deterministic | ashlar::cluster_affecting | ashlar::plans_by_ring, settings, make)

@@ -48,12 +48,12 @@ Token HashRing::token(View key) const noexcept {
 Result<Ring> HashRing::plan(const PlanRequest& request) const noexcept {
     std::uint64_t capacity = 0;
     for (const Member& m : request.members) capacity += m.capacity;
-    if (capacity == 0) return fail(Code::invalid_request, "no node can own a range: node.capacity is 0 on all");
+    if (capacity == 0) return fail(Code::invalid_request, "no node can own a range: node.capacity is 0 on every node");
     const std::uint32_t tokens = tokens_of(request.current, tokens_);
     if (capacity > claims_max / tokens)
         return fail(Code::invalid_request,
-                    kit::text("capacities of ", capacity, " in all times ", tokens, " tokens make more than ",
-                              claims_max, " claims: lower one of them"));
+                    kit::text("a total capacity of ", capacity, " times ", tokens, " tokens gives more than ",
+                              claims_max, " virtual nodes: lower node.capacity or tokens"));
     Ring ring;
     ring.epoch.value = request.current != nullptr ? request.current->epoch.value + 1 : 1;
     ring.members.assign(request.members.begin(), request.members.end());

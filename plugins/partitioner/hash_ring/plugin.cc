@@ -9,9 +9,10 @@
 namespace {
 
 constexpr std::array settings{
-    ashlar::SettingSpec{"tokens", ashlar::SettingType::integer, "128", 1, 4096, nullptr,
-                        "Virtual nodes of a node with capacity 1. More make shares more even (100 to 200: within 10 to "
-                        "7 %) and the ring larger. The first ring is made with it and keeps it."},
+    ashlar::SettingSpec{
+        "tokens", ashlar::SettingType::integer, "128", 1, 4096, nullptr,
+        "Number of virtual nodes per unit of node.capacity. More tokens spread the data more evenly (within 10 % at "
+        "100 tokens, 7 % at 200) but make the ring larger. It is fixed when the ring is first formed."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const ashlar::Settings& given) {

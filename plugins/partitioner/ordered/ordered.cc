@@ -26,7 +26,7 @@ bool has_same_nodes(const PlanRequest& request) {
 Result<Ring> Ordered::plan(const PlanRequest& request) const noexcept {
     const auto able = static_cast<std::uint32_t>(
         std::count_if(request.members.begin(), request.members.end(), [](const Member& m) { return m.capacity > 0; }));
-    if (able == 0) return fail(Code::invalid_request, "no node can own a range: node.capacity is 0 on all");
+    if (able == 0) return fail(Code::invalid_request, "no node can own a range: node.capacity is 0 on every node");
 
     Ring ring;
     ring.epoch.value = request.current != nullptr ? request.current->epoch.value + 1 : 1;

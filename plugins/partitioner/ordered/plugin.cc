@@ -10,12 +10,12 @@
 namespace {
 
 constexpr std::array settings{
-    ashlar::SettingSpec{"initial_ranges", ashlar::SettingType::integer, "1024", 1, 4096, nullptr,
-                        "Number of key ranges in the first ring. Choose at least 32 for each node the cluster will "
-                        "ever have.",
-                        "claims"},
+    ashlar::SettingSpec{
+        "initial_ranges", ashlar::SettingType::integer, "1024", 1, 4096, nullptr,
+        "Number of key ranges in the initial ring. Choose at least 32 for each node that the cluster will ever have.",
+        "claims"},
     ashlar::SettingSpec{"alphabet", ashlar::SettingType::text, "text", 0, 0, "bytes|text|hex|digits",
-                        "Characters that keys begin with: the initial ranges divide these evenly."},
+                        "The characters that keys begin with. The initial ranges divide this alphabet evenly."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -32,5 +32,5 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 }  // namespace
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "ordered", "1.0.0",
-              "Keeps keys in order: scans follow key order, but load may be uneven.",
+              "An order-preserving partitioner. Scans return keys in order, but the load may be uneven.",
               ashlar::deterministic | ashlar::cluster_affecting | ashlar::keeps_key_order, settings, make)

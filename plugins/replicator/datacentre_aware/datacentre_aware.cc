@@ -51,10 +51,10 @@ Result<std::vector<Need>> anywhere(const std::vector<Need>& groups, std::uint32_
     std::uint32_t of = 0;
     for (const Need& group : groups) of += group.of;
     if (count == 0)
-        return fail(Code::invalid_request, "a consistency of 0 replicas promises nothing: ask for 1 or more");
+        return fail(Code::invalid_request, "a consistency level of 0 replicas is not allowed: request 1 or more");
     if (count > of)
-        return fail(Code::invalid_request, kit::text(count, " replicas were asked for, the key has ", of, " (",
-                                                     told(groups), "): ask for 1 to ", of));
+        return fail(Code::invalid_request, kit::text(count, " replicas were requested, but the key has ", of, " (",
+                                                     told(groups), "): request 1 to ", of));
     return std::vector<Need>{Need{"", count, of, hints_count}};
 }
 
@@ -65,22 +65,24 @@ Result<std::vector<Need>> local(const std::vector<Need>& groups, View datacentre
     }
     return fail(
         Code::invalid_request,
-        kit::text(quorum ? "local_quorum" : "local_one", " asks owners in the data centre of the node called, '",
-                  datacentre, "', which has none for this table (", told(groups), "): call a node of ",
-                  groups.size() > 1 ? "those" : "that", ", or ask for one, two, three, quorum or all"));
+        kit::text(quorum ? "local_quorum" : "local_one", " uses the replicas in the coordinator's data centre, '",
+                  datacentre, "', but this table has none there (", told(groups), "): connect to a node in ",
+                  groups.size() > 1 ? "one of those data centres" : "that data centre",
+                  ", or use one, two, three, quorum or all"));
 }
 
 Result<std::vector<Need>> each(std::vector<Need> groups) {
     if (groups.size() < 2)
-        return fail(Code::invalid_request, kit::text("each_quorum is for two data centres or more, and this table has "
-                                                     "its owners in one (",
-                                                     told(groups), "): ask for quorum"));
+        return fail(
+            Code::invalid_request,
+            kit::text("each_quorum requires two or more data centres, but this table has replicas in only one (",
+                      told(groups), "): use quorum"));
     for (Need& group : groups) {
         if (group.of == 0)
             return fail(Code::invalid_request,
-                        kit::text("each_quorum needs a majority in '", group.datacentre,
-                                  "' too, where this table should have owners but no node of the ring stands (",
-                                  told(groups), "): ask for quorum or local_quorum"));
+                        kit::text("each_quorum also requires a majority in '", group.datacentre,
+                                  "', where this table should have replicas but the ring has no nodes (", told(groups),
+                                  "): use quorum or local_quorum"));
         group.count = majority(group.of);
     }
     return groups;
@@ -122,10 +124,11 @@ Result<std::vector<Need>> DatacentreAware::needs(const Consistency& consistency,
     std::uint32_t of = 0;
     for (const Need& group : groups) of += group.of;
     if (of == 0)
-        return fail(Code::unavailable, kit::text("no node of the ring can hold this table",
-                                                 replication.per_datacentre.empty()
-                                                     ? ": none has capacity"
-                                                     : ": none with capacity is in a data centre it names"));
+        return fail(Code::unavailable,
+                    kit::text("no node in the ring can store this table",
+                              replication.per_datacentre.empty()
+                                  ? ": no node has a capacity above 0"
+                                  : ": none of the table's data centres has a node with a capacity above 0"));
     switch (consistency.level) {
         case Level::count:
             return anywhere(groups, consistency.count, false);
@@ -148,9 +151,9 @@ Result<std::vector<Need>> DatacentreAware::needs(const Consistency& consistency,
         case Level::each_quorum:
             return each(groups);
         default:
-            return fail(Code::invalid_request, kit::text("the replicator datacentre_aware does not know consistency "
-                                                         "level ",
-                                                         static_cast<unsigned>(consistency.level)));
+            return fail(Code::invalid_request,
+                        kit::text("the replicator datacentre_aware does not support consistency level ",
+                                  static_cast<unsigned>(consistency.level)));
     }
 }
 
@@ -162,18 +165,19 @@ Result<void> DatacentreAware::check(const Replication& replication) const noexce
                                                      " in each data centre, not ", replication.replicas));
     }
     if (replication.per_datacentre.size() > datacentres_max)
-        return fail(Code::invalid_request, kit::text("a table can name up to ", datacentres_max, " data centres, not ",
-                                                     replication.per_datacentre.size()));
+        return fail(Code::invalid_request, kit::text("a table can list at most ", datacentres_max,
+                                                     " data centres, not ", replication.per_datacentre.size()));
     const std::string* before = nullptr;
     for (const auto& [name, count] : replication.per_datacentre) {
-        if (name.empty()) return fail(Code::invalid_request, "a data centre without a name cannot hold replicas");
+        if (name.empty()) return fail(Code::invalid_request, "the name of a data centre must not be empty");
         if (before != nullptr && name <= *before)
-            return fail(Code::invalid_request, kit::text("data centres must be named once each and in order; '", name,
-                                                         "' follows '", *before, "'"));
+            return fail(Code::invalid_request,
+                        kit::text("data centres must be listed once each and in sorted order, but '", name,
+                                  "' follows '", *before, "'"));
         if (!count_ok(count))
             return fail(Code::invalid_request,
                         kit::text("replicas in ", name, " must be from 1 to ", replicas_max, ", not ", count,
-                                  "; leave a data centre out that should hold none"));
+                                  "; omit a data centre that should have no replicas"));
         before = &name;
     }
     return {};

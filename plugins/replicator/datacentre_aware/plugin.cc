@@ -17,5 +17,5 @@ ashlar::Result<std::unique_ptr<ashlar::Replicator>> make(ashlar::Host&, const as
 }  // namespace
 
 ASHLAR_PLUGIN(replicator, ashlar::Replicator, "datacentre_aware", "1.0.0",
-              "N owners in each data centre, there on as many racks as possible.",
+              "Places N replicas in each data centre, spread across as many racks as possible.",
               ashlar::deterministic | ashlar::cluster_affecting, settings, make)

@@ -17,5 +17,5 @@ ashlar::Result<std::unique_ptr<ashlar::Replicator>> make(ashlar::Host&, const as
 }  // namespace
 
 ASHLAR_PLUGIN(replicator, ashlar::Replicator, "simple", "1.0.0",
-              "The next N distinct nodes clockwise, whatever their data centre.",
+              "Places replicas on the next N distinct nodes clockwise on the ring, ignoring data centres.",
               ashlar::deterministic | ashlar::cluster_affecting, settings, make)

@@ -36,13 +36,14 @@ void Simple::walk(const Ring& ring, Token token, const Replication& replication,
 Result<std::vector<Need>> Simple::needs(const Consistency& consistency, const Ring& ring,
                                         const Replication& replication, View datacentre) const noexcept {
     const std::uint32_t of = owners_of(ring, replication);
-    if (of == 0) return fail(Code::unavailable, "no node of the ring has capacity");
+    if (of == 0) return fail(Code::unavailable, "no node in the ring has a capacity above 0");
     const bool local = consistency.level == Level::local_one || consistency.level == Level::local_quorum;
     if (local && !all_in(ring, datacentre))
-        return fail(Code::invalid_request,
-                    kit::text("local levels ask owners in the data centre of the node called, '", datacentre,
-                              "'; the replicator simple places owners without regard to data centres, and this ring "
-                              "has nodes in others: ask for one, two, three, quorum or all, or use datacentre_aware"));
+        return fail(
+            Code::invalid_request,
+            kit::text("local consistency levels use the replicas in the coordinator's data centre, '", datacentre,
+                      "', but the replicator simple ignores data centres and this ring has nodes in others: use one, "
+                      "two, three, quorum or all, or switch to datacentre_aware"));
     Need need{"", 0, of, false};
     switch (consistency.level) {
         case Level::count:
@@ -70,24 +71,25 @@ Result<std::vector<Need>> Simple::needs(const Consistency& consistency, const Ri
             break;
         case Level::each_quorum:
             return fail(Code::invalid_request,
-                        "each_quorum is for two data centres or more and needs the replicator datacentre_aware; this "
-                        "cluster uses simple: ask for quorum or all");
+                        "each_quorum requires two or more data centres and the replicator datacentre_aware, but this "
+                        "cluster uses simple: use quorum or all");
         default:
-            return fail(Code::invalid_request, kit::text("the replicator simple does not know consistency level ",
+            return fail(Code::invalid_request, kit::text("the replicator simple does not support consistency level ",
                                                          static_cast<unsigned>(consistency.level)));
     }
     if (need.count == 0)
-        return fail(Code::invalid_request, "a consistency of 0 replicas promises nothing: ask for 1 or more");
+        return fail(Code::invalid_request, "a consistency level of 0 replicas is not allowed: request 1 or more");
     if (need.count > of)
         return fail(Code::invalid_request,
-                    kit::text(need.count, " replicas were asked for, the key has ", of, ": ask for 1 to ", of));
+                    kit::text(need.count, " replicas were requested, but the key has ", of, ": request 1 to ", of));
     return std::vector<Need>{need};
 }
 
 Result<void> Simple::check(const Replication& replication) const noexcept {
     if (!replication.per_datacentre.empty())
-        return fail(Code::invalid_request,
-                    "the replicator simple takes one number of replicas; counts per data centre need datacentre_aware");
+        return fail(
+            Code::invalid_request,
+            "the replicator simple takes a single replica count; counts per data centre require datacentre_aware");
     if (replication.replicas == 0 || replication.replicas > replicas_max)
         return fail(Code::invalid_request,
                     kit::text("replicas must be from 1 to ", replicas_max, ", not ", replication.replicas));

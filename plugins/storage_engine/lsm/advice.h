@@ -7,7 +7,7 @@ namespace ashlar::lsm {
 
 /// An older copy will not do: the node would give out numbers of writes a second time.
 inline constexpr View damage_advice =
-    ". Nothing was changed. Put back a copy of the whole data directory made after this node last ran, or start with "
-    "an empty directory as a new node without data";
+    ". Nothing was changed. Restore a copy of the whole data directory that was taken after this node last ran, or "
+    "start with an empty directory as a new node without data";
 
 }  // namespace ashlar::lsm

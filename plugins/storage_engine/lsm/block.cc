@@ -79,7 +79,7 @@ Result<Bytes> open_block(View sealed, std::uint64_t seed) {
     if (packing == Packing::raw && raw_bytes == packed.size()) return Bytes(packed);
     // LZ4 makes at most 255 bytes of one: a larger claim is false and is not given memory.
     if (packing != Packing::lz4 || raw_bytes > block_raw_max || raw_bytes / 255 > packed.size())
-        return fail(Code::corrupt, "unknown compression or impossible size of a block");
+        return fail(Code::corrupt, "unknown compression type or invalid block size");
     Bytes raw(raw_bytes, 0);
     int got =
         LZ4_decompress_safe(packed.data(), raw.data(), static_cast<int>(packed.size()), static_cast<int>(raw_bytes));

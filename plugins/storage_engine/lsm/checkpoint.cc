@@ -25,13 +25,13 @@ public:
 private:
     Result<void> copy() {
         Disk& disk = context_.disk;
-        if (directory_.empty()) return fail(Code::invalid_request, "a checkpoint needs the name of a directory");
+        if (directory_.empty()) return fail(Code::invalid_request, "a checkpoint requires a directory name");
         if (auto made = disk.make_directory(directory_); !made) return made;
         auto names = disk.list(directory_);
         if (!names) return names.error();
         if (!names->empty())
             return fail(Code::invalid_request,
-                        kit::text("the directory ", directory_, " is not empty: name a new one"));
+                        kit::text("the directory ", directory_, " is not empty: choose a new directory"));
 
         Contents contents;
         if (auto done = write_memory(contents); !done) return done;

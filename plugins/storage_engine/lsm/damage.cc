@@ -91,18 +91,18 @@ Result<TablePtr> table_of(const Version& version, const BadBlock& bad) {
     for (const auto& level : version.levels)
         for (const TablePtr& table : level)
             if (table->name() == bad.file) return table;
-    return fail(Code::not_found, kit::text(bad.file, " is not a table file in use"));
+    return fail(Code::not_found, kit::text(bad.file, " is not a live SSTable"));
 }
 
 Result<RangeTombstone> range_tombstone_for(const Table& table, const BadBlock& bad, const PurgePermits& permits) {
     TokenRange tokens = all_tokens(table);
     if (!table.broken()) {
         auto block = block_at(table, bad.offset);
-        if (!block) return fail(Code::not_found, kit::text(bad.file, " has no block of data at ", bad.offset));
+        if (!block) return fail(Code::not_found, kit::text(bad.file, " has no data block at offset ", bad.offset));
         tokens = tokens_of_block(table, *block);
     }
     if (tokens.first < bad.tokens.first || bad.tokens.last < tokens.last)
-        return fail(Code::invalid_request, kit::text("the block at ", bad.offset, " of ", bad.file,
+        return fail(Code::invalid_request, kit::text("the block at offset ", bad.offset, " of ", bad.file,
                                                      " covers more tokens than were marked as missing"));
     Sequence newest = table.facts().through;
     for (const auto& [id, ranges] : permits.tables())

@@ -139,15 +139,14 @@ FrameScan scan_frames(View bytes, const FileHeader& file) {
 
 Result<void> judge_tail(const FrameScan& scan, Sequence last, Sequence synced, const std::string& file) {
     auto refuse = [&](const std::string& why) {
-        return fail(Code::corrupt,
-                    kit::text(file, " is damaged at offset ", scan.end, ": ", why, damage_advice));
+        return fail(Code::corrupt, kit::text(file, " is damaged at offset ", scan.end, ": ", why, damage_advice));
     };
     if (scan.bytes < scan.extent)
         return refuse(kit::text("the file was truncated to ", scan.bytes, " bytes from at least ", scan.extent));
     if (synced > last)
-        return refuse(kit::text("records up to ", synced, " had been synced, but the last that can be read is ", last));
+        return refuse(kit::text("records up to ", synced, " had been synced, but the last readable record is ", last));
     if (scan.resumes && !scan.unwritten)
-        return refuse(kit::text("the record after ", last, " is corrupt, and valid ones follow it"));
+        return refuse(kit::text("the record after ", last, " is corrupt, but valid records follow it"));
     return {};
 }
 

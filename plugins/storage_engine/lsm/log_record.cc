@@ -76,7 +76,7 @@ Result<bool> RecordReader::next() {
         next_segment = in_.varint();
         if (next_segment == 0) in_.spoil();
     } else {
-        return fail(Code::unsupported, "a log record of an unknown kind: written by a newer build");
+        return fail(Code::unsupported, "unknown type of commit log record: it was written by a newer version");
     }
     if (in_.bad()) return fail(Code::corrupt, "malformed log record");
     return true;

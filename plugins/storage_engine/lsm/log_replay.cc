@@ -32,7 +32,7 @@ Result<Segment> read_segment(Disk& disk, std::uint64_t number, std::uint64_t dir
     auto header = decode_header(s.bytes, log_magic, name);
     if (!header) return header.error().code == Code::corrupt ? damaged(name, header.error().detail) : header.error();
     if (header->number != number || header->directory != directory)
-        return damaged(name, "the file belongs to another number or data directory");
+        return damaged(name, "the file has been renamed or belongs to another data directory");
     s.header = *header;
     s.scan = scan_frames(s.bytes, s.header);
     return s;
@@ -64,7 +64,8 @@ public:
                 ++out.records;
             }
             if (out.records != before) out.bytes += frame.payload.size();
-            if (reader.following() != frame.last + 1) return damaged(where, "a frame holds other records than it says");
+            if (reader.following() != frame.last + 1)
+                return damaged(where, "the records in a frame do not match its header");
         }
         return {};
     }
@@ -106,7 +107,7 @@ Result<Replayed> replay_log(Disk& disk, std::vector<std::uint64_t> segments, con
     replay.out.next_segment = expected.floor + live.size();
     for (std::size_t i = 0; i < live.size(); ++i)
         if (live[i] != expected.floor + i)
-            return damaged(log_name(expected.floor + i), "this segment of the commit log is missing");
+            return damaged(log_name(expected.floor + i), "this commit log segment is missing");
     if (floor != segments.begin())
         if (auto before = read_segment(disk, *(floor - 1), expected.directory)) replay.heed_links(*before);
 
@@ -123,7 +124,7 @@ Result<Replayed> replay_log(Disk& disk, std::vector<std::uint64_t> segments, con
     if (held != nullptr)
         if (auto done = replay.judge(*held, nullptr); !done) return done.error();
     if (replay.must_exist() >= replay.out.next_segment)
-        return damaged(log_name(replay.out.next_segment), "this segment of the commit log is missing");
+        return damaged(log_name(replay.out.next_segment), "this commit log segment is missing");
     return replay.out;
 }
 

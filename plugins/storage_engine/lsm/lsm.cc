@@ -28,7 +28,7 @@ Lsm::Lsm(Host& host, const Tuning& tuning)
       inserter_(host.joiner()),
       applied_count_(
           host.meter().metric("ashlar_lsm_writes_total", "Entries written by the engine.", "lsm_applied_writes")),
-      refused_count_(host.meter().metric("ashlar_lsm_refused_batches_total", "Batches of writes that were refused.")) {}
+      refused_count_(host.meter().metric("ashlar_lsm_refused_batches_total", "Write batches that were rejected.")) {}
 
 Lsm::~Lsm() = default;
 
@@ -61,30 +61,32 @@ Result<void> Lsm::admit(std::uint64_t bytes) {
     if (s.closed) return *s.closed;
     if (bytes > batch_bytes_max)
         return fail(Code::invalid_request,
-                    kit::text("a batch of ", bytes, " bytes; at most ", batch_bytes_max, " go in one"));
+                    kit::text("the batch has ", bytes, " bytes, but the limit is ", batch_bytes_max, " bytes"));
     if (const std::uint64_t needed = bytes + log_slack_bytes;
         s.space.below(context_.tuning.disk_reserve_bytes + needed)) {
         s.refused_for_room = true;
         s.refused_bytes = std::min(needed, usual_write_bytes);
         s.tell_fullness();
-        return fail(Code::no_space, kit::text("the disk has ", s.space.seen, " bytes free, of which ",
-                                              context_.tuning.disk_reserve_bytes,
-                                              " are kept in reserve (disk_reserve_bytes): free some or drop tables"));
+        return fail(
+            Code::no_space,
+            kit::text("the disk has ", s.space.seen, " bytes free, of which ", context_.tuning.disk_reserve_bytes,
+                      " are reserved (disk_reserve_bytes): free some disk space or drop tables"));
     }
     if (const Error* waits = s.in_the_way()) return *waits;
     bool full = s.active->bytes() >= context_.tuning.memtable_bytes;
     if (s.buffer.bytes() >= context_.tuning.memtable_bytes * 2)
         return fail(Code::overloaded,
-                    kit::text(s.buffer.bytes(), " bytes wait for the commit log: retry when it has caught up"));
+                    kit::text(s.buffer.bytes(), " bytes are waiting to be written to the commit log: retry later"));
     if (!full) return {};
     if (s.version->frozen.size() >= context_.tuning.frozen_max)
-        return fail(Code::overloaded,
-                    kit::text(s.version->frozen.size(), " memtables wait for their flush (frozen_max): retry"));
+        return fail(Code::overloaded, kit::text(s.version->frozen.size(),
+                                                " memtables are waiting to be flushed (frozen_max): retry later"));
     if (std::size_t tables = flushed_tables(); tables >= context_.tuning.l0_stop_tables)
         return fail(maintenance_->starving() ? Code::no_space : Code::overloaded,
-                    kit::text(tables, " flushed tables wait for compaction (l0_stop_tables), ",
-                              maintenance_->starving() ? "and the disk is too full for it: free some or drop tables"
-                                                       : "retry"));
+                    kit::text(tables, " level-0 SSTables are waiting for compaction (l0_stop_tables)",
+                              maintenance_->starving()
+                                  ? ", but the disk is too full to compact them: free some disk space or drop tables"
+                                  : ": retry later"));
     s.freeze();
     return {};
 }
@@ -114,7 +116,7 @@ std::unique_ptr<Work> Lsm::sync(SyncDepth depth) noexcept {
     State& s = *state_;
     if ((depth == SyncDepth::synced ? s.synced : s.written) >= s.applied) return nullptr;
     if (s.closed && s.log_failed) return make_failure(*s.closed);
-    if (s.log == nullptr) return make_failure(fail(Code::invalid_request, "a sync is under way already"));
+    if (s.log == nullptr) return make_failure(fail(Code::invalid_request, "a sync is already in progress"));
     return make_sync(s, depth);
 }
 
@@ -153,7 +155,7 @@ Result<void> Lsm::retire(const Retirement& retirement) noexcept {
     State& s = *state_;
     if (s.closed) return *s.closed;
     if (retirement.tokens.last < retirement.tokens.first)
-        return fail(Code::invalid_request, "a token range that ends before it begins");
+        return fail(Code::invalid_request, "the token range ends before it begins");
     s.applied += 1;
     s.buffer.add_retirement(retirement, s.applied);
     s.add_retirement(retirement, s.applied);
@@ -180,7 +182,7 @@ Result<void> Lsm::give_up(const BadBlock& bad) noexcept {
     if (!range_tombstone) return range_tombstone.error();
     // To conceal what that writes as well would take all that was written until it began.
     if (maintenance_->rewrites(*range_tombstone))
-        return fail(Code::overloaded, kit::text("older data than that of ", bad.file, " is being rewritten"));
+        return fail(Code::overloaded, kit::text("data older than ", bad.file, " is being rewritten"));
     add_range_tombstone(s.retired.range_tombstones, *range_tombstone);
     s.publish_range_tombstones();
     forgive(*s.version, **table);
@@ -226,26 +228,27 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
         if (s.version->levels[level].empty() && !of_empty_levels) continue;
         const std::string label = kit::text("{level=\"", level, "\"}");
         take(kit::text("level_", level, "_tables"), s.version->levels[level].size(), "ashlar_lsm_tables" + label,
-             "Table files.");
-        take(kit::text("level_", level, "_bytes"), bytes, "ashlar_lsm_table_bytes" + label, "Size of the table files.");
+             "Number of SSTables.");
+        take(kit::text("level_", level, "_bytes"), bytes, "ashlar_lsm_table_bytes" + label, "Size of the SSTables.");
     }
     const MaintenanceFigures& u = maintenance_->figures();
     take("frozen_memtables", s.version->frozen.size(), "ashlar_lsm_frozen_memtables",
-         "Memtables that wait to be flushed.");
-    take("flushes", u.flushes, "ashlar_lsm_flushes_total", "Flushes of a memtable.");
+         "Memtables waiting to be flushed.");
+    take("flushes", u.flushes, "ashlar_lsm_flushes_total", "Memtable flushes.");
     take("flushed_bytes", u.flushed_bytes, "ashlar_lsm_flushed_bytes_total", "Bytes written by flushes.");
     take("compactions", u.compactions, "ashlar_lsm_compactions_total", "Compactions.");
     take("compaction_read_bytes", u.read_bytes, "ashlar_lsm_compaction_read_bytes_total", "Bytes read by compactions.");
     take("compacted_bytes", u.compacted_bytes, "ashlar_lsm_compaction_written_bytes_total",
          "Bytes written by compactions.");
     take("forgotten_entries", u.forgotten, "ashlar_lsm_purged_entries_total", "Tombstones purged by compactions.");
-    take("damaged_tables", damaged, "ashlar_lsm_damaged_tables", "Table files with a corrupt block.");
+    take("damaged_tables", damaged, "ashlar_lsm_damaged_tables", "SSTables with a corrupt block.");
     take("log_syncs", s.syncs, "ashlar_lsm_log_syncs_total", "Syncs of the commit log.");
-    take("cache_hits", context_.cache.hits(), "ashlar_lsm_cache_hits_total", "Blocks found in the cache.");
-    take("cache_misses", context_.cache.misses(), "ashlar_lsm_cache_misses_total", "Blocks read from the disk.");
+    take("cache_hits", context_.cache.hits(), "ashlar_lsm_cache_hits_total", "Block cache hits.");
+    take("cache_misses", context_.cache.misses(), "ashlar_lsm_cache_misses_total",
+         "Block cache misses, which are read from disk.");
     take("snapshots", s.snapshots.size(), "ashlar_lsm_snapshots", "Snapshots in use.");
     take("hidden_ranges", s.retired.range_tombstones.size(), "ashlar_lsm_hidden_ranges",
-         "Dropped ranges whose data is still on the disk.");
+         "Dropped token ranges whose data is still on disk.");
 }
 
 EngineStats Lsm::stats() const noexcept {
@@ -279,8 +282,8 @@ EngineStats Lsm::stats() const noexcept {
     else if (const Error* waits = s.in_the_way())
         out.why_not = waits->detail;
     else if (s.fullness() == Fullness::full)
-        out.why_not = kit::text("the disk is full: ", s.space.seen, " bytes are free, ",
-                                context_.tuning.disk_reserve_bytes, " are kept in reserve");
+        out.why_not = kit::text("the disk is full: ", s.space.seen, " bytes are free, and ",
+                                context_.tuning.disk_reserve_bytes, " are reserved");
     out.writable = out.why_not.empty();
     return out;
 }

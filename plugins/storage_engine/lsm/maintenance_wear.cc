@@ -65,9 +65,10 @@ void Maintenance::miss(Slice& slice) {
     const std::size_t known = worn_.size();
     mend(slice.missing_, slice.expected_.manifest);
     if (worn_.size() > known)
-        state_.context.log.write(LogLevel::error,
-                                 kit::text("files were removed from the data directory while the node is running, ",
-                                           worn_.back().file, " among them: rewriting them"));
+        state_.context.log.write(
+            LogLevel::error,
+            kit::text("files were removed from the data directory while the node was running, including ",
+                      worn_.back().file, ": rewriting them"));
 }
 
 ExpectedFiles Maintenance::expected_files() const {

@@ -66,7 +66,7 @@ Result<Current> decode_current(View bytes) {
     c.directory = in.u64();
     std::uint64_t checksum = in.u64();
     if (magic == current_magic && version > format_version && bytes.size() >= 12)
-        return kit::newer_format("the file `current` of the storage engine", version, format_version);
+        return kit::newer_format("the storage engine's file `current`", version, format_version);
     if (magic != current_magic || !in.done() ||
         checksum != kit::hash64(bytes.substr(0, current_bytes - 8), current_magic))
         return fail(Code::corrupt, kit::text("the file `current` is damaged", damage_advice));
@@ -78,7 +78,7 @@ Result<Contents> read_manifest(View bytes, std::uint64_t number, std::uint64_t d
     auto header = decode_header(bytes, manifest_magic, file);
     if (!header) return header.error();
     if (header->number != number || header->directory != directory)
-        return fail(Code::corrupt, file + " belongs to another number or data directory");
+        return fail(Code::corrupt, file + " has been renamed or belongs to another data directory");
     FrameScan scan = scan_frames(bytes, *header);
     Contents contents;
     Sequence last = 0;
@@ -90,7 +90,8 @@ Result<Contents> read_manifest(View bytes, std::uint64_t number, std::uint64_t d
         auto edit = decode_edit(frame.payload);
         if (!edit) return edit.error();
         if (!contents.apply(*edit))
-            return fail(Code::corrupt, kit::text(file, ": the edit at offset ", frame.offset, " does not fit"));
+            return fail(Code::corrupt, kit::text(file, ": the edit at offset ", frame.offset,
+                                                 " is inconsistent with the preceding edits"));
     }
     // `current` points here only after the first edit was synced.
     if (auto torn = judge_tail(scan, last, std::max<Sequence>(scan.synced, 1), file); !torn) return torn.error();
@@ -111,7 +112,7 @@ Manifest::Manifest(Disk& disk, std::string path_prefix, std::uint64_t directory,
 
 Result<void> Manifest::commit(const Edit& edit) {
     Contents after = contents_;
-    if (!after.apply(edit)) return fail(Code::corrupt, "an edit of the manifest does not fit its contents");
+    if (!after.apply(edit)) return fail(Code::corrupt, "a manifest edit is inconsistent with the manifest's contents");
     auto done = file_ == nullptr || file_->size() >= bytes_max_ ? rewrite(after) : append(edit);
     if (!done) return done;
     contents_ = std::move(after);

@@ -146,11 +146,10 @@ Result<Edit> decode_edit(View bytes) {
                 break;
             }
             default:
-                return fail(Code::unsupported,
-                            "the manifest holds an edit of an unknown kind: written by a newer build");
+                return fail(Code::unsupported, "unknown type of manifest edit: it was written by a newer version");
         }
     }
-    if (!in.done()) return fail(Code::corrupt, "malformed edit of the manifest");
+    if (!in.done()) return fail(Code::corrupt, "malformed manifest edit");
     return edit;
 }
 

@@ -6,5 +6,5 @@
 #include "tuning.h"
 
 ASHLAR_PLUGIN(storage_engine, ashlar::StorageEngine, "lsm", ASHLAR_VERSION,
-              "Log-structured merge tree: commit log, memtable, sorted table files, leveled compaction.",
+              "A log-structured merge tree with a commit log, memtables, SSTables and levelled compaction.",
               ashlar::deterministic | ashlar::persistent, ashlar::lsm::setting_specs, ashlar::lsm::make_lsm)

@@ -104,11 +104,10 @@ Result<Recovered> Recovery::run() {
     if (!done) {
         drop_outputs();
         if (!is_transient(done.error()) || !listing_.current) return done.error();
-        context_.log.write(
-            LogLevel::warn,
-            "the entries of the commit log cannot be flushed; they stay in memory, and writes are refused "
-            "until the flush succeeds: " +
-                done.error().detail);
+        context_.log.write(LogLevel::warn,
+                           "the entries replayed from the commit log cannot be flushed; they stay in memory, and "
+                           "writes are rejected until the flush succeeds: " +
+                               done.error().detail);
         const Error cause = done.error();
         if (auto again = replay(false); !again) return again.error();
         out_.manifest = std::make_unique<Manifest>(context_.disk, "", context_.directory, random_.next(), contents_,
@@ -129,7 +128,9 @@ Result<void> Recovery::read_current() {
         bool unused = listing_.tables.empty();
         for (std::uint64_t n : listing_.logs) unused = unused && log_is_unused(n);
         if (!unused)
-            return fail(Code::corrupt, kit::text("the file `current` is missing beside data files", damage_advice));
+            return fail(
+                Code::corrupt,
+                kit::text("the file `current` is missing although the directory contains data files", damage_advice));
         // It bears the identity that start had drawn for the directory, and nothing else.
         for (std::uint64_t n : listing_.logs)
             if (auto done = context_.disk.remove(log_name(n)); !done) return done;
@@ -145,7 +146,7 @@ Result<void> Recovery::read_current() {
     context_.directory = current->directory;
     auto manifest = read_whole(context_.disk, manifest_name(current->manifest));
     if (!manifest && manifest.error().code == Code::not_found)
-        return fail(Code::corrupt, manifest_name(current->manifest) + " is missing although `current` names it");
+        return fail(Code::corrupt, manifest_name(current->manifest) + " is missing although `current` refers to it");
     if (!manifest) return manifest.error();
     auto contents = read_manifest(*manifest, current->manifest, current->directory);
     if (!contents) return contents.error();
@@ -168,8 +169,8 @@ Result<void> Recovery::open_tables() {
             auto table = Table::open(context_.disk, table_name(facts.number), facts, context_.directory);
             if (!table) return table.error();
             if ((*table)->broken())
-                context_.log.write(LogLevel::error,
-                                   "reads of this table file fail until it is repaired: " + (*table)->broken()->detail);
+                context_.log.write(LogLevel::error, "reads from this SSTable will fail until it is repaired: " +
+                                                        (*table)->broken()->detail);
             version.levels[level].push_back(std::move(*table));
         }
         if (level != 0) Version::sort_level(version.levels[level]);

@@ -31,9 +31,10 @@ std::size_t SnapshotList::size() const {
 
 Error waiting(const Error& cause) {
     if (cause.code == Code::no_space)
-        return fail(Code::no_space,
-                    "the disk is full, and earlier writes still wait for space: free some or drop tables");
-    return fail(Code::overloaded, "writes are refused until earlier ones are stored: " + cause.detail);
+        return fail(
+            Code::no_space,
+            "the disk is full, and earlier writes are still waiting for space: free some disk space or drop tables");
+    return fail(Code::overloaded, "writes are rejected until earlier writes have been stored: " + cause.detail);
 }
 
 const Error* State::in_the_way() const {
@@ -73,7 +74,7 @@ void State::publish(Version next) {
 void State::see_space(const Result<std::uint64_t>& free) {
     if (!free) {
         if (free.error().code != Code::unavailable || gone) return;
-        gone = fail(Code::closed, "writes are refused: " + free.error().detail);
+        gone = fail(Code::closed, "writes are rejected: " + free.error().detail);
         return context.log.write(LogLevel::error, gone->detail);
     }
     if (gone) context.log.write(LogLevel::info, "the data directory is back: writes are accepted again");
@@ -93,20 +94,18 @@ void State::tell_fullness() {
     if (now == told || is_on_edge) return;
     const std::string figures = kit::text(space.left(), " bytes are free");
     if (now == Fullness::full)
-        context.log.write(
-            LogLevel::error,
-            kit::text("the disk is full: ", figures, ", ", reserve,
-                      " are kept in reserve (disk_reserve_bytes). Writes are refused until there is room: free "
-                      "some or drop tables"));
+        context.log.write(LogLevel::error, kit::text("the disk is full: ", figures, ", ", reserve,
+                                                     " are reserved (disk_reserve_bytes). Writes are rejected until "
+                                                     "you free some disk space or drop tables"));
     else if (told == Fullness::full)
         context.log.write(LogLevel::info,
-                          kit::text("there is room on the disk again: ", figures, ", writes are accepted"));
+                          kit::text("the disk has free space again: ", figures, ", and writes are accepted"));
     else if (now == Fullness::near)
         context.log.write(LogLevel::warn,
-                          kit::text("the disk is nearly full: ", figures, ", and writes are refused below ", reserve,
-                                    " (disk_reserve_bytes)"));
+                          kit::text("the disk is nearly full: ", figures, ", and writes will be rejected below ",
+                                    reserve, " (disk_reserve_bytes)"));
     else
-        context.log.write(LogLevel::info, kit::text("the disk is not nearly full any more: ", figures));
+        context.log.write(LogLevel::info, kit::text("the disk is no longer nearly full: ", figures));
     told = now;
 }
 
@@ -120,8 +119,9 @@ void State::freeze() {
 
 void State::close(const Error& cause) {
     if (closed) return;
-    closed = fail(Code::closed,
-                  kit::text("writes stopped for good after a failure; fix its cause and restart: ", cause.detail));
+    closed = fail(
+        Code::closed,
+        kit::text("writes have stopped for good after a failure; fix the cause and restart the node: ", cause.detail));
     context.log.write(LogLevel::error, closed->detail);
 }
 

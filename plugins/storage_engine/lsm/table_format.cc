@@ -207,7 +207,7 @@ Result<Footer> decode_footer(View bytes, const std::string& file) {
     std::uint64_t checksum = in.u64();
     std::uint32_t version = in.u32();
     if (in.u64() != table_magic || in.bad())
-        return fail(Code::corrupt, file + ": not a table file, or truncated: bad magic number");
+        return fail(Code::corrupt, file + ": not an SSTable, or truncated: bad magic number");
     // A later format seeds its checksum otherwise: what holds by ours is ours, and its number was spoiled on the disk.
     const bool holds = checksum == kit::hash64(checked, table_magic);
     if (!holds && version > table_format_version) return kit::newer_format(file, version, table_format_version);

@@ -22,7 +22,8 @@ Result<std::shared_ptr<Table>> Table::open(Disk& disk, const std::string& path, 
     auto file = disk.open(path);
     if (!file) {
         if (file.error().code == Code::not_found)
-            return fail(Code::corrupt, kit::text(path, " is missing although the manifest names it", damage_advice));
+            return fail(Code::corrupt,
+                        kit::text(path, " is missing although the manifest refers to it", damage_advice));
         return file.error();
     }
     table->file_ = std::move(*file);
@@ -87,7 +88,8 @@ void Table::take_sizes(std::optional<TableSizes> before_packing) {
 
 Result<Footer> Table::read_footer() const {
     if (facts_.file_bytes < footer_bytes || file_->size() != facts_.file_bytes)
-        return bad_at(0, kit::text("the file has ", file_->size(), " bytes, the manifest says ", facts_.file_bytes));
+        return bad_at(
+            0, kit::text("the file has ", file_->size(), " bytes, but the manifest records ", facts_.file_bytes));
     Bytes bytes;
     if (auto done = file_->read(facts_.file_bytes - footer_bytes, footer_bytes, bytes); !done) return done.error();
     auto footer = decode_footer(bytes, name());
@@ -99,7 +101,7 @@ Result<Footer> Table::read_footer() const {
 Result<Bytes> Table::read_part(BlockPlace place, const char* what) const {
     std::uint64_t room = facts_.file_bytes - footer_bytes;
     if (place.offset > room || place.bytes > room - place.offset)
-        return bad_at(place.offset, "a part lies outside the file");
+        return bad_at(place.offset, "a block extends beyond the end of the file");
     Bytes sealed;
     if (auto done = file_->read(place.offset, place.bytes, sealed); !done) return done.error();
     auto raw = open_block(sealed, seed_.value(place.offset));
@@ -204,7 +206,7 @@ Result<void> Table::read_sealed(std::size_t from, std::size_t to, Bytes& out) co
     if (out.size() == bytes) return {};
     // What lies behind is gone as well, and is healed with it.
     for (std::size_t i = from; alone && i < index_.size(); ++i) mark_bad(i);
-    return bad_at(first.offset, "the file ends too early");
+    return bad_at(first.offset, "unexpected end of file");
 }
 
 Result<Bytes> Table::unseal(std::size_t i, View sealed) const {

@@ -9,9 +9,9 @@ namespace ashlar::memory {
 
 const SettingSpec settings[2] = {
     {"capacity_bytes", SettingType::bytes, "1GiB", 1 << 16, std::int64_t{1} << 50, nullptr,
-     "Memory for keys and entries. Above it writes are refused with no_space."},
+     "Maximum memory for keys and entries. Writes that would exceed it are rejected with no_space."},
     {"sweep_interval", SettingType::duration, "10min", 1'000'000, std::int64_t{30} * 86'400 * 1'000'000, nullptr,
-     "Interval for removing expired versions and old tombstones."},
+     "Interval between sweeps that remove expired versions and old tombstones."},
 };
 
 namespace {
@@ -52,7 +52,7 @@ Result<Sequence> MemoryEngine::apply(std::span<const Write> batch) noexcept {
             std::make_shared<Item>(Item{write.key.token, write.key.table, Bytes(write.key.key), std::move(entry)}));
     }
     if (next.bytes > capacity_bytes_ && next.bytes > content_.bytes)
-        return fail(Code::no_space, kit::text("the memory engine holds ", content_.bytes, " bytes and may take ",
+        return fail(Code::no_space, kit::text("the memory engine holds ", content_.bytes, " bytes and is limited to ",
                                               capacity_bytes_, "; raise capacity_bytes or drop a table"));
     content_ = std::move(next);
     applied_ += batch.size();

@@ -46,10 +46,10 @@ TEST_P(LevelContract, SmallRingsCountTheNodesThereAre) {
 
 TEST_P(LevelContract, WhatCannotBeIsRefusedWithWhatCan) {
     const Ring ring = dealt(equals(2));
-    expect_refused(needs(ring, Level::three, 3), {"3", "ask for 1 to 2"});
+    expect_refused(needs(ring, Level::three, 3), {"3", "request 1 to 2"});
     expect_refused(needs(ring, Level::count, 3, 0), {"1 or more"});
-    expect_refused(needs(ring, Level::count, 3, 3), {"3", "ask for 1 to 2"});
-    expect_refused(needs(ring, Level::count, 3, ~0u), {"ask for 1 to 2"});
+    expect_refused(needs(ring, Level::count, 3, 3), {"3", "request 1 to 2"});
+    expect_refused(needs(ring, Level::count, 3, ~0u), {"request 1 to 2"});
     expect_refused(needs(ring, static_cast<Level>(99), 3), {"99", GetParam().descriptor->name});
     expect_refused(needs(ring, Level::table_default, 3));
 }
@@ -69,13 +69,13 @@ TEST_P(LevelContract, EachQuorumOnOneSiteIsRefusedWithWhatIsPossible) {
         EXPECT_EQ(each->front().count, 2u) << "the same as quorum";
         return;
     }
-    expect_refused(each, {"each_quorum", "two data centres", "quorum"});
+    expect_refused(each, {"each_quorum", "two or more data centres", "quorum"});
 }
 
 TEST_P(LevelContract, LocalLevelsOfAnUnknownDataCentreAreRefusedByName) {
     for (Level level : {Level::local_one, Level::local_quorum})
         for (const Ring& ring : {dealt(equals(4)), dealt(equals(4, 1, 2))})
-            expect_refused(needs(ring, level, Replication{3, {}}, 0, "atlantis"), {"'atlantis'", "ask for"});
+            expect_refused(needs(ring, level, Replication{3, {}}, 0, "atlantis"), {"'atlantis'", "use one, two"});
 }
 
 TEST_P(LevelContract, AStandbyOfAnotherDataCentreMakesNoSecondSite) {
@@ -90,7 +90,7 @@ TEST_P(LevelContract, LevelsAmongDataCentresAreKeptOrRefused) {
     for (Level level : {Level::local_one, Level::local_quorum, Level::each_quorum}) {
         const auto result = needs(ring, level, 3);
         if (!GetParam().per_datacentre || (!result && !GetParam().ours)) {
-            expect_refused(result, {"datacentre_aware", "ask for"});
+            expect_refused(result, {"datacentre_aware", "use one, two"});
             continue;
         }
         ASSERT_TRUE(result);

@@ -51,7 +51,7 @@ TEST(SettingText, ListsAreChangedByNameAndMistakesAreSaid) {
     EXPECT_EQ(after({{"readers", "+cid,-ann,-nobody,+bob"}}, table), "bob,cid");
     for (const char* wrong : {"+cid,dora", "cid,+dora", "a,,b", "+-x", "a\nb"})
         EXPECT_TRUE(after({{"readers", wrong}}, table).starts_with("--readers ")) << wrong;
-    EXPECT_TRUE(after({{"ttl", "500ms"}}).starts_with("--ttl 500ms is not a time in whole seconds"));
+    EXPECT_TRUE(after({{"ttl", "500ms"}}).starts_with("--ttl 500ms is not a duration in whole seconds"));
     EXPECT_EQ(after({{"requests-a-second", "-1"}}), "--requests-a-second -1 is not a whole number from 0 to 10000000");
     EXPECT_EQ(after({{"colour", "red"}}), "this version has no setting 'colour'");
 }

@@ -85,37 +85,38 @@ TEST(DayWindow, RefusesWhatCouldMeanSomethingElse) {
 TEST(Config, MistakesSayFileAndLine) {
     EXPECT_EQ(mistake("sync:\n  mood: always\n"), "a.yaml:2: unknown setting sync.mood (did you mean sync.mode?)");
     EXPECT_EQ(mistake("colour: red\n"),
-              "a.yaml:1: unknown setting colour (this version has none of that name: remove it. ashlard --explain "
-              "lists all)");
+              "a.yaml:1: unknown setting colour (remove it; `ashlard --explain` "
+              "lists all settings of this version)");
     EXPECT_EQ(mistake("node:\n  seeds: n1:7314\n"),
               "a.yaml:2: unknown setting node.seeds (did you mean cluster.seeds?)");
-    EXPECT_EQ(
-        mistake("storage_engine:\n  tape:\n    speed: 3\n"),
-        "a.yaml:3: unknown setting storage_engine.tape.speed (there is no plugin tape: install it, or remove this)");
+    EXPECT_EQ(mistake("storage_engine:\n  tape:\n    speed: 3\n"),
+              "a.yaml:3: unknown setting storage_engine.tape.speed (the plugin tape is not installed: install it or "
+              "remove the setting)");
     EXPECT_EQ(mistake("sync:\n  mode: sometimes\n"),
               "a.yaml:2: sync.mode: 'sometimes' is not one of always, interval, never");
     EXPECT_EQ(mistake("\nlimits:\n  entry_bytes: 9 GiB\n"),
               "a.yaml:3: limits.entry_bytes: '9 GiB' is out of range: 64 to 4 MiB");
     EXPECT_EQ(mistake("limits:\n  entry_bytes: ten\n  batch_items: x\n"),
-              "a.yaml:2: limits.entry_bytes: 'ten' is not a number of bytes (write 4096, 4 KiB, 4 MiB or 4 GiB)\n"
+              "a.yaml:2: limits.entry_bytes: 'ten' is not a size (write 4096, 4 KiB, 4 MiB or 4 GiB)\n"
               "a.yaml:3: limits.batch_items: 'x' is not a whole number");
     EXPECT_EQ(mistake("sync: always\n"), "a.yaml:1: sync is a section, not a setting");
-    EXPECT_EQ(mistake("sync:\n  mode:\n"), "a.yaml:2: sync.mode has no value (write \"\" for an empty text)");
-    EXPECT_EQ(mistake("sync:\n  mode: never\n  mode: always\n"), "a.yaml:3: sync.mode is set already in line 2");
-    EXPECT_EQ(mistake("node:\n  name: &a x\n  rack: *a\n"), "a.yaml:2: anchors and aliases are not used here");
-    EXPECT_EQ(mistake("just text\n"), "a.yaml:1: settings are expected, as 'section:' and below it 'name: value'");
-    EXPECT_EQ(mistake("a: b\n---\nc: d\n"), "a.yaml:1: holds more than one document");
+    EXPECT_EQ(mistake("sync:\n  mode:\n"), "a.yaml:2: sync.mode has no value (write \"\" for an empty string)");
+    EXPECT_EQ(mistake("sync:\n  mode: never\n  mode: always\n"), "a.yaml:3: sync.mode is already set on line 2");
+    EXPECT_EQ(mistake("node:\n  name: &a x\n  rack: *a\n"), "a.yaml:2: YAML anchors and aliases are not supported");
+    EXPECT_EQ(mistake("just text\n"),
+              "a.yaml:1: expected settings: a 'section:' line followed by indented 'name: value' lines");
+    EXPECT_EQ(mistake("a: b\n---\nc: d\n"), "a.yaml:1: the file contains more than one YAML document");
     EXPECT_EQ(mistake("node:\n  name: x\n bad indent\n").substr(0, 9), "a.yaml:3:");
     EXPECT_EQ(mistake("node:\n  name: \"a\\x01b\"\n"),
               "a.yaml:2: node.name: 'a\x01"
-              "b' holds control characters");
+              "b' contains control characters");
 }
 
 TEST(Config, HostileTextIsBounded) {
     std::string deep;
     for (int i = 0; i < 100; ++i) deep += std::string(static_cast<std::size_t>(i), ' ') + "a:\n";
-    EXPECT_NE(mistake(deep).find("nested too deep"), std::string::npos) << mistake(deep);
-    EXPECT_NE(mistake(std::string(config_bytes_max + 1, '#')).find("at most"), std::string::npos);
+    EXPECT_NE(mistake(deep).find("nested too deeply"), std::string::npos) << mistake(deep);
+    EXPECT_NE(mistake(std::string(config_bytes_max + 1, '#')).find("but the limit is"), std::string::npos);
     EXPECT_NE(mistake(std::string(1000, 'x') + ": 1\n").find("too long"), std::string::npos);
     std::string many;
     for (std::size_t i = 0; i <= config_settings_max; ++i) many += "k" + std::to_string(i) + ": 1\n";
@@ -192,11 +193,12 @@ TEST(Config, AVariableThatMustHaveBeenMeantAsASettingIsAMistake) {
                            {"ASHLAR_LOG_FILE", "x"},
                            {"ASHLAR_NODE_RACK", "known"},
                            {"ASHLAR_ENDPOINTS", "known"},
+                           {"ASHLAR_TLS_DIR", "known"},
                            {"ASHLAR_BUILD", "of somebody else"},
                            {"ASHLAR_NODE_SERVICE_HOST", "of a service"},
                            {"ASHLAR_NODE_PORT_7311_TCP_ADDR", "the same"}};
     const EnvironmentNotes notes = unknown_environment(sources, kernel_schema());
-    EXPECT_NE(notes.mistakes.find("ASHLAR_NODE_RAK: names no setting (did you mean ASHLAR_NODE_RACK?)"),
+    EXPECT_NE(notes.mistakes.find("ASHLAR_NODE_RAK: does not match any setting (did you mean ASHLAR_NODE_RACK?)"),
               std::string::npos);
     EXPECT_NE(notes.mistakes.find("did you mean ASHLAR_LIMITS_CONNECTIONS?"), std::string::npos);
     EXPECT_NE(notes.mistakes.find("ASHLAR_LOG_FILE"), std::string::npos);
@@ -224,7 +226,7 @@ TEST(Config, AFormerNameStillWorksAndAWarningSaysTheNewOne) {
         EXPECT_EQ(config->entry(now).origin, "a.yaml:1");
         ASSERT_EQ(config->warnings().size(), 1u);
         EXPECT_EQ(config->warnings()[0],
-                  kit::text("a.yaml:1: ", before, " is now called ", now, "; the old name still works"));
+                  kit::text("a.yaml:1: ", before, " has been renamed to ", now, "; the old name still works"));
         EXPECT_EQ(manual(kernel_schema()).find(before), std::string::npos) << "the manual shows the new name only";
 
         ConfigSources sources;
@@ -256,11 +258,11 @@ TEST(Config, TheLaterSourceWinsByWhicheverName) {
 }
 
 TEST(Config, OneFileMayNotSetASettingByBothNames) {
-    const std::string twice = ": remove one, today's name is cluster.initial_size";
+    const std::string twice = ": remove one of them; the current name is cluster.initial_size";
     EXPECT_EQ(mistake("cluster:\n  expect: 3\n  initial_size: 3\n"),
-              "a.yaml:3: cluster.initial_size is set already in a.yaml:2 as cluster.expect" + twice);
+              "a.yaml:3: cluster.initial_size is already set in a.yaml:2 as cluster.expect" + twice);
     EXPECT_EQ(mistake("cluster:\n  initial_size: 3\n  expect: 3\n"),
-              "a.yaml:3: cluster.expect is set already in a.yaml:2 as cluster.initial_size" + twice);
+              "a.yaml:3: cluster.expect is already set in a.yaml:2 as cluster.initial_size" + twice);
     ConfigSources sources;
     sources.environment = {{"ASHLAR_CLUSTER_EXPECT", "3"}, {"ASHLAR_CLUSTER_INITIAL_SIZE", "4"}};
     std::vector<WrittenSetting> written;
@@ -304,7 +306,8 @@ TEST(Config, TextsAreUtf8) {
         std::vector<WrittenSetting> written{{"node.rack", bad, "command line", false}};
         auto config = Config::make(kernel_schema(), written);
         ASSERT_FALSE(config.has_value()) << bad;
-        EXPECT_NE(config.error().detail.find("node.rack: is not UTF-8"), std::string::npos) << config.error().detail;
+        EXPECT_NE(config.error().detail.find("node.rack: is not valid UTF-8"), std::string::npos)
+            << config.error().detail;
     }
     for (const char* good : {"caf\xc3\xa9", "\xe2\x82\xac", "\xf0\x9f\x8c\x8d"}) {
         std::vector<WrittenSetting> written{{"node.rack", good, "command line", false}};

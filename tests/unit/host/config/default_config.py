@@ -20,7 +20,7 @@ environment = {name: text for name, text in os.environ.items() if not name.start
 # A value in the file would replace what the container image or the node's memory limit chooses for these.
 ADAPTED = ("clients", "admin", "http", "peers", "background", "insecure_without_tls",
            "scan_bytes", "buffer_bytes", "memtable_bytes", "block_cache_bytes", "capacity_bytes")
-NOTE = "# Addresses and memory sizes are commented out, so that the container image and the memory limit can choose them.\n"
+NOTE = "# Addresses and memory sizes are commented out so that they can adapt to the container image and the memory limit.\n"
 
 
 def as_example(printed):
@@ -68,7 +68,7 @@ with tempfile.TemporaryDirectory(prefix="ashlar-plugins.") as plugins:
                   "  request_timeout_max: 40 s\n")
     code, said, problems = run("--plugins", "/nowhere/plugins", "--check-config", bad.name)
     wanted = [f"{bad.name}:2: node.data_directory: must be an absolute path",
-              f"{bad.name}:7: limits.request_timeout: is above limits.request_timeout_max",
+              f"{bad.name}:7: limits.request_timeout: must not exceed limits.request_timeout_max",
               "command line: plugins.directory: /nowhere/plugins"]
     lines = problems.splitlines()
     if code != 2 or len(lines) != 3 or not all(line.startswith(start) for line, start in zip(lines, wanted)):

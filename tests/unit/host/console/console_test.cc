@@ -85,7 +85,7 @@ struct Cluster {
         status.name = "n1";
         status.node = NodeId{1};
         status.ring = &placed;
-        status.verdict = {Health::warning, "every level is served", {"n10 is down: start it"}, {"n10"}};
+        status.verdict = {Health::warning, "all consistency levels are available", {"n10 is down: start it"}, {"n10"}};
         for (std::size_t i = 1; i <= size; ++i) {
             NodeStatus& node = status.nodes.emplace_back();
             node.entry.node = NodeId{i};

@@ -246,7 +246,7 @@ TEST(PosixDisk, NoticesThatItsDirectoryIsGone) {
     std::filesystem::rename(scratch / "data", scratch / "elsewhere");
     EXPECT_EQ(disk->free_bytes().error().code, Code::unavailable);
     std::filesystem::create_directory(scratch / "data");
-    EXPECT_NE(disk->free_bytes().error().detail.find("replaced by another"), std::string::npos);
+    EXPECT_NE(disk->free_bytes().error().detail.find("was replaced while"), std::string::npos);
     std::filesystem::remove(scratch / "data");
     std::filesystem::rename(scratch / "elsewhere", scratch / "data");
     EXPECT_TRUE(disk->free_bytes().has_value()) << "that passes";

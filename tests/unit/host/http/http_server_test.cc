@@ -260,13 +260,13 @@ TEST_F(HttpServerTest, APortPassesFromTheStartToTheLoopWithEveryoneWhoIsConnecte
         const std::string answer = read(client, "until it is closed");
         return answer.substr(9, 4) + answer.substr(answer.find("\r\n\r\n") + 4);
     };
-    EXPECT_EQ(ask(connect(), "/health"), "200 ok: the process runs\n");
+    EXPECT_EQ(ask(connect(), "/health"), "200 ok: the process is running\n");
     progress.enter("reading data");
     EXPECT_EQ(ask(connect(), "/ready"), "503 not ready: this node is starting: reading data\n");
     meter_.counter("replay_bytes").set(900'000'001);
     meter_.counter("replayed_bytes").set(312'000'000);
     EXPECT_EQ(ask(connect(), "/ready"),
-              "503 not ready: this node is starting: reading data: 312 of 901 MB of its log are read\n");
+              "503 not ready: this node is starting: reading data: 312 of 901 MB of the commit log replayed\n");
 
     const FileDescriptor early = connect();
     send(early, "GET /hea");
@@ -279,7 +279,7 @@ TEST_F(HttpServerTest, APortPassesFromTheStartToTheLoopWithEveryoneWhoIsConnecte
     send(late, "GET /ready HTTP/1.1\r\nHost: h\r\n\r\n");
     EXPECT_TRUE(read(late, "new/ready").ends_with("\r\n\r\nnew/ready"));
     send(early, "lth HTTP/1.1\r\nHost: h\r\n\r\n");
-    EXPECT_TRUE(read(early, "until it is closed").ends_with("ok: the process runs\n"));
+    EXPECT_TRUE(read(early, "until it is closed").ends_with("ok: the process is running\n"));
 }
 
 }  // namespace

@@ -182,7 +182,7 @@ TEST_F(ReadinessTest, OthersMustBeAbleToDoBetter) {
     nodes(1, 1);
     EXPECT_TRUE(readiness_of(status_, false).ready);
     nodes(1, 2);
-    EXPECT_EQ(readiness_of(status_, false).reason.substr(0, 32), "this node reaches 1 of 3 nodes; ");
+    EXPECT_EQ(readiness_of(status_, false).reason.substr(0, 39), "this node can reach only 1 of 3 nodes; ");
     status_.refused_tables.clear();
     EXPECT_TRUE(readiness_of(status_, false).ready) << "cut off, but one node is enough for its tables";
 }

@@ -130,7 +130,7 @@ TEST(Background, ANodeOfAnotherClusterIsRefusedInALineThatNamesBoth) {
         a.whisper(b.background_at(), 1);
         return b.figure("background_refused_cluster") > 0;
     }));
-    const auto told = [&] { return b.log().lines_with("cluster 'staging', this node of 'ashlar'"); };
+    const auto told = [&] { return b.log().lines_with("cluster 'staging', but this node belongs to 'ashlar'"); };
     EXPECT_TRUE(wait_for([&] { return told() > 0; }));
     EXPECT_EQ(told(), 1u);
     EXPECT_EQ(b.heard_count(), 0u);
@@ -203,7 +203,7 @@ TEST(Background, ADialThatHangsIsGivenUpAndTriedAgain) {
     const BlackHole hole;
     ASSERT_TRUE(a.whisper(hole.address(), 1));
     EXPECT_TRUE(wait_for([&] { return a.figure("background_dial_failed") >= 2; }));
-    EXPECT_TRUE(a.log().says("cannot be reached: no answer"));
+    EXPECT_TRUE(a.log().says("cannot be reached: no response"));
 }
 
 TEST(Background, WhoSendsNothingIsClosed) {

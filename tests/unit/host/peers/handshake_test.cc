@@ -88,7 +88,7 @@ TEST(PeerGreeting, TheNewestThatBothKnowIsSpoken) {
             continue;
         }
         EXPECT_EQ(found.problem, PeerProblem::refused_protocol);
-        EXPECT_NE(found.sentence.find("this node 2 to 4"), std::string::npos) << found.sentence;
+        EXPECT_NE(found.sentence.find("this node supports 2 to 4"), std::string::npos) << found.sentence;
         EXPECT_NE(found.sentence.find(kit::text(unsigned{pair.min}, " to ", unsigned{pair.max})), std::string::npos);
     }
 }

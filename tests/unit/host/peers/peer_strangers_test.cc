@@ -88,7 +88,8 @@ TEST_F(PeerStrangers, OtherClustersAreToldWhoWeAre) {
     auto told = read_greeting(stranger.got());
     ASSERT_TRUE(told) << told.error().detail;
     EXPECT_EQ(told->greeting.cluster, "ashlar");
-    EXPECT_TRUE(wait_for([&] { return station_.log().says("is of cluster 'staging', this node of 'ashlar'"); }));
+    EXPECT_TRUE(wait_for(
+        [&] { return station_.log().says("belongs to cluster 'staging', but this node belongs to 'ashlar'"); }));
 }
 
 TEST_F(PeerStrangers, NothingButAGreetingIsReadFirst) {
@@ -136,7 +137,8 @@ TEST_F(PeerStrangers, AnOlderAndANewerNodeAreGreetedOrRefusedByTheirRanges) {
     ASSERT_TRUE(later.gets(greeting + wire::head_bytes + wire::stamp_bytes)) << "its greeting, then signs of life";
     EXPECT_EQ(later.got()[greeting + wire::head_bytes], wire::protocol_max);
 
-    const std::string ours = kit::text("this node ", int{wire::protocol_min}, " to ", int{wire::protocol_max});
+    const std::string ours =
+        kit::text("but this node supports ", int{wire::protocol_min}, " to ", int{wire::protocol_max});
     // A build that no longer speaks our protocol gets our greeting, and the log names the protocols of both.
     PeerSelf too_new = guise(67);
     too_new.greeting.protocol_min = wire::protocol_max + 1;
@@ -145,8 +147,8 @@ TEST_F(PeerStrangers, AnOlderAndANewerNodeAreGreetedOrRefusedByTheirRanges) {
     ASSERT_TRUE(stranger.send(greeting_frame(too_new)));
     EXPECT_TRUE(stranger.is_closed());
     EXPECT_TRUE(wait_for([&] {
-        return station_.log().says(
-            kit::text("speaks protocols ", wire::protocol_max + 1, " to ", wire::protocol_max + 3, ", ", ours));
+        return station_.log().says(kit::text("supports protocol versions ", wire::protocol_max + 1, " to ",
+                                             wire::protocol_max + 3, ", ", ours));
     }));
     auto told = read_greeting(stranger.got());
     ASSERT_TRUE(told) << told.error().detail;
@@ -154,7 +156,7 @@ TEST_F(PeerStrangers, AnOlderAndANewerNodeAreGreetedOrRefusedByTheirRanges) {
     PeerSelf too_old = guise(68);
     too_old.greeting.protocol_min = too_old.greeting.protocol_max = 0;
     refused("refused_protocol", greeting_frame(too_old));
-    EXPECT_TRUE(station_.log().says("speaks protocols 0 to 0, " + ours));
+    EXPECT_TRUE(station_.log().says("supports protocol versions 0 to 0, " + ours));
 }
 
 TEST_F(PeerStrangers, ASecondGreetingOrNoMessageEndsTheLink) {

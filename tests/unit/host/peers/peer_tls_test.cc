@@ -83,14 +83,15 @@ TEST_F(PeerTls, WhoProvesNoNodeOfTheClusterIsNotHeard) {
         EXPECT_TRUE(wait_for([&] { return b.figure("background_refused_identity") > 0; })) << id;
     }
     EXPECT_TRUE(b.words().empty());
-    EXPECT_TRUE(wait_for([&] { return b.log().says("speaks without TLS"); }));
+    EXPECT_TRUE(wait_for([&] { return b.log().says("connected without TLS"); }));
 }
 
 TEST_F(PeerTls, ANodeGreetsUnderTheNameOfItsCertificate) {
     PeerNode b(wish(2, "n2", SecurityMode::required, authority_));
     PeerNode liar(wish(3, "somebody", SecurityMode::required, authority_));
     liar.say(b, 1);
-    EXPECT_TRUE(wait_for([&] { return b.log().says("greets as 'n3' with the certificate of 'somebody'"); }));
+    EXPECT_TRUE(
+        wait_for([&] { return b.log().says("identifies itself as 'n3' but presents the certificate of 'somebody'"); }));
     EXPECT_TRUE(b.words().empty());
 }
 

@@ -53,22 +53,22 @@ TEST_F(Shelf, NamesEveryMismatchWithBothValues) {
     put("contract");
     std::string why = failure();
     EXPECT_TRUE(says(why, scratch_ / "replicator_odd.so")) << why;
-    EXPECT_TRUE(says(
-        why, std::string("contract: the module has 0123456789abcdef, this ashlard needs ") + fingerprint::replicator))
+    EXPECT_TRUE(says(why, std::string("contract: the module has 0123456789abcdef, but this ashlard requires ") +
+                              fingerprint::replicator))
         << why;
-    EXPECT_TRUE(
-        says(why, std::string("compiler: the module has gcc 2 libg++, this ashlard needs ") + fingerprint::compiler))
+    EXPECT_TRUE(says(
+        why, std::string("compiler: the module has gcc 2 libg++, but this ashlard requires ") + fingerprint::compiler))
         << why;
 }
 
 TEST_F(Shelf, RefusesOtherLayoutsBeforeReadingThem) {
     put("layout");
-    EXPECT_TRUE(says(failure(), "layout: the module has 2, this ashlard needs 1"));
+    EXPECT_TRUE(says(failure(), "layout: the module has 2, but this ashlard requires 1"));
 }
 
 TEST_F(Shelf, RefusesAnotherMagic) {
     put("magic");
-    EXPECT_TRUE(says(failure(), "magic: the module has 1122334455667788, this ashlard needs "));
+    EXPECT_TRUE(says(failure(), "magic: the module has 1122334455667788, but this ashlard requires "));
 }
 
 TEST_F(Shelf, RefusesASymbolThatIsTooSmall) {
@@ -83,12 +83,12 @@ TEST_F(Shelf, RefusesAModuleWithoutTheSymbol) {
 
 TEST_F(Shelf, RefusesAnotherKindThanTheFileName) {
     put("kind");
-    EXPECT_TRUE(says(failure(), "kind: the module has storage_engine, this ashlard needs replicator"));
+    EXPECT_TRUE(says(failure(), "kind: the module has storage_engine, but this ashlard requires replicator"));
 }
 
 TEST_F(Shelf, RefusesAnotherNameThanTheFileName) {
     put("nothing", "replicator_even.so");
-    EXPECT_TRUE(says(failure(), "name: the module has odd, this ashlard needs even"));
+    EXPECT_TRUE(says(failure(), "name: the module has odd, but this ashlard requires even"));
 }
 
 TEST_F(Shelf, RefusesADefaultOutOfRange) {
@@ -135,10 +135,10 @@ TEST_F(Shelf, FollowsLinksThatNobodyElseCanChange) {
     EXPECT_TRUE(says(failure(), elsewhere.path() + " is writable by everybody")) << failure();
     ::chmod(elsewhere.path().c_str(), 0755);
     std::filesystem::remove(elsewhere / "real.so");
-    EXPECT_TRUE(says(failure(), "replicator_odd.so is a link that leads nowhere")) << failure();
+    EXPECT_TRUE(says(failure(), "replicator_odd.so is a dangling symbolic link")) << failure();
     if (::geteuid() != 0) return;
     ASSERT_EQ(::lchown((elsewhere / "plugins").c_str(), 1, 1), 0);
-    EXPECT_TRUE(says(PluginRegistry::open(elsewhere / "plugins").error().detail, "belongs to user 1;"));
+    EXPECT_TRUE(says(PluginRegistry::open(elsewhere / "plugins").error().detail, "belongs to user 1,"));
 }
 
 TEST_F(Shelf, MissingPluginsSayWhatThereIs) {
@@ -148,9 +148,9 @@ TEST_F(Shelf, MissingPluginsSayWhatThereIs) {
     auto none = registry->find(PluginKind::replicator, "even");
     ASSERT_FALSE(none.has_value());
     EXPECT_EQ(none.error().code, Code::not_found);
-    EXPECT_TRUE(says(none.error().detail, "no replicator 'even' in " + scratch_.path() + "; there is odd"))
+    EXPECT_TRUE(says(none.error().detail, "no replicator 'even' in " + scratch_.path() + "; available: odd"))
         << none.error().detail;
-    EXPECT_TRUE(says(registry->find(PluginKind::partitioner, "x").error().detail, "there is none"));
+    EXPECT_TRUE(says(registry->find(PluginKind::partitioner, "x").error().detail, "available: none"));
 }
 
 TEST_F(Shelf, DirectoryMustBeAbsoluteAndThere) {

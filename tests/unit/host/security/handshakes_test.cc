@@ -114,7 +114,8 @@ TEST_F(HandshakesTest, WhoIsSilentInTheMiddleLosesItsPlaceToWhoWaits) {
     run_until_ended(3);
     client.join();
     EXPECT_EQ(late.ended, "with shop");
-    for (const Pair& pair : silent) EXPECT_NE(pair.ended.find("silent in the middle"), std::string::npos) << pair.ended;
+    for (const Pair& pair : silent)
+        EXPECT_NE(pair.ended.find("stalled during its TLS handshake"), std::string::npos) << pair.ended;
 }
 
 TEST_F(HandshakesTest, APauseOfTheLoopIsNoSilenceOfTheClient) {
@@ -129,7 +130,7 @@ TEST_F(HandshakesTest, APauseOfTheLoopIsNoSilenceOfTheClient) {
     reactor_.run();
     EXPECT_EQ(first.ended, "");
     run_until_ended(1);
-    EXPECT_NE(first.ended.find("silent in the middle"), std::string::npos) << first.ended;
+    EXPECT_NE(first.ended.find("stalled during its TLS handshake"), std::string::npos) << first.ended;
 }
 
 TEST_F(HandshakesTest, AConnectionMayCloseAtAnyMoment) {

@@ -63,15 +63,15 @@ TEST_F(KeyFilesTest, WhatIsMissingOrWrongInABundleIsNamed) {
     const Identity client = test::make_identity(Role::client, "node1", &authority_);
     expect_says(read_bundle(""), "no private key");
     expect_says(read_bundle(node_.key_text()), "no certificate");
-    expect_says(read_bundle(node_.key_text() + node_.certificate_text()), "the authority is missing");
+    expect_says(read_bundle(node_.key_text() + node_.certificate_text()), "the CA certificate is missing");
     expect_says(read_bundle(client.key_text() + node_.certificate_text() + authority_.certificate_text()),
-                "does not belong to the certificate of 'node1'");
-    expect_says(read_bundle(test::bundle_of(node_, other)), "does not fit the authority");
-    expect_says(read_bundle(test::bundle_of(client, authority_)), "is not made for nodes");
+                "does not match the certificate of 'node1'");
+    expect_says(read_bundle(test::bundle_of(node_, other)), "cannot be verified with the configured CA");
+    expect_says(read_bundle(test::bundle_of(client, authority_)), "cannot be used by a node");
     std::string damaged = bundle_;
     damaged.replace(damaged.rfind("-----END") - 20, 4, "????");
-    expect_says(read_bundle(damaged), "damaged");
-    for (const char* said : {"security.bundle", "node.pem", "ashlar keys node"}) expect_says(read_bundle(""), said);
+    expect_says(read_bundle(damaged), "is corrupt");
+    for (const char* said : {"security.bundle", "node.pem", "ashlar cert node"}) expect_says(read_bundle(""), said);
 }
 
 TEST_F(KeyFilesTest, TheRuleForModesIsThatOfPostgresql) {
@@ -102,7 +102,7 @@ TEST_F(KeyFilesTest, ACredentialThatOnlyTheServiceSeesIsNotChecked) {
         EXPECT_EQ(read_keys(config).error().code, Code::invalid_request);
         const auto checked = read_keys(config, KeyUse::check);
         EXPECT_EQ(checked.error().code, Code::not_found);
-        expect_says(checked.error().detail, "only the service sees");
+        expect_says(checked.error().detail, "only the service can read");
     }
     EXPECT_EQ(read_keys(config_of({{"security.bundle", "/nowhere/node.pem"}}), KeyUse::check).error().code,
               Code::invalid_request);

@@ -59,7 +59,7 @@ TEST_F(KeyWatchTest, WhatIsHalfWrittenIsLeftWithoutAWordAndWhatStaysWrongIsToldO
     EXPECT_EQ(watch({half, next, next, next}), std::vector<Keys>{next});
     EXPECT_EQ(log_.lines_with(""), 0u);
     EXPECT_EQ(watch({wrong, wrong, wrong, wrong, next, next}), std::vector<Keys>());
-    EXPECT_EQ(log_.lines_with("goes on with the old ones: wrong"), 1u);
+    EXPECT_EQ(log_.lines_with("keeps using the old ones: wrong"), 1u);
 }
 
 }  // namespace

@@ -55,12 +55,12 @@ TEST(Renewal, IsAProblemWhenAThirdOfACertificatesLifeIsLeftOrAMonth) {
 
 TEST(Renewal, IsAdvisedByWholeCommandsAndTheFilesOfThisNode) {
     const std::string own = note_at(30, 29, of_ashlar).text;
-    expect_part(own, "`ashlar keys node n1 --renew`");
+    expect_part(own, "`ashlar cert node n1 --renew`");
     expect_part(own, "/etc/ashlar/node.pem");
     expect_part(note_at(30, 29, of_company).text, "/keys/tls.crt and /keys/tls.key");
     expect_part(advice_with({{"security.bundle", "node.pem"}}).for_own("n1"), "systemctl restart ashlard");
-    expect_part(of_ashlar.for_client("web shop"), "`ashlar keys client 'web shop' --renew`");
-    EXPECT_EQ(of_company.for_client("web").find("ashlar keys"), std::string::npos);
+    expect_part(of_ashlar.for_client("web shop"), "`ashlar cert client 'web shop' --renew`");
+    EXPECT_EQ(of_company.for_client("web").find("ashlar cert"), std::string::npos);
 }
 
 TEST(Renewal, OfAnAuthorityThatEndsWithTheCertificatesItHasIssuedIsAdvised) {
@@ -72,8 +72,8 @@ TEST(Renewal, OfAnAuthorityThatEndsWithTheCertificatesItHasIssuedIsAdvised) {
         const WallTime day_before = keys->first_to_end().ends + microseconds(-day.us);
         const std::string text = note_of(keys->own(), keys->first_to_end(), of_ashlar, day_before).text;
         expect_part(text,
-                    is_own ? "the certificate of this node ends on " : "the authority 'ours' of this node ends on ");
-        expect_part(text, is_own ? "`ashlar keys node n1 --renew`" : "`ashlar keys renew --authority`");
+                    is_own ? "the certificate of this node expires on " : "the CA 'ours' of this node expires on ");
+        expect_part(text, is_own ? "`ashlar cert node n1 --renew`" : "`ashlar cert renew --authority`");
     }
 }
 
@@ -89,9 +89,9 @@ protected:
 TEST_F(Changed, NamesThatDisappearAreNamedWithTheCommandThatBringsThemBack) {
     const auto before = keys({"n1", "10.0.0.1", "fd00::1"}, authority_);
     const KeyChange change = change_of(*before, *keys({"n1", "10.0.0.2"}, authority_), of_ashlar);
-    expect_part(change.told, "the certificate of this node is a new one of 'ours', until ");
-    expect_part(change.lost, "is not for 10.0.0.1, fd00::1, as the old one was");
-    expect_part(change.lost, "`ashlar keys node n1 --renew --address 10.0.0.1 --address fd00::1`");
+    expect_part(change.told, "this node has a new certificate issued by 'ours', valid until ");
+    expect_part(change.lost, "does not cover 10.0.0.1, fd00::1, which the old one did");
+    expect_part(change.lost, "`ashlar cert node n1 --renew --address 10.0.0.1 --address fd00::1`");
     EXPECT_EQ(change_of(*before, *keys({"fd00::1", "n1", "10.0.0.1", "10.0.0.2"}, authority_), of_ashlar).lost, "");
     EXPECT_EQ(change_of(*before, *before, of_ashlar).told, "");
 }
@@ -99,9 +99,9 @@ TEST_F(Changed, NamesThatDisappearAreNamedWithTheCommandThatBringsThemBack) {
 TEST_F(Changed, AnotherAuthorityIsNamed) {
     const Identity next = test::make_identity(Role::authority, "next", nullptr);
     const KeyChange change = change_of(*keys({}, authority_), *keys({}, next), of_ashlar);
-    expect_part(change.told, "certificates of the authority 'next' (until ");
-    expect_part(change.told, "certificates of the authority 'ours' (until ");
-    expect_part(change.told, "are not accepted any more");
+    expect_part(change.told, "certificates from the CA 'next' (valid until ");
+    expect_part(change.told, "certificates from the CA 'ours' (valid until ");
+    expect_part(change.told, "are no longer accepted");
 }
 
 }  // namespace

@@ -99,10 +99,10 @@ TEST_F(TlsSessionTest, EveryCertificateIsJudgedAndNoneEndsTheHandshake) {
     for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
         EXPECT_EQ(fault_of(&shop_, version), "");
         EXPECT_EQ(fault_of(&node_, version), "");
-        EXPECT_EQ(fault_of(nullptr, version), "no certificate was shown");
-        EXPECT_TRUE(fault_of(&late, version).starts_with("the certificate 'late' ended on ")) << fault_of(&late);
-        EXPECT_EQ(fault_of(&foreign, version), "the certificate 'visitor' was issued by another authority ('theirs')");
-        EXPECT_EQ(fault_of(&alone, version), "the certificate 'alone' is signed by itself, not by an authority");
+        EXPECT_EQ(fault_of(nullptr, version), "no certificate was presented");
+        EXPECT_TRUE(fault_of(&late, version).starts_with("the certificate 'late' expired on ")) << fault_of(&late);
+        EXPECT_EQ(fault_of(&foreign, version), "the certificate 'visitor' was issued by an unknown CA ('theirs')");
+        EXPECT_EQ(fault_of(&alone, version), "the certificate 'alone' is self-signed");
     }
 }
 
@@ -116,14 +116,14 @@ TEST_F(TlsSessionTest, NodesAcceptEachOtherForSomeDaysAfterACertificateHasEnded)
     };
     EXPECT_EQ(name_at(peer, peer.ended), "late");
     EXPECT_EQ(name_at(peer, peer.ended + accepted_late + seconds(-1)), "late");
-    EXPECT_NE(name_at(peer, peer.ended + accepted_late).find("'late' ended on"), std::string::npos);
+    EXPECT_NE(name_at(peer, peer.ended + accepted_late).find("'late' expired on"), std::string::npos);
 
     const Identity client = test::make_identity(Role::client, "late", &authority_, -1);
     EXPECT_NE(name_at(judged(&client), peer.ended).find("not for a node"), std::string::npos);
     const Identity others = test::make_identity(Role::authority, "theirs", nullptr);
     const Identity foreign = test::make_identity(Role::node, "late", &others, -1);
     EXPECT_EQ(judged(&foreign).ended.us, 0) << "its date is not its only fault";
-    EXPECT_NE(name_at(judged(&foreign), peer.ended).find("another authority"), std::string::npos);
+    EXPECT_NE(name_at(judged(&foreign), peer.ended).find("an unknown CA"), std::string::npos);
 }
 
 TEST_F(TlsSessionTest, TheCertificateOfTheNodeItselfIsTakenWhateverItLacks) {

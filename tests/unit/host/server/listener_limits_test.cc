@@ -15,9 +15,9 @@ TEST_P(ListenerLimitsTest, ARequestThatIsTooLongIsAnsweredAndPassedOver) {
     ASSERT_TRUE(client.frame(Bytes(1 << 20, 'x')));
     ASSERT_TRUE(client.frame("after"));
     EXPECT_EQ(client.reply(), "before");
-    EXPECT_EQ(client.reply(),
-              "the request has 1048578 bytes, and a node takes at most 1000 at once (limits.frame_bytes): send less at "
-              "once");
+    EXPECT_EQ(
+        client.reply(),
+        "the request has 1048578 bytes, but the limit is 1000 (limits.frame_bytes): split it into smaller requests");
     EXPECT_EQ(client.reply(), "after");
     EXPECT_EQ(client.ask(Bytes(998, 'y')), Bytes(998, 'y')) << "as long as it may be";
     ASSERT_TRUE(client.frame("noise" + Bytes(2000, 'x')));

@@ -48,8 +48,9 @@ TEST(MemoryNeed, TheSettingsAddUp) {
                                                   {"limits.connections", "1024", "command line", false}});
     EXPECT_EQ(memory_needed(*secured, false) - memory_needed(*plain, false), 54 * mib) << "22 KiB each, and handshakes";
     EXPECT_EQ(memory_note(mib, {mib, true}), "");
-    EXPECT_NE(memory_note(200 * mib, {100 * mib, true}).find("200 MiB of memory, and this process may have 100 MiB"),
-              std::string::npos);
+    EXPECT_NE(
+        memory_note(200 * mib, {100 * mib, true}).find("200 MiB of memory, but this process is limited to 100 MiB"),
+        std::string::npos);
 }
 
 TEST(MemoryNeed, WhatNobodyHasSetFitsTheLimit) {

@@ -13,9 +13,10 @@ TEST(StartLine, TellsHowTheLastLifeEndedAndWhatWasReplayed) {
               "serving after 2 ms: first start, incarnation 1, about 12 entries, 3456 bytes on disk");
     // As an engine says it that was written for 0.2.
     engine.facts = {{"replayed_records", 7}, {"flushes", 1}, {"replayed_bytes", 800}};
-    EXPECT_EQ(start_line(LastStop::unclean, 2, engine, figures_in(engine), milliseconds(41)),
-              "serving after 41 ms: the last stop was not clean, incarnation 2, about 12 entries, 3456 bytes on disk, "
-              "7 log records replayed (800 bytes)");
+    EXPECT_EQ(
+        start_line(LastStop::unclean, 2, engine, figures_in(engine), milliseconds(41)),
+        "serving after 41 ms: the last shutdown was not clean, incarnation 2, about 12 entries, 3456 bytes on disk, "
+        "7 log records replayed (800 bytes)");
 }
 
 }  // namespace

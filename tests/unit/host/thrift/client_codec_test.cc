@@ -100,10 +100,11 @@ TEST(WireOrder, WishesBecomeAnOrderOrAReason) {
         return outcome.error().detail;
     };
     EXPECT_EQ(refused([](RequestOptions& w) { w.level = 11; }),
-              "consistency.level is 11; LEVEL_* constants go from 0 to 10");
+              "consistency.level is 11; the LEVEL_* constants range from 0 to 10");
     EXPECT_EQ(refused([](RequestOptions& w) { w.level = 1; }),
               "consistency.replicas is 0; with LEVEL_COUNT it must be 1 or more");
-    EXPECT_EQ(refused([](RequestOptions& w) { w.sync = -1; }), "options.sync is -1; SYNC_* constants go from 0 to 3");
+    EXPECT_EQ(refused([](RequestOptions& w) { w.sync = -1; }),
+              "options.sync is -1; the SYNC_* constants range from 0 to 3");
     EXPECT_EQ(refused([](RequestOptions& w) { w.request_id = "short"; }),
               "size of options.request_id is 5; it must be 16 bytes");
     EXPECT_EQ(refused([](RequestOptions& w) { w.timeout_ms = -5; }),

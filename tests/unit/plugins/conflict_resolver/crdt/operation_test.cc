@@ -54,7 +54,7 @@ TEST_F(Operations, AQuestionIsAnsweredWithEveryKindThatIsThereAndChangesNothing)
     removal.remove = true;
     EXPECT_EQ(told(made(counter, removal)), "the key holds nothing");
     for (const Steps& bad : {Steps().tell().increment(1), Steps().tell({"field"}), Steps().add("x").tell()})
-        EXPECT_NE(refusal("", change(1, bad.bytes())).detail.find("is none"), std::string::npos);
+        EXPECT_NE(refusal("", change(1, bad.bytes())).detail.find("is malformed"), std::string::npos);
 }
 
 }  // namespace

@@ -156,8 +156,8 @@ TEST_F(LsmTest, TellsTheOperatorOfADiskThatFills) {
     EXPECT_NE(newest(900 << 10).find("the disk is full: "), std::string::npos);
     EXPECT_EQ(fact("disk_fullness"), 2);
     EXPECT_LT(fact("disk_free_bytes"), 1 << 20);
-    EXPECT_NE(newest(20 << 20).find("room on the disk again"), std::string::npos);
-    EXPECT_NE(newest(200 << 20).find("not nearly full any more"), std::string::npos);
+    EXPECT_NE(newest(20 << 20).find("has free space again"), std::string::npos);
+    EXPECT_NE(newest(200 << 20).find("no longer nearly full"), std::string::npos);
 }
 
 TEST_F(LsmTest, ADiskIsNearlyFullBelowATenthOfItAndBelowWhatCompactionWrites) {
