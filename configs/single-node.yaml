@@ -1,5 +1,5 @@
-# One node on this machine, as a developer or a small service wants it. Everything not named here has its default;
-# ashlar.yaml beside this file shows them all.
+# A single node, for development or a small service. Settings that are not listed here keep their defaults, which
+# ashlar.yaml in this directory shows.
 cluster:
   name: small
 
@@ -9,17 +9,18 @@ node:
   datacentre: home
   rack: shelf1
 
-# By default, clients and operators connect from this machine only; the container image has addresses of its own.
-# Nothing is encrypted or authenticated without certificates (security.mode).
+# By default the node accepts connections only from this machine. The container image chooses its own addresses.
+# Traffic is neither encrypted nor authenticated unless you enable TLS (security.mode).
 # listen:
 #   clients: 127.0.0.1:7311
 #   admin: 127.0.0.1:7312
 
-# An acknowledged write is on the disk. `interval` is faster and may lose the last second to a power cut.
+# Writes are synced to disk before they are acknowledged. `interval` is faster, but a power failure can then lose the
+# last second of writes.
 sync:
   mode: always
 
-# One line each swaps a part; on a directory that holds data they are refused by name.
+# Each `use` selects a plugin. Once the node has data, it refuses to start with another partitioner or storage engine.
 partitioner:
   use: equal_partitions
 storage_engine:

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. Add this file to rule_files, and scrape listen.http of every node under the job name ashlar.
-# `promtool check rules FILE` checks changes.
+# After editing it, validate it with `promtool check rules FILE`.
 groups:
   - name: ashlar
     rules:
@@ -9,8 +9,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} tables refuse requests, because too many nodes are down"
-          action: "Run `ashlar status`: its first lines name the nodes that are down. Start them, or check their network."
+          summary: "{{ $value }} tables are unavailable because too many nodes are down"
+          action: "Run `ashlar status` to see which nodes are down. Start them or check their network."
 
       - alert: AshlarRequestsFail
         expr: >-
@@ -20,11 +20,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the requests fail"
+          summary: "{{ $value | humanizePercentage }} of requests are failing"
           action: >-
-            See which results grow: sum by (result) (rate(ashlar_request_failures_total[5m])). unavailable, timed_out: run `ashlar
-            status` and start the nodes that are down. overloaded: add capacity. no_space, io_error, corrupt: look at the
-            disk and the log of the node.
+            Break the failures down with sum by (result) (rate(ashlar_request_failures_total[5m])). For unavailable or timed_out, run
+            `ashlar status` and start the nodes that are down. For overloaded, add capacity. For no_space, io_error or corrupt,
+            check the node's disk and log.
 
       - alert: AshlarRequestsSlow
         expr: >-
@@ -34,9 +34,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One in a hundred {{ $labels.call }} requests takes {{ $value | humanizeDuration }} or longer"
+          summary: "The p99 latency of {{ $labels.call }} requests is {{ $value | humanizeDuration }}"
           action: >-
-            Run `ashlar status`: a node that is slow or suspect holds up the others; check its disk, CPU and network. If all
+            Run `ashlar status`. A slow or suspect node delays the others, so check its disk, CPU and network. If all
             nodes are busy, add capacity.
 
       - alert: AshlarNodeDown
@@ -45,10 +45,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} nodes are down for the others"
+          summary: "{{ $value }} nodes are marked down by the other nodes"
           action: >-
-            Run `ashlar status`: it names them. Start them, or check their machine and network. If a disk is lost, replace the
-            node.
+            Run `ashlar status` to see which nodes are down. Start them, or check their machines and network. If a disk is lost,
+            replace the node.
 
       - alert: AshlarNotScraped
         expr: up{job="ashlar"} == 0
@@ -56,10 +56,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus"
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
           action: >-
-            Check that ashlard runs there, and that `curl http://{{ $labels.instance }}/health` answers. The log of the node
-            says at its start if it could not use listen.http.
+            Check that ashlard is running and that `curl http://{{ $labels.instance }}/health` responds. A node that cannot
+            listen on listen.http logs a warning at startup.
 
       - alert: AshlarProblem
         expr: sum by (job) (ashlar_problem{job="ashlar"}) > 0
@@ -67,13 +67,13 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "`ashlar status` names a problem on {{ $value }} nodes"
+          summary: "`ashlar status` reports a problem on {{ $value }} nodes"
           action: >-
-            Run `ashlar --admin HOST:PORT status` for one of them (`ashlar_problem == 1` lists them): it names the problem and
-            what to do.
+            The query `ashlar_problem == 1` lists the nodes. Run `ashlar --admin HOST:PORT status` against one of them to see the
+            problem and how to fix it.
 
       - alert: AshlarDiskNearlyFull
-        # Or it will be full within six hours, as fast as it fills now.
+        # Also fires if the disk will be full within six hours at the current rate.
         expr: >-
           ashlar_disk_fullness{job="ashlar"} >= 1
           or (predict_linear(ashlar_disk_free_bytes{job="ashlar"}[1h], 6 * 3600) < ashlar_disk_reserve_bytes{job="ashlar"}
@@ -83,7 +83,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full, or will be within hours"
-          action: "Free or add space, or drop a table. Removing keys does not help: a removal is a write."
+          action: "Free or add disk space, or drop a table. Removing keys does not help, because each removal writes a tombstone."
 
       - alert: AshlarWritesRefused
         expr: ashlar_writable{job="ashlar"} == 0
@@ -91,20 +91,20 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} refuses writes"
+          summary: "{{ $labels.instance }} is rejecting writes"
           action: >-
-            Run `ashlar --admin HOST:PORT status` for this node: it says why. If its disk is full, free or add space; writes
-            then work again without a restart.
+            Run `ashlar --admin HOST:PORT status` against this node to see why. If its disk is full, free or add space; the
+            node then accepts writes again without a restart.
 
       - alert: AshlarDataDamaged
         expr: ashlar_lsm_damaged_tables{job="ashlar"} > 0 or increase(ashlar_blocks_discarded_total{job="ashlar"}[1d]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has read blocks with a wrong checksum"
+          summary: "{{ $labels.instance }} has found corrupt blocks"
           action: >-
-            Run `ashlar scrub` on this node. Other replicas repair it; if there is none, restore a backup. If it happens again,
-            the disk is dying: replace the node.
+            Run `ashlar scrub` on this node. The data is repaired from other replicas; if there are none, restore a backup. If it
+            happens again, the disk is probably failing: replace the node.
 
       - alert: AshlarBackupTooOld
         expr: time() - max by (job) (ashlar_last_backup_timestamp_seconds{job="ashlar"} > 0) > 2 * 86400
@@ -114,7 +114,7 @@ groups:
         annotations:
           summary: "The last backup is {{ $value | humanizeDuration }} old"
           action: >-
-            Run `ashlar backup create` by hand: it says what is in the way. Look at the job that should run it, such as cron's mail.
+            Run `ashlar backup create` manually to see whether it fails, and check the output of the scheduled backup job.
 
       - alert: AshlarHintsNearlyFull
         expr: >-
@@ -124,7 +124,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has little or no space left for the writes that other nodes missed"
+          summary: "{{ $labels.instance }} is running out of space for hinted handoff"
           action: >-
             Start the nodes that are down, or replace them. Writes without a hint are repaired by anti-entropy, which takes
             longer. If it happens often, raise limits.hint_bytes.
@@ -135,10 +135,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Some replicas of {{ $labels.instance }} were not proven equal for {{ $value | humanizeDuration }}"
+          summary: "Some partitions on {{ $labels.instance }} have not been verified in sync for {{ $value | humanizeDuration }}"
           action: >-
-            Run `ashlar status`: replicas of a node that is down cannot be compared. If all are up, the nodes are too busy to
-            repair: add capacity, or raise repair.convergence_target.
+            Run `ashlar status`. Anti-entropy cannot compare replicas on a node that is down. If all nodes are up, they are too
+            busy to keep up with repair: add capacity, or raise repair.convergence_target.
 
       - alert: AshlarConnectionsRefused
         expr: >-
@@ -147,7 +147,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} refuses connections"
+          summary: "{{ $labels.instance }} is rejecting connections"
           action: >-
-            Close connections that clients do not use, or raise limits.connections. If the log says that the process may open too
-            few files, raise LimitNOFILE.
+            Close idle client connections, or raise limits.connections. If the log warns about the open file limit, raise
+            LimitNOFILE.
