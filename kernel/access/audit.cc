@@ -33,7 +33,7 @@ std::string history_text(const std::vector<std::string>& lines) {
 }  // namespace
 
 std::string name_words(const port::User& user) {
-    if (user.name().empty()) return user.is_node ? "this node" : "somebody without a name";
+    if (user.name().empty()) return user.is_node ? "this node" : "an anonymous client";
     return kit::text(user.is_node ? "node " : "", kit::quoted_name(user.name()));
 }
 
@@ -72,12 +72,13 @@ void Audit::follow(const port::Turn& turn, const port::AdminRequest& request, Ed
         const bool is_open = !outcome && outcome.error().code == Code::timed_out;
         const std::string why = outcome ? "" : kit::text(" (", clipped(outcome.error().detail), ")");
         if (!outcome && (!is_open || lines->empty()))
-            write("failure", user, kit::text("not changed by ", change.who, ": ", change.what, why));
+            write("failure", user, kit::text("failed change by ", change.who, ": ", change.what, why));
         else if (lines->empty())
-            write("call", user, kit::text("asked by ", change.who, ", with nothing to change: ", change.what));
+            write("call", user, kit::text("requested by ", change.who, " (nothing to change): ", change.what));
         else
             for (const std::string& line : *lines)
-                write("change", user, kit::text(is_open ? "perhaps " : "", "changed by ", change.who, ": ", line, why));
+                write("change", user,
+                      kit::text(is_open ? "possibly " : "", "changed by ", change.who, ": ", line, why));
         then(later, outcome);
     };
 }
@@ -106,7 +107,7 @@ void Audit::learned(const ledger::Agreed& before, const ledger::Agreed& now) {
 }
 
 void Audit::asked(const port::User& user, View what) {
-    write("call", user.name(), kit::text("asked by ", user_words(user), ": ", clipped(what)));
+    write("call", user.name(), kit::text("requested by ", user_words(user), ": ", clipped(what)));
 }
 
 void Audit::refused(Instant now, const port::User& user, View why) {
@@ -165,11 +166,11 @@ void Audit::end_minute(Instant now) {
         std::erase_if(among->lines, [](const auto& one) { return one.second.times == 0; });
         for (auto& [line, repeats] : among->lines)
             write(among->kind, repeats.user,
-                  kit::text(line, " (", std::exchange(repeats.times, 0), " more in a minute)"));
+                  kit::text(line, " (", std::exchange(repeats.times, 0), " more in the last minute)"));
         if (among->left_out != 0)
             write(among->kind, {},
                   kit::text(std::exchange(among->left_out, 0), " more ", among->left_out_words,
-                            " in a minute are not named"));
+                            " in the last minute were not logged individually"));
         if (!among->lines.empty()) begin_minute(now);
     }
 }

@@ -16,7 +16,7 @@
 
 namespace ashlar::access {
 
-/// "'ann'", "node 'n1'", "somebody without a name"
+/// "'ann'", "node 'n1'", "an anonymous client"
 std::string name_words(const port::User& user);
 /// "'ann' from 10.0.0.4"
 std::string user_words(const port::User& user);
@@ -71,7 +71,7 @@ private:
     Repeated refusals_{"refusal", "refusals and connections"};
     Repeated scans_{"scan", "scans"};
     /// Stated purposes have their own room, which ordinary scans cannot use up.
-    Repeated bulk_{"scan", "exports and removals"};
+    Repeated bulk_{"scan", "exports and bulk removals"};
     std::multiset<WallTime> undecided_;  ///< when this node began the changes whose outcome it has yet to log
     Instant minute_ends_ = port::never;
     std::map<std::string, Instant> daily_;  ///< by line: when it may be said again

@@ -19,12 +19,13 @@ port::Failure failure_of(Error error) {
 Guard::Guard(const ledger::Changes& changes, Log& log, Meter& meter)
     : changes_(changes),
       audit_(changes, log),
-      refused_(meter.metric("ashlar_not_authorized_total",
-                            "Requests and calls that were refused for want of a right, or for a revoked certificate.")),
-      counted_(meter.metric("ashlar_unnamed_uses_total",
-                            "Requests and calls that would be refused if the table or the cluster were closed.")),
-      limited_(
-          meter.metric("ashlar_over_table_limit_total", "Requests that were refused by the limit of their table.")) {
+      refused_(
+          meter.metric("ashlar_not_authorized_total",
+                       "Requests and admin calls denied because of a missing permission or a revoked certificate.")),
+      counted_(
+          meter.metric("ashlar_unnamed_uses_total",
+                       "Requests and admin calls that would be denied if the table or the cluster were restricted.")),
+      limited_(meter.metric("ashlar_over_table_limit_total", "Requests rejected by a table's rate limit.")) {
     follow();
 }
 
@@ -66,7 +67,7 @@ void Guard::follow() {
 void Guard::connected(const Now& now, const port::User& user) {
     if (!check_certificate(now, user) || user.name().empty()) return;
     if (!user.is_node) unnamed_.connected(now.steady, user.name());
-    audit_.daily(now.steady, "connection", user, "has connected with certificate " + user.certificate.serial);
+    audit_.daily(now.steady, "connection", user, "connected with certificate " + user.certificate.serial);
 }
 
 Result<void> Guard::check_certificate(const Now& now, const port::User& user) {
@@ -106,8 +107,8 @@ Result<void> Guard::lacking(const Now& now, const port::User& user, kit::Rights 
             if ((lacks & right.bit) == 0) continue;
             if (!unnamed_.count(now.steady, user, table != nullptr ? table->id : TableId{}, right.bit)) continue;
             audit_.daily(now.steady, "unnamed", user,
-                         kit::text("uses the right ", right.name, " to ", name.empty() ? "the cluster" : "table ", name,
-                                   " without having been granted it"));
+                         kit::text("used the ", right.name, " permission on ", name.empty() ? "the cluster" : "table ",
+                                   name, " without a grant"));
         }
         return {};
     }
@@ -116,9 +117,10 @@ Result<void> Guard::lacking(const Now& now, const port::User& user, kit::Rights 
     audit_.refused(now.steady, user, "may not " + words);
     const std::string help =
         user.name().empty()
-            ? kit::text("That needs the right ", kit::rights_text(lacks),
-                        ": connect with TLS, and with a certificate that has a name (ashlar keys client NAME)")
-            : "An administrator allows it: " + kit::grant_command(user.name(), lacks, name);
+            ? kit::text(
+                  "This requires the ", kit::rights_text(lacks),
+                  " permission: connect over TLS with a client certificate that names a user (ashlar cert client NAME)")
+            : "An administrator can grant access with: " + kit::grant_command(user.name(), lacks, name);
     return fail(Code::not_authorized, kit::text(name_words(user), " may not ", View(words).substr(0, 200), ". ", help));
 }
 
@@ -158,11 +160,10 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
         return std::nullopt;
     }
     limited_.add();
-    port::Failure out = failure_of(
-        fail(Code::overloaded, kit::text("table '", table.name, "' takes ", table.requests_a_second,
-                                         " requests a second at each node, and gets more here. Ask less often, or: "
-                                         "ashlar table alter ",
-                                         table.name, " --requests-a-second NUMBER")));
+    port::Failure out = failure_of(fail(
+        Code::overloaded, kit::text("table '", table.name, "' is over its rate limit of ", table.requests_a_second,
+                                    " req/s per node. Send fewer requests, or raise the limit: ashlar table alter ",
+                                    table.name, " --rate-limit NUMBER")));
     // Not sooner than in 10 ms, or a client that obeys would cost as much as if it were served. Not later than
     // in 3 s, so that a client that obeys notices when the limit is raised.
     out.retry_after = milliseconds(std::clamp<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10, 3000));

@@ -74,8 +74,8 @@ Result<void> tidy_names(ledger::Agreed& state, WallTime now) {
     for (const std::string& entry : state.settings.revoked) {
         const auto one = kit::Revocation::read(entry);
         if (!one)
-            return fail(Code::invalid_request,
-                        kit::text("revoked has '", entry, "', which is neither serial:HEX nor name:USER"));
+            return fail(Code::invalid_request, kit::text("invalid entry '", entry,
+                                                         "' in the setting revoked: expected serial:HEX or name:USER"));
         if (one->ends_s == 0 || now.us / 1'000'000 - kept_after_end_s < one->ends_s) kept.push_back(entry);
     }
     state.settings.revoked = std::move(kept);
@@ -86,9 +86,10 @@ Result<void> tidy_names(ledger::Agreed& state, WallTime now) {
     each_list(state, count);
     count(state.settings.revoked);
     if (bytes <= names_bytes_max) return {};
-    return fail(Code::invalid_request,
-                kit::text("all names and revocations together would have ", bytes, " bytes, and the limit is ",
-                          names_bytes_max, ": take back some, or grant rights for all tables (ashlar cluster grant)"));
+    return fail(
+        Code::invalid_request,
+        kit::text("the grants and revocations would take ", bytes, " bytes, over the limit of ", names_bytes_max,
+                  ": remove some, or grant permissions on all tables at once (ashlar cluster grant)"));
 }
 
 }  // namespace ashlar::access

@@ -6,8 +6,8 @@ namespace ashlar::access {
 
 std::string admits_plain_words(View node) {
     return kit::text(node,
-                     " has security.mode both or off although access is restricted, so anyone who connects without TLS "
-                     "could act as a node: set security.mode to required there, and reload");
+                     " has security.mode set to both or off although access is restricted, so any client that connects "
+                     "without TLS could impersonate a node: set security.mode to required on that node and reload it");
 }
 
 Weakness SecurityWarnings::report(Instant now, const std::string& node, Weakness weakness) {
@@ -25,7 +25,8 @@ std::vector<SecurityWarnings::Warning> SecurityWarnings::current(Instant now) co
         if (report.weakness.admits_plain) out.push_back({node, admits_plain_words(node)});
         if (report.weakness.audit_fails)
             out.push_back(
-                {node, kit::text("the audit file of ", node, " cannot be written: `ashlar status` there says why")});
+                {node,
+                 kit::text(node, " cannot write its audit file: run `ashlar status` on that node for the reason")});
     }
     return out;
 }

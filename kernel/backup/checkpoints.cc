@@ -13,10 +13,10 @@ Checkpoints::One* Checkpoints::find(const port::Turn& turn, port::Ticket ticket,
     if (found == all_.end()) {
         port::refuse(
             turn, ticket,
-            fail(Code::not_found, kit::text("this node has no checkpoint ", number,
-                                            ": it is removed when nobody reads it for 10 minutes, when the disk is "
-                                            "nearly full, and when the node restarts. Start the backup again: it "
-                                            "copies only what it lacks")));
+            fail(Code::not_found,
+                 kit::text("this node has no checkpoint ", number,
+                           ": a checkpoint is deleted after 10 minutes without a read, when the disk is nearly full, "
+                           "or when the node restarts. Run the backup again; it copies only the missing files")));
         return nullptr;
     }
     One& one = found->second;
@@ -40,8 +40,10 @@ void Checkpoints::note_backup(const port::Turn& turn) {
     works_.start(turn, port::WorkQueue::maintain, note_last_backup(*disk_, turn.now.wall),
                  [this](const port::Turn&, const Result<void>& done) {
                      if (!done)
-                         log_.write(LogLevel::warn, "when the last backup was made is not known after a restart: " +
-                                                        done.error().detail);
+                         log_.write(
+                             LogLevel::warn,
+                             "cannot record the time of the last backup, so it will be unknown after a restart: " +
+                                 done.error().detail);
                  });
 }
 
@@ -52,28 +54,29 @@ bool Checkpoints::make_room(const port::Turn& turn, Duration& left) {
     const Duration silent = turn.now.steady - oldest->second.until + kept_for;
     left = abandoned_after - silent;
     if (silent < abandoned_after) return false;
-    log_.write(LogLevel::info, kit::text("checkpoint ", oldest->first,
-                                         " of a backup was removed for another one: nobody "
-                                         "asked for it for ",
-                                         silent.us / 1'000'000, " s"));
+    log_.write(LogLevel::info,
+               kit::text("deleted backup checkpoint ", oldest->first,
+                         " to make room for a new one: it had been idle for ", silent.us / 1'000'000, " s"));
     remove(turn, oldest->first);
     return true;
 }
 
 void Checkpoints::begin(const port::Turn& turn, port::Ticket ticket, bool counts) {
-    if (disk_ == nullptr) return port::refuse(turn, ticket, fail(Code::unsupported, "this node keeps no files"));
+    if (disk_ == nullptr)
+        return port::refuse(turn, ticket, fail(Code::unsupported, "this node has no data files to back up"));
     if (full_)
-        return port::refuse(
-            turn, ticket,
-            fail(Code::no_space,
-                 "the disk is nearly full, and a checkpoint would keep files that compaction replaces: free "
-                 "or add space first"));
+        return port::refuse(turn, ticket,
+                            fail(Code::no_space,
+                                 "the disk is nearly full, and a backup checkpoint would stop compaction from freeing "
+                                 "space: free or add disk space first"));
     if (Duration left; !make_room(turn, left)) {
         port::Failure failure;
-        failure.error = fail(Code::overloaded, kit::text(most,
-                                                         " checkpoints are there already, which is the limit: let "
-                                                         "other backups end. What an ended one left goes after ",
-                                                         abandoned_after.us / 1'000'000, " s"));
+        failure.error = fail(
+            Code::overloaded,
+            kit::text(
+                "this node already has the maximum of ", most,
+                " backup checkpoints: wait for other backups to finish. An abandoned checkpoint is released after ",
+                abandoned_after.us / 1'000'000, " s"));
         failure.retry_after = left;
         return turn.effects.refuse(ticket, failure);
     }
@@ -140,7 +143,7 @@ void Checkpoints::end(std::uint64_t number, const Result<void>& outcome) {
     found->second.failed = !outcome;
     if (outcome) return;
     found->second.failure = outcome.error();
-    found->second.failure.detail = "the checkpoint could not be made: " + outcome.error().detail;
+    found->second.failure.detail = "cannot create the backup checkpoint: " + outcome.error().detail;
 }
 
 void Checkpoints::tell(const port::Turn& turn, port::Ticket ticket, std::uint64_t number, View after) const {
@@ -167,17 +170,19 @@ void Checkpoints::read(const port::Turn& turn, const port::AdminRequest& request
     auto file = std::lower_bound(one->files->begin(), one->files->end(), call.file,
                                  [](const port::CheckpointFile& known, View name) { return known.name < name; });
     if (!one->ready || file == one->files->end() || file->name != call.file)
-        return port::refuse(turn, request.ticket,
-                            fail(Code::not_found, kit::text("checkpoint ", call.number, " has no file of this name")));
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::not_found, kit::text("checkpoint ", call.number, " has no file with this name")));
     if (call.offset > file->bytes || call.bytes == 0 || call.bytes > piece_most)
         return port::refuse(
             turn, request.ticket,
             fail(Code::invalid_request,
-                 kit::text("offset ", call.offset, " and ", call.bytes, " bytes were asked for; ", file->name, " has ",
-                           file->bytes, ", of which 1 to ", piece_most, " can be read at a time")));
+                 kit::text("cannot read ", call.bytes, " bytes at offset ", call.offset, ": ", file->name, " has ",
+                           file->bytes, " bytes, and a read must be 1 to ", piece_most, " bytes long")));
     if (reads_ >= reads_most)
-        return port::refuse(turn, request.ticket,
-                            fail(Code::overloaded, kit::text(reads_, " reads of checkpoints are waiting: try again")));
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::overloaded, kit::text(reads_, " checkpoint reads are already queued: try again")));
     ++reads_;
     auto piece = std::make_shared<Bytes>();
     works_.start(turn, port::WorkQueue::read, request.deadline,
@@ -197,8 +202,7 @@ void Checkpoints::remove(const port::Turn& turn, std::uint64_t number) {
                  [this](const port::Turn&, const Result<void>& done) {
                      if (done) return;
                      log_.write(LogLevel::warn,
-                                "a checkpoint of a backup cannot be removed, and keeps its space until "
-                                "the next start: " +
+                                "cannot delete a backup checkpoint, so it uses disk space until the next restart: " +
                                     done.error().detail);
                  });
 }
@@ -216,8 +220,7 @@ void Checkpoints::pump(const port::Turn& turn, bool disk_nearly_full) {
                      [this](const port::Turn&, const Result<void>& done) {
                          if (!done)
                              log_.write(LogLevel::warn,
-                                        "old checkpoints of backups cannot be removed, and keep their "
-                                        "space: " +
+                                        "cannot delete old backup checkpoints, so they still use disk space: " +
                                             done.error().detail);
                      });
     }
@@ -226,8 +229,8 @@ void Checkpoints::pump(const port::Turn& turn, bool disk_nearly_full) {
         const bool old = at->second.until <= turn.now.steady;
         ++at;
         if (!old && !full_) continue;
-        log_.write(LogLevel::info, kit::text("checkpoint ", number, " of a backup was removed: ",
-                                             full_ ? "the disk is nearly full" : "nobody read it for 10 minutes"));
+        log_.write(LogLevel::info, kit::text("deleted backup checkpoint ", number, ": ",
+                                             full_ ? "the disk is nearly full" : "it had been idle for 10 minutes"));
         remove(turn, number);
     }
 }

@@ -41,10 +41,10 @@ public:
           disk_(disk),
           works_(works),
           log_(log),
-          last_backup_(
-              meter.metric("ashlar_last_backup_timestamp_seconds",
-                           "When the last backup with every acknowledged write was completed, since 1970; 0: never.",
-                           "last_backup_s")) {}
+          last_backup_(meter.metric(
+              "ashlar_last_backup_timestamp_seconds",
+              "Unix time of the last backup that included every acknowledged write, or 0 if there is none.",
+              "last_backup_s")) {}
 
     /// Makes one, tells of one, or removes it, as the request says.
     void handle(const port::Turn& turn, const port::AdminRequest& request, const port::AskCheckpoint& call);

@@ -85,14 +85,14 @@ public:
         entry_ = left_.blob();
         if (left_.ok()) return true;
         left_ = kit::Reader({});
-        return damaged("an entry does not end");
+        return damaged("an entry is truncated");
     }
     EntryKey key() const noexcept override { return key_; }
     View entry() const noexcept override { return entry_; }
 
 private:
     Error damaged(View what) const {
-        return fail(Code::corrupt, kit::text(names_[at_ - 1], " is damaged: ", what, " (piece ", number_, ")"));
+        return fail(Code::corrupt, kit::text(names_[at_ - 1], " is damaged: ", what, " (block ", number_, ")"));
     }
 
     Result<void> open(const std::string& name) {
@@ -102,9 +102,10 @@ private:
         if (auto read = (*file)->read(0, header_bytes, head); !read) return read.error();
         kit::Reader reader(head);
         number_ = 0;
-        if (reader.u64() != magic || reader.bad()) return damaged("it is no file of entries");
+        if (reader.u64() != magic || reader.bad()) return damaged("bad magic number");
         if (const std::uint32_t found = reader.u32(); found != format || reader.bad())
-            return fail(Code::unsupported, kit::text(name, " has format ", found, ", and this version reads ", format));
+            return fail(Code::unsupported,
+                        kit::text(name, " has format ", found, ", but this version reads format ", format));
         file_ = std::move(*file);
         offset_ = header_bytes;
         return {};
@@ -117,13 +118,13 @@ private:
         kit::Reader reader(head);
         const std::uint32_t length = reader.u32();
         const std::uint64_t checksum = reader.u64();
-        if (reader.bad()) return give_up(damaged("its end is missing"));
+        if (reader.bad()) return give_up(damaged("the file is truncated"));
         if (length > piece_bytes_max || length > file_->size() - offset_ - piece_head_bytes)
-            return give_up(damaged("a length is wrong"));
+            return give_up(damaged("invalid block length"));
         if (auto read = file_->read(offset_ + piece_head_bytes, length, piece_); !read) return give_up(read.error());
         offset_ += piece_head_bytes + length;
         if (piece_.size() != length || kit::hash64(piece_, number_) != checksum) {
-            const Error error = damaged("a checksum is wrong");
+            const Error error = damaged("checksum mismatch");
             ++number_;
             return error;
         }

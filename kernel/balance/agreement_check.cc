@@ -29,29 +29,28 @@ Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
     const auto refused = members_.refused();
     for (const NodeId node : down)
         if (refused.contains(node))
-            return fail(
-                Code::unavailable,
-                kit::text("more than half of the ", voters.size(), " members must agree on a change, and ",
-                          names_.name_of(node),
-                          " runs, but is refused for its plugins or its protocol: `ashlar status` says how they "
-                          "differ. Make them agree first"));
+            return fail(Code::unavailable,
+                        kit::text("a cluster change needs a majority of the ", voters.size(), " nodes, but ",
+                                  names_.name_of(node),
+                                  " is running with incompatible plugins or an incompatible protocol version. Fix the "
+                                  "mismatch first; `ashlar status` shows it"));
     const std::string who = names_.list_of(down);
-    const std::string found = kit::text(
-        "more than half of the ", voters.size(), " members must agree on a change, and ", up,
-        up == 1 ? " is up: " : " are up: ", who, down.size() == 1 ? " is down. Start it" : " are down. Start them",
-        " with the old data directory. If that is lost for good, ");
+    const std::string found = kit::text("a cluster change needs a majority of the ", voters.size(), " nodes, but only ",
+                                        up, up == 1 ? " is up: " : " are up: ", who,
+                                        down.size() == 1 ? " is down. Start it" : " are down. Start them",
+                                        " with the original data directory. If the data is permanently lost, ");
     const bool is_half = up * 2 == voters.size();
     if (!is_half)
         return fail(Code::unavailable,
-                    found + "back up what is left, and restore it into a new cluster (`ashlar backup`)");
+                    found + "back up the remaining nodes and restore the backup into a new cluster (`ashlar backup`)");
     if (!std::ranges::all_of(down, [&dead](NodeId node) { return std::ranges::count(dead, node) != 0; }))
-        return fail(Code::unavailable, kit::text(found, "give it up first: `ashlar cluster plan --dead ",
+        return fail(Code::unavailable, kit::text(found, "force-remove the node first: `ashlar cluster plan --dead ",
                                                  names_.name_of(down.front()), "`"));
     if (std::ranges::count(allowed, "no-majority") != 0) return {};
     return fail(Code::invalid_request,
                 kit::text(found, "and ", who,
-                          " can never start again, --allow no-majority gives up that half: if it "
-                          "still ran, there would be two clusters"));
+                          " can never start again, add --allow no-majority to force-remove that half of the cluster. "
+                          "If that half is still running, this splits the cluster in two"));
 }
 
 std::uint8_t AgreementCheck::protocol_of(NodeId node) const {
@@ -86,13 +85,13 @@ Result<void> AgreementCheck::all_can_read(const RingEdit& edit) const {
     });
     if (!older.empty())
         return fail(Code::unsupported,
-                    "upgrade these nodes first, which run an older version and could not read partitions that move: " +
+                    "these nodes run an older version that does not support rebalancing; upgrade them first: " +
                         names_.list_of(older, ", "));
     if (unheard.empty()) return {};
     return fail(Code::unsupported,
-                kit::text(names_.list_of(unheard), unheard.size() == 1 ? " was" : " were",
-                          " not heard since this node started, so it is not known whether the version there can read "
-                          "partitions that move. Start it, or give it up for dead in the same plan (--dead ",
+                kit::text(names_.list_of(unheard), unheard.size() == 1 ? " has" : " have",
+                          " not been reachable since this node started, so support for rebalancing cannot be "
+                          "confirmed. Start each such node, or force-remove it in the same plan (--dead ",
                           names_.name_of(unheard.front()), ")"));
 }
 
@@ -100,16 +99,16 @@ Result<void> AgreementCheck::all_have(const std::string& replicator, const std::
     const std::vector<NodeId> older = below(protocol_of_replicators, {});
     if (!older.empty())
         return fail(Code::unsupported,
-                    "these nodes run a version before 0.4.0, or were not heard since this node started, and could not "
-                    "follow a change of the replicator: " +
+                    "changing the replicator requires version 0.4.0 or later, but these nodes run an older version or "
+                    "have not been reachable since this node started: " +
                         names_.list_of(older) + ". Start them with 0.4.0 or later first");
     const auto mine = [&replicator](const std::string& text) { return text.starts_with(replicator + " "); };
     const ledger::Agreed& agreed = changes_.state().agreed;
     const auto own = std::ranges::find(measured, changes_.state().node, &MeasuredNode::node);
     const auto wanted = std::ranges::find_if(own->replicators, mine);
     if (wanted == own->replicators.end())
-        return fail(Code::unsupported, kit::text(names_.name_of(own->node), " has no plugin replicator_", replicator,
-                                                 ".so: `ashlar plugin list` shows what there is"));
+        return fail(Code::unsupported, kit::text(names_.name_of(own->node), " does not have the plugin replicator_",
+                                                 replicator, ".so: `ashlar plugin list` shows the installed plugins"));
     std::vector<NodeId> silent, lacking, different;
     for (const Member& member : agreed.members()) {
         if (std::ranges::binary_search(agreed.move.dead, member.node)) continue;
@@ -122,20 +121,22 @@ Result<void> AgreementCheck::all_have(const std::string& replicator, const std::
             different.push_back(member.node);
     }
     if (!lacking.empty())
-        return fail(Code::unsupported,
-                    kit::text(names_.list_of(lacking), lacking.size() == 1 ? " has" : " have", " no plugin replicator_",
-                              replicator, ".so: install it in plugins.directory there, restart, and plan again"));
+        return fail(
+            Code::unsupported,
+            kit::text(names_.list_of(lacking), lacking.size() == 1 ? " does" : " do",
+                      " not have the plugin replicator_", replicator,
+                      ".so: install it in plugins.directory on each such node, restart the node, and plan again"));
     if (!different.empty())
         return fail(Code::unsupported,
-                    kit::text("the replicator ", replicator,
-                              " has another format (the first number of its version) or other settings at ",
-                              names_.list_of(different), " than here, where it is '", *wanted,
-                              "': make them the same, restart, and plan again"));
+                    kit::text("the replicator ", replicator, " has a different major version or different settings on ",
+                              names_.list_of(different), " than on this node, which has '", *wanted,
+                              "': make them match, restart the nodes that you changed, and plan again"));
     if (silent.empty()) return {};
     return fail(
         Code::unavailable,
-        kit::text(names_.list_of(silent), " did not say whether the replicator ", replicator,
-                  " is there: start what is down, or give it up for dead first (`ashlar cluster plan --dead`)"));
+        kit::text(
+            names_.list_of(silent), " did not report whether the replicator ", replicator,
+            " is installed: start the nodes that are down, or force-remove them first (`ashlar cluster plan --dead`)"));
 }
 
 bool AgreementCheck::may_overtake(const RingEdit& edit) const {

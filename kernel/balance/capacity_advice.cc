@@ -116,26 +116,24 @@ private:
         return true;
     }
 
-    /// "71 % busy", or what else the need comes from.
+    /// "71% busy", or what else the need comes from.
     std::string cause(const CapacitySample& load) const {
         CapacityRules no_requests = rules_;
         no_requests.requests = 0;
         const std::uint32_t need = needed(load);
         if (needed_by_load(load) == need || need <= std::max(rules_.least, 1u))
-            return kit::text(busy(load) / 10, " % busy");
+            return kit::text(busy(load) / 10, "% busy");
         if (capacity_needed(load, have_, 1, no_requests) == need)
-            return kit::text("disks ", disk_milli(load) / 10, " % full");
-        return kit::text(load.requests / std::max(nodes_, 1u), " requests a second for each node");
+            return kit::text("disks ", disk_milli(load) / 10, "% full");
+        return kit::text(load.requests / std::max(nodes_, 1u), " req/s per node");
     }
     static std::uint64_t disk_milli(const CapacitySample& load) {
         return load.disk_bytes == 0 ? 0 : load.data_bytes * 1000 / load.disk_bytes;
     }
     std::string use() const {
-        std::string out = kit::text(busy(now_) / 10, " % busy");
-        if (now_.disk_bytes != 0) out += kit::text(", disks ", disk_milli(now_) / 10, " % full");
-        if (rules_.requests != 0)
-            out += kit::text(", ", now_.requests / std::max(nodes_, 1u), " requests a second for each",
-                             out_.counts_machines ? " node" : "");
+        std::string out = kit::text(busy(now_) / 10, "% busy");
+        if (now_.disk_bytes != 0) out += kit::text(", disks ", disk_milli(now_) / 10, "% full");
+        if (rules_.requests != 0) out += kit::text(", ", now_.requests / std::max(nodes_, 1u), " req/s per node");
         return out;
     }
 
@@ -160,21 +158,20 @@ private:
         if (!group_.moves) return false;
         const auto leaving = std::ranges::find(group_.nodes, 0u, &CapacityNode::capacity);
         if (leaving == group_.nodes.end() || need_ <= have_ || lacking_for() < short_for_)
-            return say(State::moving,
-                       "no advice while partitions move" + (out_.down.empty() ? "" : ", and " + who_is_down()));
+            return say(State::moving, "no advice during rebalancing" + (out_.down.empty() ? "" : "; " + who_is_down()));
         out_.wanted = need_;
-        return say(State::moving, kit::text("needs ", nodes_text(need_), ", and ", unit_word(*leaving),
-                                            " is leaving: ashlar cluster cancel brings it back"));
+        return say(State::moving, kit::text(nodes_text(need_), " are needed, but ", unit_word(*leaving),
+                                            " is being removed. To keep it: ashlar cluster cancel"));
     }
 
     std::string who_is_down() const {
         const std::size_t all = group_.nodes.size(), heard = all - out_.down.size();
-        if (heard * 2 <= all && all > 2) return kit::text("only ", heard, " of ", all, " nodes are heard");
+        if (heard * 2 <= all && all > 2) return kit::text("only ", heard, " of ", all, " nodes are reachable");
         const CapacityNode& first = *std::ranges::find_if(group_.nodes, &CapacityNode::is_down);
         const bool is_all_down = std::ranges::all_of(
             group_.nodes, [&](const CapacityNode& node) { return node.is_down || node.machine != first.machine; });
         const std::string name = is_all_down ? unit_word(first) : first.name;
-        return kit::text(name, " is down. Start it, or give it up: ashlar cluster plan --dead ", name);
+        return kit::text(name, " is down. Start it, or force-remove it: ashlar cluster plan --dead ", name);
     }
 
     bool is_blocked() {
@@ -182,8 +179,8 @@ private:
         const auto refused = std::ranges::find_if(group_.nodes, &CapacityNode::is_refused);
         return refused != group_.nodes.end() &&
                say(State::blocked, kit::text("no advice: ", refused->name,
-                                             " runs, but is refused for its plugins or its protocol. `ashlar status` "
-                                             "says how they differ"));
+                                             " is running with incompatible plugins or an incompatible protocol "
+                                             "version; `ashlar status` shows the mismatch"));
     }
 
     /// More nodes are about as busy as fewer were: they have that much more work with each request. Disks and requests
@@ -205,16 +202,18 @@ private:
         if (brought_no_relief()) {
             const auto& before = *history_.before_growth();
             return say(State::no_relief,
-                       kit::text("the last new ", unit(), " did not help: nodes were ",
-                                 before.sample.load_milli / std::max(before.have, 1u) / 10, " % busy with ",
-                                 before.sample.requests, " requests a second before, and are ", busy(now_) / 10,
-                                 " % busy with ", now_.requests,
-                                 " now. Look for a hot key or a table with a replica on every node"));
+                       kit::text("adding the last ", unit(), " did not help: nodes were ",
+                                 before.sample.load_milli / std::max(before.have, 1u) / 10, "% busy at ",
+                                 before.sample.requests, " req/s before, and are ", busy(now_) / 10, "% busy at ",
+                                 now_.requests,
+                                 " req/s now. Look for a hot key, or for a table with a replica on every node"));
         }
         const Duration lacking = lacking_for();
-        const std::string needs = kit::text("needs ", nodes_text(need_), ", has ", have_, ": ", cause(now_), " for ");
+        const std::string needs =
+            kit::text("may need to scale up from ", have_, " to ", nodes_text(need_), ": ", cause(now_), " for ");
         if (lacking < short_for_)
-            return say(State::rising, kit::text(needs, time_text(lacking), " of ", time_text(short_for_)));
+            return say(State::rising, kit::text(needs, time_text(lacking), " (scaling up is advised after ",
+                                                time_text(short_for_), ")"));
         // The first third of the wait may still have been the rise.
         std::uint32_t least = 2 * have_;
         for (const CapacitySample& load : seen_)
@@ -222,25 +221,28 @@ private:
         out_.wanted = std::max(least, have_ + 1);
         const std::string then =
             group_.waiting.empty()
-                ? kit::text("A new ", unit(), " would have its data in about ", time_text(back_))
-                : kit::text(group_.waiting.front(), " waits: ashlar cluster plan --join ", group_.waiting.front());
-        return say(State::lacking, kit::text("needs ", nodes_text(out_.wanted), ", has ", have_, ": ", cause(now_),
-                                             " for ", time_text(lacking), ". ", then));
+                ? kit::text("A new ", unit(), " would receive its data in about ", time_text(back_))
+                : kit::text(group_.waiting.front(), " is waiting to join: ashlar cluster plan --join ",
+                            group_.waiting.front());
+        return say(State::lacking, kit::text("scale up from ", have_, " to ", nodes_text(out_.wanted), ": ",
+                                             cause(now_), " for ", time_text(lacking), ". ", then));
     }
 
     bool is_uneven() {
         const auto busiest = std::ranges::max_element(group_.nodes, {}, &CapacityNode::busy_milli);
         if (group_.nodes.size() < 2 || busiest->busy_milli <= full_milli) return false;
         if (!busiest->hot_key.empty())
-            return say(State::uneven, kit::text(busiest->name, " is ", busiest->busy_milli / 10, " % busy with one ",
-                                                busiest->is_group_hot ? "group of keys, " : "key, ", busiest->hot_key,
-                                                ": no other node would serve it better"));
+            return say(State::uneven,
+                       kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy because of one hot ",
+                                 busiest->is_group_hot ? "key group, " : "key, ", busiest->hot_key,
+                                 ": adding nodes or rebalancing would not help"));
         std::uint64_t others = 0;
         for (const CapacityNode& node : group_.nodes) others += node.busy_milli;
         others = (others - busiest->busy_milli) / (group_.nodes.size() - 1);
         return say(State::uneven,
-                   kit::text(busiest->name, " is ", busiest->busy_milli / 10, " % busy, the others ", others / 10,
-                             " %: more nodes would not help. ashlar cluster plan balance moves partitions off it"));
+                   kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy while the other nodes average ",
+                             others / 10,
+                             "%: adding nodes would not help. To move partitions off it: ashlar cluster plan balance"));
     }
 
     bool is_slow() {
@@ -250,8 +252,8 @@ private:
         if (!any_waits) return false;
         // A node's load includes the time that it waits for other replicas, so it does not say which node is slow.
         return say(State::slow,
-                   "requests are slow although the nodes that coordinate them are not busy: any replica's disk or the "
-                   "network may be the cause, so run ashlar doctor on every node. More nodes would not help");
+                   "requests are slow although their coordinators are not busy. The cause may be the network or the "
+                   "disk of any replica, so run `ashlar doctor` on every node. Adding nodes would not help");
     }
 
     bool is_ample() {
@@ -260,11 +262,11 @@ private:
         const auto silent = std::ranges::find_if(
             group_.nodes, [](const CapacityNode& node) { return node.capacity != 0 && node.busy_milli == 0; });
         if (silent != group_.nodes.end())
-            return say(State::blocked, kit::text("no advice: ", silent->name,
-                                                 " runs an older version, and does not say how busy it is"));
+            return say(State::blocked,
+                       kit::text("no advice: ", silent->name, " runs an older version that does not report its load"));
         const auto refilled = std::ranges::find(group_.nodes, true, &CapacityNode::is_refilled);
         if (refilled != group_.nodes.end())
-            return say(State::blocked, kit::text("no advice: ", refilled->name, " is still being refilled"));
+            return say(State::blocked, kit::text("no advice: ", refilled->name, " is still being rebuilt"));
         const std::vector<CapacitySample> waited = history_.last(ample_for_, window_);
         std::uint32_t highest = 0, busiest = 0;
         for (const CapacitySample& load : waited) {
@@ -278,17 +280,19 @@ private:
         out_.leave = unit_word(leaver);
         std::uint64_t bytes = 0;
         for (const CapacityNode& node : group_.nodes) bytes += unit_word(node) == out_.leave ? node.data_bytes : 0;
-        return say(State::ample, kit::text(nodes_text(out_.wanted), " would do, has ", have_, ": at most ",
-                                           busiest / 10, " % busy in ", time_text(ample_for_),
-                                           ". ashlar cluster plan --leave ", out_.leave, " moves ", byte_text(bytes)));
+        return say(State::ample,
+                   kit::text("scale down from ", have_, " to ", nodes_text(out_.wanted), ": at most ", busiest / 10,
+                             "% busy in the last ", time_text(ample_for_), ". To remove ", out_.leave, " and move ",
+                             byte_text(bytes), ": ashlar cluster plan --leave ", out_.leave));
     }
 
     bool say_quiet(std::uint32_t spare) {
         Instant since = now_.at;
         for (auto at = seen_.rbegin(); at != seen_.rend() && needed(*at, spare_milli) < have_; ++at) since = at->at;
         return say(State::quiet,
-                   kit::text(nodes_text(spare), " would do, has ", have_, ": ", use(), "; quiet for ",
-                             time_text(std::min(now_.at - since, ample_for_)), " of ", time_text(ample_for_)));
+                   kit::text("may be able to scale down from ", have_, " to ", nodes_text(spare), ": ", use(),
+                             "; load has been low for ", time_text(std::min(now_.at - since, ample_for_)),
+                             " (scaling down is advised after ", time_text(ample_for_), ")"));
     }
 
     const CapacityNode* leaver_of_largest_rack() const {

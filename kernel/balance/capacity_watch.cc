@@ -92,11 +92,11 @@ std::string CapacityWatch::hot_key_of(const wire::RosterEntry& entry) const {
     const auto table = std::ranges::find(agreed().tables, entry.hot_key.table, &port::Table::id);
     if (table == agreed().tables.end()) return {};
     // The advice goes to the log, and to everybody who may see the status.
-    if (access::is_closed(agreed(), &*table)) return "one of table " + table->name;
+    if (access::is_closed(agreed(), &*table)) return "in table " + table->name;
     std::string key;
     for (const char letter : entry.hot_key.key)
         key += letter < 0x20 || letter == 0x7f ? std::string("?") : std::string(1, letter);
-    return kit::text("'", key, entry.hot_key.cut ? "...' of table " : "' of table ", table->name);
+    return kit::text("'", key, entry.hot_key.cut ? "...' in table " : "' in table ", table->name);
 }
 
 CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
@@ -148,7 +148,7 @@ std::vector<port::CapacityAdvice> CapacityWatch::advice(const port::CapacityRule
     std::vector<port::CapacityAdvice> out;
     for (const auto& [datacentre, watched] : watched_) out.push_back(advise(group(datacentre), watched.history, rules));
     if (const std::string largest = group_notes(agreed(), members_.standings()).largest; !largest.empty())
-        for (port::CapacityAdvice& one : out) one.sentence += "; no number of nodes divides " + largest;
+        for (port::CapacityAdvice& one : out) one.sentence += "; adding nodes cannot split " + largest;
     return out;
 }
 
@@ -165,7 +165,7 @@ Result<void> CapacityWatch::keep(port::AutoscaleNote note, Instant now) {
     for (const auto& [datacentre, sentence] : note.sentences) bytes += datacentre.size() + sentence.size();
     if (bytes > note_bytes_max)
         return fail(Code::invalid_request,
-                    kit::text("a note of autoscale has at most ", note_bytes_max, " bytes, and this one ", bytes));
+                    kit::text("the autoscaler's note is ", bytes, " bytes long, over the limit of ", note_bytes_max));
     note_ = std::move(note);
     noted_at_ = now;
     return {};

@@ -15,10 +15,10 @@ namespace {
 constexpr std::size_t groups_named_most = 5;
 
 std::string group_words(const ledger::Agreed& agreed, const port::Table& table, View name, bool cut) {
-    if (access::is_closed(agreed, &table)) return "a group of table " + table.name;
+    if (access::is_closed(agreed, &table)) return "a key group in table " + table.name;
     std::string shown;
     for (const char letter : name) shown += letter < 0x20 || letter == 0x7f ? '?' : letter;
-    return kit::text("group '", shown, cut ? "...' of table " : "' of table ", table.name);
+    return kit::text("key group '", shown, cut ? "...' in table " : "' in table ", table.name);
 }
 
 /// Of all that its owners say, the most.
@@ -68,14 +68,15 @@ GroupNotes group_notes(const ledger::Agreed& agreed, const std::vector<member::M
     for (const NotedGroup& group : first_by(large, &NotedGroup::bytes)) {
         const std::string size = kit::text(group.keys, " keys, ", (group.bytes + 500'000) / 1'000'000, " MB");
         if (out.largest.empty()) out.largest = kit::text(group.words, " (", size, ")");
-        out.large.push_back(kit::text(group.words, " has ", size,
-                                      ". Its owners read all of it after each write to it, and no plan can divide it: "
-                                      "make smaller groups, as by month (limits.group_keys_warn, group_bytes_warn)"));
+        out.large.push_back(
+            kit::text(group.words, " has ", size,
+                      ". Anti-entropy rereads the whole group after every write, and rebalancing cannot split it: use "
+                      "smaller groups, for example one per month (limits.group_keys_warn, group_bytes_warn)"));
     }
     for (const NotedGroup& group : first_by(hot, &NotedGroup::load_milli))
-        out.hot.push_back(kit::text(group.words, " gets ", group.load_milli / 10, " % of the requests to ",
-                                    kit::joined(group.nodes),
-                                    ". More nodes would not share them: make smaller groups before these are busy"));
+        out.hot.push_back(kit::text(
+            group.words, " receives ", group.load_milli / 10, "% of the requests to ", kit::joined(group.nodes),
+            ". Adding nodes would not spread this load: use smaller groups before these nodes are overloaded"));
     return out;
 }
 

@@ -14,7 +14,7 @@ namespace ashlar::balance {
 
 struct GroupNotes {
     std::vector<std::string> large, hot;  ///< a sentence for each
-    std::string largest;                  ///< "group 'ann/' of table carts (120000 keys, 130 MB)"; empty: none
+    std::string largest;                  ///< "key group 'ann/' in table carts (120000 keys, 130 MB)"; empty: none
 };
 
 GroupNotes group_notes(const ledger::Agreed& agreed, const std::vector<member::MemberStatus>& standings);

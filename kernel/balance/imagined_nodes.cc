@@ -26,8 +26,9 @@ Result<void> imagine(const Ring& ring, std::uint32_t joining, std::uint32_t leav
     std::size_t holders = 0;
     for (const auto& [place, members] : racks) holders += members.size();
     if (leaving >= holders || joining > imagined_max)
-        return fail(Code::invalid_request, kit::text("of ", holders, " nodes at most ", holders - 1,
-                                                     " can leave, and at most ", imagined_max, " can be added"));
+        return fail(Code::invalid_request,
+                    kit::text("at most ", holders - 1, " of the ", holders, " nodes can be removed, and at most ",
+                              imagined_max, " can be added"));
     const auto fewer = [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); };
     for (; leaving > 0; --leaving) {
         std::vector<const Member*>& fullest = std::ranges::max_element(racks, fewer)->second;

@@ -71,22 +71,23 @@ std::string judge_disks(const port::RingReport& report) {
         then = std::max(then, percent(node.data_then, node.disk_bytes));
     }
     if (then + full_gain <= now) return {};
-    return kit::text("the fullest disk is ", now, " % full, and would still be ", then, " % full");
+    return kit::text("the fullest disk is ", now, "% full and would still be ", then, "% full");
 }
 
 std::string judge_requests(const port::RingReport& report) {
     const std::uint32_t now = report.load_busiest_now, then = report.load_busiest_then;
     if (report.requests < requests_least)
-        return kit::text("the nodes serve ", report.requests, " requests a minute, and ", requests_least,
-                         " are the least that tell where the load is");
-    if (now < busy_least) return kit::text("the busiest node has ", ratio(now), " times its share of the requests");
+        return kit::text("the cluster serves only ", report.requests, " requests per minute, and at least ",
+                         requests_least, " are needed to measure the load");
+    if (now < busy_least)
+        return kit::text("the busiest node receives only ", ratio(now), " times its fair share of requests");
     if (then + busy_gain > now)
-        return kit::text("the busiest node has ", ratio(now), " times its share of the requests, and would still have ",
-                         ratio(then), " times its share");
+        return kit::text("the busiest node receives ", ratio(now),
+                         " times its fair share of requests and would still receive ", ratio(then), " times its share");
     for (const port::PlannedNode& node : report.nodes)
         if (node.data_then > node.data_now && percent(node.data_then, node.disk_bytes) >= full_least)
             return kit::text("the disk of ", node.name, " would be ", percent(node.data_then, node.disk_bytes),
-                             " % full");
+                             "% full");
     return {};
 }
 

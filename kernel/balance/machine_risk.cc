@@ -41,7 +41,7 @@ std::vector<const port::Table*> tables_that_differ(const std::vector<port::Table
 }
 
 std::string crowded_text(const port::Table& table, const MachineSpread& spread) {
-    return kit::text("table '", table.name, "' would have its ", spread.replicas, " replicas on ", spread.machines,
+    return kit::text("table '", table.name, "' would have its ", spread.replicas, " replicas on only ", spread.machines,
                      spread.machines == 1 ? " machine" : " machines");
 }
 
@@ -55,12 +55,13 @@ Result<void> check_machine_places(std::span<const Member> members, const std::ve
             if (member.machine != number) continue;
             if (first == nullptr) first = &member;
             if (member.datacentre == first->datacentre && member.rack == first->rack) continue;
-            return fail(Code::invalid_request,
-                        kit::text("nodes of machine ", name, " would stand in ", first->datacentre, "/", first->rack,
-                                  " and in ", member.datacentre, "/", member.rack,
-                                  ". If these are two machines, give each its own node.machine. Otherwise correct "
-                                  "node.rack of new nodes, or move the members by --rack ",
-                                  kit::machine_word(name), "=RACK"));
+            return fail(
+                Code::invalid_request,
+                kit::text("the nodes of machine ", name, " would be in both ", first->datacentre, "/", first->rack,
+                          " and ", member.datacentre, "/", member.rack,
+                          ". If they run on different machines, give each machine its own node.machine. Otherwise, "
+                          "correct node.rack on the new nodes, or move the existing nodes with --rack ",
+                          kit::machine_word(name), "=RACK"));
         }
     }
     return {};
@@ -76,9 +77,9 @@ Result<void> check_machine_spread(const PlacedTables& now, const PlacedTables& t
         const std::size_t today = machine_spread(now, before->replication).machines;
         if (spread.machines < today)
             return fail(Code::invalid_request,
-                        kit::text(crowded_text(*table, spread), " (today ", today,
-                                  "), so the loss of one would take several. Let another machine join at the same "
-                                  "time; --allow few-machines does it all the same"));
+                        kit::text(crowded_text(*table, spread), " (currently ", today,
+                                  "), so one machine failure would lose several replicas. Add another machine in the "
+                                  "same plan, or add --allow few-machines to proceed anyway"));
     }
     return {};
 }
@@ -89,7 +90,8 @@ std::vector<std::string> machine_warnings(const PlacedTables& then, const port::
     for (const port::Table* table : tables_that_differ(then.tables)) {
         const MachineSpread spread = machine_spread(then, table->replication);
         if (!spread.is_crowded()) continue;
-        out.push_back(crowded_text(*table, spread) + ", so the loss of one takes several: add machines");
+        out.push_back(crowded_text(*table, spread) +
+                      ", so one machine failure would lose several replicas: add more machines");
         return out;
     }
     std::map<std::string, std::size_t> nodes;
@@ -99,8 +101,8 @@ std::vector<std::string> machine_warnings(const PlacedTables& then, const port::
     for (const auto& [machine, count] : nodes)
         if (count > 1 && count < all && 2 * count >= all)
             out.push_back(kit::text("machine ", machine, " would run ", count, " of the ", all,
-                                    " nodes, and more than half must be up to change the ring or a table, also to give "
-                                    "up a machine: run as many nodes on each"));
+                                    " nodes. Changing the ring or a table needs a majority of the nodes, and so does "
+                                    "force-removing a failed machine: run the same number of nodes on every machine"));
     return out;
 }
 

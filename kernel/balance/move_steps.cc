@@ -13,7 +13,7 @@ namespace {
 /// which costs every node a look at all partitions.
 constexpr std::size_t joint_most = 256, joint_part = 8;
 
-constexpr const char* refused_words = " runs, but is refused for its plugins or its protocol";
+constexpr const char* refused_words = " is running with incompatible plugins or an incompatible protocol version";
 
 class Stepper {
 public:
@@ -123,16 +123,16 @@ private:
         return all(nodes, " is down", [](const MemberReport& report) { return report.is_up; });
     }
     bool all_know(const std::set<NodeId>& nodes, Epoch term) {
-        return all(nodes, " has not heard of the present epoch",
+        return all(nodes, " has not received the latest cluster metadata",
                    [term](const MemberReport& report) { return report.epoch >= term; });
     }
     bool all_ready(const std::set<NodeId>& nodes, Epoch term) {
         return all_up(nodes) && all_know(nodes, term) &&
-               all(nodes, " is being sent its data",
+               all(nodes, " is receiving its data",
                    [](const MemberReport& report) { return report.refilling_milli == 0; });
     }
     bool all_proven(const std::set<NodeId>& nodes, Epoch term) {
-        return all(nodes, " compares its partitions with their next owners",
+        return all(nodes, " is verifying that its partitions are in sync with their new owners",
                    [term](const MemberReport& report) { return report.joint_proven >= term; });
     }
 

@@ -11,10 +11,9 @@ namespace ashlar::balance {
 namespace {
 
 Error refused_member(const std::string& name) {
-    return fail(Code::invalid_request,
-                name +
-                    " runs, but is refused for its plugins or its protocol: `ashlar status` says "
-                    "how they differ. Make them agree, or stop it first");
+    return fail(Code::invalid_request, name +
+                                           " is running with incompatible plugins or an incompatible protocol version. "
+                                           "Fix the mismatch, which `ashlar status` shows, or stop the node first");
 }
 
 }  // namespace
@@ -61,22 +60,21 @@ Result<const wire::RosterEntry*> NamedEdits::find(const std::string& name, bool 
             continue;
         }
         if (found != nullptr)
-            return fail(Code::conflict, kit::text("several nodes are called ", name,
-                                                  ": name it by its 16 digits "
-                                                  "(`ashlar status --json`)"));
+            return fail(Code::conflict, kit::text("several nodes are named ", name,
+                                                  ": use the node's 16-digit ID instead (see `ashlar status --json`)"));
         found = &entry;
     }
     // A node greets its seeds in its oldest protocol, which has neither formats nor machines.
     if (found != nullptr && is_new && !agreed().machines.empty() && found->protocol_max >= 11 && found->formats.empty())
-        return fail(Code::unavailable, name + " has just started, and not said yet on which machine: try again");
+        return fail(Code::unavailable, name + " has just started and has not reported its machine yet: try again");
     if (found != nullptr) return found;
     if (const std::string& refused = members_.newest_refusal(); is_new && refused.starts_with("node " + name + " ("))
-        return fail(Code::unsupported, kit::text(refused, ". Make them agree, and restart ", name));
-    return fail(Code::not_found, is_new
-                                     ? kit::text("no new node called ", name,
-                                                 " is up: start it with cluster.seeds and, so that it waits, "
-                                                 "cluster.join: manual; `ashlar cluster status` lists those that wait")
-                                     : kit::text("no member is called ", name, ": `ashlar ring` lists them"));
+        return fail(Code::unsupported, kit::text(refused, ". Fix the mismatch and restart ", name));
+    return fail(Code::not_found,
+                is_new ? kit::text("no node named ", name,
+                                   " is waiting to join: start it with cluster.seeds and cluster.join: manual. `ashlar "
+                                   "cluster status` lists the nodes that are waiting")
+                       : kit::text("the cluster has no node named ", name, ": `ashlar ring` lists its nodes"));
 }
 
 Result<NodeId> NamedEdits::find_member(const std::string& name) const {
@@ -91,7 +89,8 @@ Result<NodeId> NamedEdits::find_member(const std::string& name) const {
 Result<NodeId> NamedEdits::find_staying(const std::string& name) const {
     auto node = find_member(name);
     if (node && agreed().ring.member(*node) == nullptr)
-        return fail(Code::invalid_request, name + " is leaving already: `ashlar cluster status` shows how far it is");
+        return fail(Code::invalid_request,
+                    name + " is already being removed: `ashlar cluster status` shows the progress");
     return node;
 }
 
@@ -104,14 +103,14 @@ Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit&
         if ((*entry)->epoch.value != 0)
             return fail(Code::invalid_request,
                         kit::text(name,
-                                  " was in a ring before. What was deleted since could return with its data, so it "
-                                  "joins as a new node: stop it, move away what is in its data_directory, start it, "
-                                  "and plan again once `ashlar cluster status` says that ",
-                                  name, " waits"));
+                                  " has been a cluster member before, and its old data could bring back deleted keys. "
+                                  "To add it as a new node, stop it, move the contents of its data_directory away, "
+                                  "start it, and plan again once `ashlar cluster status` shows that ",
+                                  name, " is waiting to join"));
         if (!taken.insert((*entry)->name).second)
-            return fail(Code::invalid_request, kit::text("a member is called ", (*entry)->name,
-                                                         " already: give the new node "
-                                                         "another node.name, or use --replace"));
+            return fail(Code::invalid_request,
+                        kit::text("the cluster already has a node named ", (*entry)->name,
+                                  ": give the new node a different node.name, or use --replace"));
         edit.join.push_back(port::member_of(**entry));
     }
     for (const auto& [old_name, new_name] : asked.replace) {
@@ -122,8 +121,8 @@ Result<void> NamedEdits::add_newcomers(const port::RingRequest& asked, RingEdit&
         if (members_.refused().contains(*old)) return refused_member(old_name);
         if (members_.state(*old) == PeerState::down)
             return fail(Code::invalid_request,
-                        kit::text(old_name, " is down and cannot hand over its data: --dead ", old_name, " --join ",
-                                  new_name, " takes it from the other replicas"));
+                        kit::text(old_name, " is down and cannot hand over its data: use --dead ", old_name, " --join ",
+                                  new_name, " to rebuild the data from the other replicas"));
         if (auto stays = find_staying(old_name); !stays) return stays.error();
         edit.replace.emplace_back(*old, port::member_of(**entry));
     }
@@ -170,9 +169,9 @@ Result<RingEdit> NamedEdits::edit_of(const port::RingRequest& asked) const {
         if (!node) return node.error();
         if (members_.refused().contains(*node)) return refused_member(name);
         if (members_.state(*node) != PeerState::down)
-            return fail(Code::invalid_request, name + " is up: let it leave (--leave), or stop it first");
+            return fail(Code::invalid_request, name + " is up: remove it with --leave, or stop it first");
         if (std::ranges::binary_search(agreed().move.dead, *node))
-            return fail(Code::invalid_request, name + " was given up for dead already");
+            return fail(Code::invalid_request, name + " has already been force-removed");
         edit.dead.push_back(*node);
     }
     if (auto added = add_newcomers(asked, edit); !added) return added.error();

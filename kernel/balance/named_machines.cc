@@ -64,14 +64,15 @@ Result<NamedMachines::Names> NamedMachines::newcomers_on(const std::string& mach
     Names out;
     for (const wire::RosterEntry* entry : waiting) out.push_back(entry->name);
     if (waiting.empty() && misplaced_on(machine).empty())
-        return fail(Code::not_found, kit::text("no new node of a machine called ", machine,
-                                               " waits: `ashlar cluster status` lists those that do"));
+        return fail(Code::not_found,
+                    kit::text("no node on machine ", machine,
+                              " is waiting to join: `ashlar cluster status` lists the nodes that are waiting"));
     if (waiting.empty() || is_complete(*waiting.front(), waiting)) return out;
     return fail(Code::unavailable,
-                kit::text("machine ", machine, " is set up with ", waiting.front()->machine_nodes, " nodes, and only ",
-                          waiting.size() + members_on(machine).size(),
-                          " are members or wait: start the others there, or name those that shall join (",
-                          kit::joined(out), "), each by --join"));
+                kit::text("machine ", machine, " is configured to run ", waiting.front()->machine_nodes,
+                          " nodes, but only ", waiting.size() + members_on(machine).size(),
+                          " have joined or are waiting to join: start the others, or pass each waiting node (",
+                          kit::joined(out), ") to --join"));
 }
 
 Result<NamedMachines::Names> NamedMachines::nodes_of(const std::string& word, Who who) const {
@@ -81,13 +82,14 @@ Result<NamedMachines::Names> NamedMachines::nodes_of(const std::string& word, Wh
     const std::vector<NodeId> members = members_on(machine);
     if (members.empty())
         return fail(Code::not_found,
-                    kit::text("no member runs on a machine called ", machine, ": `ashlar status` lists the machines"));
+                    kit::text("the cluster has no machine named ", machine, ": `ashlar status` lists the machines"));
     Names out;
     for (const NodeId node : members)
         if (who == Who::is_member || agreed().ring.member(node) != nullptr) out.push_back(names_.name_of(node));
     if (out.empty())
-        return fail(Code::invalid_request,
-                    kit::text("machine ", machine, " is leaving already: `ashlar cluster status` shows how far it is"));
+        return fail(
+            Code::invalid_request,
+            kit::text("machine ", machine, " is already being removed: `ashlar cluster status` shows the progress"));
     std::ranges::sort(out);
     return out;
 }
@@ -118,7 +120,7 @@ Result<port::RingRequest> NamedMachines::spelled_out(const port::RingRequest& as
         if (old->size() != fresh->size())
             return fail(Code::invalid_request,
                         kit::text(old_word, " has ", old->size(), " nodes and ", new_word, " has ", fresh->size(),
-                                  ", so they cannot change places: --leave ", old_word, " --join ", new_word));
+                                  ", so one cannot replace the other: use --leave ", old_word, " --join ", new_word));
         for (std::size_t i = 0; i < old->size(); ++i) out.replace.emplace_back((*old)[i], (*fresh)[i]);
     }
     return out;

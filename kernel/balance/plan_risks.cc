@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t full_percent = 80;
 
 Error risk(std::string what, const char* name) {
-    return fail(Code::invalid_request, kit::text(what, "; --allow ", name, " does it all the same"));
+    return fail(Code::invalid_request, kit::text(what, ". To proceed anyway, add --allow ", name));
 }
 
 std::size_t holders_in(const Ring& ring, View datacentre) {
@@ -26,8 +26,8 @@ Result<void> check_nodes(const Ring& now, const PlacedTables& then) {
         const std::size_t nodes = holders_in(then.ring, {});
         if (nodes >= holders_in(now, {})) return {};
         if (table.replication.per_datacentre.empty() && nodes < table.replication.replicas)
-            return risk(kit::text("table '", table.name, "' has ", table.replication.replicas, " replicas, and ", nodes,
-                                  " nodes would be left"),
+            return risk(kit::text("table '", table.name, "' has ", table.replication.replicas, " replicas, but only ",
+                                  nodes, nodes == 1 ? " node" : " nodes", " would remain"),
                         "few-nodes");
     }
     return {};
@@ -37,8 +37,8 @@ Result<void> check_datacentres(const Ring& now, const PlacedTables& then) {
     for (const Member& member : now.members) {
         const std::size_t nodes = holders_in(now, member.datacentre);
         if (nodes == 0 || holders_in(then.ring, member.datacentre) != 0) continue;
-        return risk(kit::text("data centre '", member.datacentre, "' would have none of its ", nodes,
-                              " nodes left, and refuse local levels"),
+        return risk(kit::text("data centre '", member.datacentre, "' would have no nodes left (currently ", nodes,
+                              "), so requests at local consistency levels would fail there"),
                     "empty-datacentre");
     }
     return {};
@@ -49,10 +49,10 @@ Result<void> check_named_datacentres(const Ring& now, const PlacedTables& then) 
         for (const auto& [datacentre, replicas] : table.replication.per_datacentre) {
             const std::size_t nodes = holders_in(then.ring, datacentre);
             if (nodes < replicas && nodes < holders_in(now, datacentre))
-                return risk(
-                    kit::text("table '", table.name, "' has ", replicas, " replicas in data centre '", datacentre,
-                              "', and ", nodes, " nodes would be left there: `ashlar table alter` changes that"),
-                    "few-nodes");
+                return risk(kit::text("table '", table.name, "' has ", replicas, " replicas in data centre '",
+                                      datacentre, "', but only ", nodes, nodes == 1 ? " node" : " nodes",
+                                      " would remain there (`ashlar table alter` changes the number of replicas)"),
+                            "few-nodes");
         }
     }
     return {};
@@ -90,8 +90,8 @@ Result<void> check_racks(const PlacedTables& now, const PlacedTables& then) {
         View rack, unused;
         const std::uint64_t tokens = in_one_rack(then, table.replication, rack);
         if (tokens != 0 && tokens > in_one_rack(now, table.replication, unused))
-            return risk(kit::text("all replicas of some keys of table '", table.name, "' would be in rack ", rack,
-                                  ", and there are ", racks.size(), " racks"),
+            return risk(kit::text("some keys of table '", table.name, "' would have all their replicas in rack ", rack,
+                                  ", although there are ", racks.size(), " racks"),
                         "one-rack");
     }
     return {};
@@ -103,8 +103,8 @@ Result<void> check_disks(const port::RingReport& report) {
         const std::uint64_t percent = node.disk_used_then * 100 / node.disk_bytes;
         if (percent > full_percent)
             return risk(kit::text("the disk of ", node.name, " would be ", percent,
-                                  " % full while data moves: ", node.receives_bytes / 1'000'000, " MB come to it, of ",
-                                  node.disk_bytes / 1'000'000, " MB"),
+                                  "% full during rebalancing: it would receive ", node.receives_bytes / 1'000'000,
+                                  " MB and has a capacity of ", node.disk_bytes / 1'000'000, " MB"),
                         "full-disk");
     }
     return {};
@@ -114,7 +114,7 @@ std::string shares_text(const std::vector<LostKeys>& lost) {
     std::string keys;
     for (const LostKeys& one : lost) {
         const std::uint32_t tenths = std::max((one.ppm + 500) / 1000, 1u);
-        keys += kit::text(keys.empty() ? "" : ", ", tenths / 10, ".", tenths % 10, " % of table '", one.table, "'");
+        keys += kit::text(keys.empty() ? "" : ", ", tenths / 10, ".", tenths % 10, "% of table '", one.table, "'");
     }
     return keys;
 }
@@ -138,17 +138,18 @@ Result<void> check_risks(const port::RingReport& report, const PlacedTables& now
 Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& dead,
                         const std::vector<std::string>& allowed) {
     if (lost.empty() || std::ranges::count(allowed, "data-loss") != 0) return {};
-    return risk(kit::text("the keys that only ", dead, " had would be lost: ", shares_text(lost),
-                          ". Start what can still be started with its data directory, or restore a backup afterwards"),
-                "data-loss");
+    return risk(
+        kit::text("the keys that are stored only on ", dead, " would be lost: ", shares_text(lost),
+                  ". Restart any of these nodes that still has its data directory, or restore a backup afterwards"),
+        "data-loss");
 }
 
 Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::string& dead,
                                const std::vector<std::string>& allowed) {
     if (lost.empty() || std::ranges::count(allowed, "lost-writes") != 0) return {};
-    return risk(kit::text("without ", dead, " a majority of the owners is gone for ", shares_text(lost),
-                          ". The last writes of these keys may be lost, so that two clients have both won. Start what "
-                          "can still be started with its data directory"),
+    return risk(kit::text("without ", dead, ", a majority of the replicas is gone for ", shares_text(lost),
+                          ". The latest writes to these keys may be lost, so two conflicting conditional writes could "
+                          "both succeed. Restart any of these nodes that still has its data directory"),
                 "lost-writes");
 }
 

@@ -11,10 +11,10 @@ namespace {
 /// Parts of a million: less than so many more keys is chance, as it comes and goes with each plan.
 constexpr std::uint32_t more_least = 20'000;
 
-/// 123456 parts of a million as "12.3 %"
+/// 123456 parts of a million as "12.3%"
 std::string percent_of(std::uint32_t ppm) {
     const std::uint32_t tenths = (ppm + 500) / 1000;
-    return kit::text(tenths / 10, ".", tenths % 10, " %");
+    return kit::text(tenths / 10, ".", tenths % 10, "%");
 }
 
 }  // namespace
@@ -34,9 +34,9 @@ Result<void> check_rack_spread(const PlacedTables& now, const PlacedTables& then
         return fail(
             Code::invalid_request,
             kit::text(percent_of(crowded), " of the keys of table '", table.name,
-                      "' would have two replicas in one rack and none in another (today ", percent_of(today),
-                      "), so the loss of a rack would take both. Add nodes to the smaller racks, too, or at the "
-                      "same time; --allow fewer-racks does it all the same"));
+                      "' would have two replicas in one rack and none in another (currently ", percent_of(today),
+                      "), so one rack failure would lose both. Add nodes to the smaller racks first or in the same "
+                      "plan, or add --allow fewer-racks to proceed anyway"));
     }
     return {};
 }

@@ -57,11 +57,12 @@ bool same(const Ring& one, const Ring& other) {
 
 Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& partitioner,
                              const ring::Replicators& replicators) {
-    if (!state.move.any()) return fail(Code::conflict, "nothing moves: there is no plan to cancel");
+    if (!state.move.any()) return fail(Code::conflict, "no rebalancing is in progress, so there is nothing to cancel");
     const bool goes_back = state.move.plan != 0 && state.move.plan % 2 == 0;
     if (goes_back)
         return fail(Code::conflict,
-                    "this move was cancelled already: its partitions go back (`ashlar cluster status` shows how far)");
+                    "this plan has already been cancelled and its partitions are moving back: `ashlar cluster status` "
+                    "shows the progress");
     const std::string& before = state.move.former.front().replicator;
     // The number is even, so that it is no plan's; never 0.
     WantedRing out{{}, {}, {}, (state.move.plan | 2) & ~std::uint64_t{1}, before, {}};
@@ -77,8 +78,8 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
             std::string tables;
             for (const auto& [id, replication] : altered)
                 tables += (tables.empty() ? "" : ", ") + table_name(state, id);
-            return fail(Code::conflict, kit::text("only tables get other replicas (", tables,
-                                                  "): `ashlar table alter NAME --replicas N` takes one of them back"));
+            return fail(Code::conflict, kit::text("this rebalancing only changes the replication of tables (", tables,
+                                                  "): revert each table with `ashlar table alter NAME --replicas N`"));
         }
         out.replication = altered;
         back = ring_back(state, with(state, altered), partitioner, replicator);
@@ -86,14 +87,14 @@ Result<WantedRing> plan_back(const ledger::Agreed& state, const Partitioner& par
     } else if (is_same) {
         return fail(Code::conflict,
                     state.move.dead.empty()
-                        ? "there is nothing to take back: the partitions that move go to where they were"
-                        : "this move only makes up for nodes that were given up for dead, and these do not come back");
+                        ? "there is nothing to cancel: the partitions are already moving back to their previous owners"
+                        : "this rebalancing only rebuilds the replicas of force-removed nodes, and a force-removal "
+                          "cannot be undone");
     } else if (const auto unserved = unserved_then({state.ring, state.tables, replicators.of(state.replicator)},
                                                    {*back, state.tables, replicator})) {
         // It was altered for the newer ring.
-        return fail(Code::conflict, kit::text("table '", unserved->name,
-                                              "' could not be served by the ring before this plan: ", unserved->why,
-                                              ". Alter the table first (`ashlar table alter`)"));
+        return fail(Code::conflict, kit::text("table '", unserved->name, "' could not be served by the previous ring: ",
+                                              unserved->why, ". Alter the table first (`ashlar table alter`)"));
     }
     out.ring = std::move(*back);
     return out;

@@ -29,7 +29,8 @@ bool is_imagined(const port::RingRequest& asked) {
 
 Result<RingChanges::Draft> RingChanges::draft(const port::RingRequest& asked,
                                               const std::vector<MeasuredNode>& measured) const {
-    if (agreed().ring.claims.empty()) return fail(Code::unavailable, "there is no ring yet: `ashlar status` says why");
+    if (agreed().ring.claims.empty())
+        return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
     auto edit = machines().edit_of(asked);
     if (!edit) return edit.error();
     if (is_imagined(asked))
@@ -56,8 +57,8 @@ Result<RingChanges::Draft> RingChanges::draft(const port::RingRequest& asked,
     // One that places nodes by chance makes many more claims of greater weights; one that halves ranges, some.
     if (!out.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * agreed().ring.claims.size()))
         return fail(Code::unsupported,
-                    "a disk is nearly full, and this partitioner does not move single partitions: give the other nodes "
-                    "a greater capacity (`ashlar cluster plan --capacity NODE=WEIGHT`)");
+                    "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "
+                    "capacity of the other nodes instead (`ashlar cluster plan --capacity NODE=WEIGHT`)");
     if (!wanted) return wanted.error();
     out.wanted = std::move(*wanted);
     out.tables = agreed().tables;
@@ -93,7 +94,7 @@ port::RingReport RingChanges::describe(const Draft& draft, bool balances) const 
     out.hot_keys = hot_keys();
     for (const NodeId node : draft.loads.unknown)
         out.warnings.push_back(names_.name_of(node) +
-                               " did not say what it serves, and counts as the others on average");
+                               " did not report its load, so the plan assumes the average of the other nodes");
     return out;
 }
 
@@ -215,19 +216,18 @@ std::vector<std::string> RingChanges::warnings_of(const Draft& draft) const {
     std::vector<std::string> out;
     if (!draft.edit.dead.empty())
         out.push_back(kit::text(names_.list_of(draft.edit.dead),
-                                " cannot be taken back afterwards, also not with `ashlar cluster cancel`: never start "
-                                "it on its old data directory again"));
+                                " cannot rejoin after a force-removal, not even with `ashlar cluster cancel`: never "
+                                "start a force-removed node with its old data directory"));
     std::uint64_t bytes = 0;
     for (const auto& [table, size] : draft.copies) bytes += size;
     if (draft.counted && *draft.counted < bytes / 2)
         out.push_back(
-            "the nodes have not counted yet where the keys lie, and some may get far more data than others: run "
-            "`ashlar "
-            "repair` first, with all nodes in --admin, and plan again");
+            "the key distribution has not been measured yet, so some nodes may receive far more data than others: run "
+            "`ashlar repair` with all nodes in --admin, then plan again");
     if (draft.wanted.ring.members.size() == 2)
         out.push_back(
-            "with two nodes both must be up to change the ring or a table, and one that is lost is not replaced by "
-            "itself: take in a third one soon");
+            "in a two-node cluster, both nodes must be up to change the ring or a table, and a lost node is not "
+            "replaced automatically: add a third node soon");
     return out;
 }
 
@@ -251,14 +251,13 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
     if (agreed().move.any() && agreed().move.plan == plan)
         return port::refuse(
             turn, request.ticket,
-            fail(Code::conflict, "this plan was committed already: `ashlar cluster status` shows how far it is"));
+            fail(Code::conflict, "this plan has already been committed: `ashlar cluster status` shows the progress"));
     const auto known = find();
     if (known == planned_.end())
-        return port::refuse(
-            turn, request.ticket,
-            fail(Code::not_found,
-                 "this node has made no such plan: it forgets old ones, and all of them when it restarts. "
-                 "Run `ashlar cluster plan` again"));
+        return port::refuse(turn, request.ticket,
+                            fail(Code::not_found,
+                                 "this node does not know that plan: it keeps only its recent plans, and loses them "
+                                 "when it restarts. Run `ashlar cluster plan` again"));
     if (auto able = agreement_.all_can_read(known->edit); !able)
         return port::refuse(turn, request.ticket, able.error());
     if (auto able = check(known->edit, {}, known->allow); !able)
@@ -294,8 +293,8 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
             if (asked.balance && agreed().move.any())
                 return port::refuse(turn, request.ticket,
                                     fail(Code::conflict,
-                                         "partitions are moving, and their load with them: wait until `ashlar cluster "
-                                         "status` says that nothing moves"));
+                                         "load cannot be measured during rebalancing: wait until `ashlar cluster "
+                                         "status` shows that it has finished"));
             return survey_.ask(
                 turn, [this, request, asked](const port::Turn& later, const std::vector<MeasuredNode>& measured) {
                     auto planned = plan(asked, measured);
@@ -311,9 +310,10 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
         case Action::resume:
             return change(turn, request,
                           [pause = asked.action == Action::pause](ledger::Agreed& state) -> Result<void> {
-                              if (!state.move.any()) return fail(Code::conflict, "nothing moves");
+                              if (!state.move.any()) return fail(Code::conflict, "no rebalancing is in progress");
                               if (state.move.paused == pause)
-                                  return fail(Code::conflict, pause ? "it is paused already" : "it is not paused");
+                                  return fail(Code::conflict,
+                                              pause ? "rebalancing is already paused" : "rebalancing is not paused");
                               state.move.paused = pause;
                               return {};
                           });

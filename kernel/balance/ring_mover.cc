@@ -78,7 +78,7 @@ void RingMover::pump(const port::Turn& turn) {
         [this, reports, give_up_joint, base = epoch_](ledger::Agreed& state) -> Result<void> {
             if (state.epoch() == base && take_steps(state, parts_.replicators, *reports, give_up_joint).changed)
                 return {};
-            return fail(Code::conflict, "another change came first");
+            return fail(Code::conflict, "another cluster change was committed first");
         },
         Instant{},
         [this](const port::Turn& later, const Result<void>&) {
@@ -135,8 +135,9 @@ void RingMover::take_in(const port::Turn& turn, const RingEdit& edit) {
         [this, count = edit.join.size()](const port::Turn&, const Result<void>& outcome) {
             proposing_ = false;
             parts_.log.write(outcome ? LogLevel::info : LogLevel::warn,
-                             outcome ? kit::text("taking in ", count, " nodes that wait (cluster.join: auto)")
-                                     : "nodes that wait cannot be taken in: " + outcome.error().detail);
+                             outcome ? kit::text("adding ", count, count == 1 ? " node" : " nodes",
+                                                 " waiting to join (cluster.join: auto)")
+                                     : "cannot add the nodes that are waiting to join: " + outcome.error().detail);
         },
         {});
 }

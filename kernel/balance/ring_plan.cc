@@ -27,25 +27,24 @@ Result<std::vector<Member>> members_after(const ledger::Agreed& state, const Rin
             const auto at = find(node);
             // One that is leaving can be given up, too.
             if (at == members.end() && gone == &edit.dead && state.member(node) != nullptr) continue;
-            if (at == members.end())
-                return fail(Code::invalid_request, called(node) + " is no member of the wanted ring");
+            if (at == members.end()) return fail(Code::invalid_request, called(node) + " is not in the target ring");
             members.erase(at);
         }
     }
     for (const auto& [old, now] : edit.replace) {
         const auto at = find(old);
-        if (at == members.end()) return fail(Code::invalid_request, called(old) + " is no member of the wanted ring");
+        if (at == members.end()) return fail(Code::invalid_request, called(old) + " is not in the target ring");
         *at = now;
     }
     for (const Member& changed : edit.change) {
         const auto at = find(changed.node);
         if (at == members.end())
-            return fail(Code::invalid_request, called(changed.node) + " is no member of the wanted ring");
+            return fail(Code::invalid_request, called(changed.node) + " is not in the target ring");
         *at = changed;
     }
     for (const Member& member : edit.join) {
         if (state.member(member.node) != nullptr)
-            return fail(Code::invalid_request, called(member.node) + " is a member already");
+            return fail(Code::invalid_request, called(member.node) + " is already a cluster member");
         members.push_back(member);
     }
     std::ranges::sort(members, {}, &Member::node);
@@ -99,9 +98,9 @@ Result<std::string> replicator_after(const ledger::Agreed& state, const RingEdit
                                      const ring::Replicators& replicators) {
     if (edit.replicator.empty()) return state.replicator;
     if (replicators.find(edit.replicator) == nullptr)
-        return fail(Code::not_found, "this node lacks the replicator " + edit.replicator);
+        return fail(Code::not_found, "this node has not loaded the replicator " + edit.replicator);
     if (edit.replicator == replicators.name_of(state.replicator))
-        return fail(Code::invalid_request, kit::text("the replicator is ", edit.replicator, " already"));
+        return fail(Code::invalid_request, kit::text("the cluster already uses the replicator ", edit.replicator));
     return edit.replicator;
 }
 
@@ -223,15 +222,14 @@ void overtake(port::RingSpan& span, std::uint32_t overtaken, bool gives_up) {
 Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool may_overtake) {
     port::RingMove& move = state.move;
     if (move.plan == wanted.plan && wanted.plan != 0)
-        return fail(Code::conflict, "this plan was committed already: `ashlar cluster status` shows how far it is");
+        return fail(Code::conflict, "this plan has already been committed: `ashlar cluster status` shows the progress");
     const auto cannot_go_back = [](const port::RingSpan& span) {
         return span.stage == port::MoveStage::switched || span.towards != port::RingSpan::wanted;
     };
     if (!may_overtake && std::ranges::any_of(move.spans, cannot_go_back))
-        return fail(
-            Code::conflict,
-            "partitions are changing owners at this moment, and some members run an older version, where nothing "
-            "else can begin meanwhile: try again in some seconds, or upgrade them");
+        return fail(Code::conflict,
+                    "partitions are changing owners right now, and some nodes run an older version that cannot start "
+                    "another change at the same time: try again in a few seconds, or upgrade those nodes");
     if (!wanted.replicator.empty()) name_replicators(state, wanted.usual_replicator);
     if (!move.any()) move.spans = {port::RingSpan{}};
     const Epoch next{state.epoch().value + 1};
@@ -248,8 +246,9 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
     }
     drop_unused(move, steps);
     if (move.former.size() > (may_overtake ? port::RingMove::former_max : port::RingMove::former_max_before_5))
-        return fail(Code::conflict, kit::text("partitions still live by ", move.former.size() - 1,
-                                              " earlier rings: wait until some have moved (`ashlar cluster status`)"));
+        return fail(Code::conflict,
+                    kit::text("partitions are still moving from ", move.former.size() - 1,
+                              " earlier rings: wait for rebalancing to catch up (`ashlar cluster status`)"));
     for (const auto& [id, replication] : wanted.replication) {
         const auto table = std::ranges::find(state.tables, id, &port::Table::id);
         if (table == state.tables.end()) return fail(Code::not_found, kit::text("there is no table ", id.value));
@@ -268,11 +267,10 @@ Result<void> begin_move(ledger::Agreed& state, const WantedRing& wanted, bool ma
     port::join_spans(move);
     const std::size_t bytes = ledger::encode_agreed(state).size();
     if (bytes > ledger::agreed_bytes_max)
-        return fail(Code::invalid_request,
-                    kit::text("the cluster state would have ", bytes,
-                              " bytes while this moves, the "
-                              "maximum is ",
-                              ledger::agreed_bytes_max, ": wait for running plans, or change fewer nodes at once"));
+        return fail(
+            Code::invalid_request,
+            kit::text("the cluster metadata would grow to ", bytes, " bytes during rebalancing, over the limit of ",
+                      ledger::agreed_bytes_max, ": wait for running plans to finish, or change fewer nodes at once"));
     return {};
 }
 

@@ -140,10 +140,10 @@ Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Pa
                             const Replicator& placing) {
     const KnownOwners replicator(placing);
     if (cluster.datacentres == 0 || cluster.racks == 0 || cluster.nodes < cluster.datacentres)
-        return fail(Code::invalid_request, "each data centre needs a rack and a node");
+        return fail(Code::invalid_request, "each data centre needs at least one rack and one node");
     if (cluster.leaving >= cluster.nodes)
-        return fail(Code::invalid_request, kit::text("of ", cluster.nodes, " nodes at most ", cluster.nodes - 1,
-                                                     " can leave, not ", cluster.leaving));
+        return fail(Code::invalid_request, kit::text("at most ", cluster.nodes - 1, " of the ", cluster.nodes,
+                                                     " nodes can be removed, not ", cluster.leaving));
     const std::uint32_t replicas = cluster.table.replication.replicas;
     const std::vector<Member> members = described_members(cluster, 0, cluster.nodes);
     const Replication& replication = cluster.table.replication;

@@ -21,7 +21,8 @@ std::optional<std::string> Repeats::say(std::string_view name, std::string_view 
     }
     std::string line(words);
     if (at.unsaid != 0)
-        line += " (" + std::to_string(at.unsaid) + (same ? " more times" : " other times") + " meanwhile)";
+        line += " (" + std::to_string(at.unsaid) + (same ? " repeat" : " related message") +
+                (at.unsaid == 1 ? "" : "s") + " suppressed)";
     if (fresh) {
         at.since = now;
         at.said = 0;

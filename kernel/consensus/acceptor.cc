@@ -24,8 +24,8 @@ bool may_ask(const ledger::State& state, NodeId node, std::uint64_t voters, std:
 Result<void> check_ballot(const ledger::State& state, Epoch epoch, const wire::Ballot& ballot) {
     const std::uint64_t known = state.vote.epoch == epoch ? state.vote.promised.round : 0;
     if (ballot.round != 0 && (ballot.round <= known || ballot.round - known <= round_leap_max)) return {};
-    return fail(Code::corrupt, kit::text("ballot ", ballot.round, " on epoch ", epoch.value,
-                                         " is out of bounds, this node has promised ", known));
+    return fail(Code::corrupt, kit::text("ballot ", ballot.round, " for epoch ", epoch.value,
+                                         " is out of range; this node has promised ballot ", known));
 }
 
 Result<void> check_question(const ledger::State& state, Epoch epoch, const wire::Ballot& ballot, std::uint64_t voters,
@@ -36,9 +36,9 @@ Result<void> check_question(const ledger::State& state, Epoch epoch, const wire:
     }
     std::uint64_t own = mark_of(state, founders.empty() ? 0 : voters_hash(0, founders));
     if (own == 0 || own != voters) {
-        return fail(Code::unsupported,
-                    kit::text("vote request for epoch ", epoch.value,
-                              own == 0 ? ": this node is not a voter" : ": it names other voters than this node has"));
+        return fail(Code::unsupported, kit::text("vote request for epoch ", epoch.value,
+                                                 own == 0 ? ": this node is not a voter"
+                                                          : ": its list of voters differs from this node's"));
     }
     if (!may_ask(state, ballot.node, voters, founders)) {
         return fail(Code::not_authorized, kit::text("vote request for epoch ", epoch.value, " from node ",
@@ -92,13 +92,13 @@ Result<VoteResult> accept(ledger::State& state, const wire::Accept& asked) {
     if (begun && asked.ballot == vote.accepted && asked.value != vote.value) {
         return fail(Code::corrupt,
                     kit::text("ballot ", asked.ballot.round, " of node ", kit::hex16(asked.ballot.node.value),
-                              " on epoch ", asked.epoch.value, " has two values"));
+                              " for epoch ", asked.epoch.value, " has two different values"));
     }
     auto proper = proper_value(state.agreed, asked.value, asked.voters);
     if (!proper) return proper.error();
     if (asked.epoch.value == 1 && proper->ring.member(asked.ballot.node) == nullptr)
         return fail(Code::not_authorized, kit::text("node ", kit::hex16(asked.ballot.node.value),
-                                                    " proposes a first ring that it is not in"));
+                                                    " proposed an initial ring that does not include it"));
     vote = ledger::Vote{asked.epoch, asked.ballot, asked.ballot, Bytes(asked.value), asked.voters};
     return VoteResult{true, asked.ballot, asked.ballot, {}};
 }
@@ -107,12 +107,12 @@ Result<ledger::Agreed> proper_value(const ledger::Agreed& before, View value, st
     auto agreed = ledger::decode_agreed(value);
     if (!agreed) return agreed;
     if (agreed->epoch().value != before.epoch().value + 1) {
-        return fail(Code::corrupt, kit::text("a state of epoch ", agreed->epoch().value, " is proposed after epoch ",
-                                             before.epoch().value));
+        return fail(Code::corrupt, kit::text("the proposed cluster metadata has epoch ", agreed->epoch().value,
+                                             ", which does not follow epoch ", before.epoch().value));
     }
     bool ours =
         before.epoch().value == 0 ? voters_hash(0, voters_of(*agreed)) == mark : agreed->origin == before.origin;
-    if (!ours) return fail(Code::corrupt, "the proposed state is not of this cluster's voters");
+    if (!ours) return fail(Code::corrupt, "the proposed cluster metadata belongs to a different cluster");
     return agreed;
 }
 

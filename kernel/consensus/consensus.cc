@@ -36,11 +36,12 @@ Consensus::Consensus(Parts parts)
                  [this](const port::Turn& turn, const ledger::Agreed& decided, Then then) {
                      learn(turn, decided, true, std::move(then));
                  }}),
-      counters_{
-          parts_.meter.metric("ashlar_consensus_refusals_total", "Refused messages of consensus.", "accord_refused"),
-          parts_.meter.metric("ashlar_consensus_invariant_violations_total",
-                              "Two states under one epoch, which must not happen.", "consensus_invariant_violations",
-                              "accord_broken_truths")} {}
+      counters_{parts_.meter.metric("ashlar_consensus_refusals_total", "Consensus messages that this node rejected.",
+                                    "accord_refused"),
+                parts_.meter.metric(
+                    "ashlar_consensus_invariant_violations_total",
+                    "Times that two nodes had different cluster metadata for the same epoch, which indicates a bug.",
+                    "consensus_invariant_violations", "accord_broken_truths")} {}
 
 void Consensus::propose(const port::Turn& turn, Edit edit, Instant deadline, Then then, std::vector<NodeId> dead) {
     if (deadline <= Instant{}) deadline = turn.now.steady + parts_.rules.usual_deadline;
@@ -114,7 +115,8 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Accept& as
         return say_to(turn, from, wire::Accepted{asked.epoch, asked.ballot, true, {}});
     }
     const bool bound = asked.epoch.value > 1 || (vote.epoch == asked.epoch && vote.voters == asked.voters);
-    if (!bound) return refuse(turn, from, fail(Code::unsupported, "vote request that this node has not promised"));
+    if (!bound)
+        return refuse(turn, from, fail(Code::unsupported, "vote request for a ballot that this node has not promised"));
     if (!voting_.insert(from).second) return;
     auto verdict = std::make_shared<VoteResult>();
     auto value = std::make_shared<Bytes>(asked.value);
@@ -139,18 +141,19 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState&
     auto agreed = ledger::decode_agreed(given.state);
     if (!agreed) return refuse(turn, from, fail(Code::corrupt, agreed.error().detail));
     if (agreed->epoch() != given.epoch || given.epoch.value == 0)
-        return refuse(turn, from, fail(Code::corrupt, "cluster state with another epoch than announced"));
+        return refuse(turn, from, fail(Code::corrupt, "the cluster metadata does not have the announced epoch"));
     if (held.epoch().value != 0 && agreed->origin != held.origin) {
         counters_.refused.add();
         return say(turn, other_ring_lasts,
                    kit::text(parts_.cluster_view.name(from),
-                             " belongs to another ring with the same cluster.name, formed by other nodes: give one of "
-                             "the two clusters another name, or start that node with an empty data directory"));
+                             " belongs to a different cluster with the same cluster.name: rename one of the two "
+                             "clusters, or start that node with an empty data directory"));
     }
     if (agreed->epoch() < held.epoch()) return;
     // The sender must be in one of the two rings. A node that has left knows what its last ring decided.
     if (held.member(from) == nullptr && agreed->member(from) == nullptr)
-        return refuse(turn, from, fail(Code::not_authorized, "cluster state from a node that is not a member of it"));
+        return refuse(turn, from,
+                      fail(Code::not_authorized, "cluster metadata from a node that is not a cluster member"));
     if (given.epoch.value - held.epoch().value > epoch_leap_max)
         return refuse(turn, from,
                       fail(Code::corrupt, kit::text("implausible epoch ", given.epoch.value, ": this node is at epoch ",
@@ -158,15 +161,15 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState&
     if (agreed->epoch() == held.epoch()) {
         if (given.state == ledger::encode_agreed(held)) return;
         counters_.broken.add();
-        return write(
-            turn, LogLevel::error, "consensus invariant",
-            kit::text("consensus invariant violated: ", parts_.cluster_view.name(from), " has another state for epoch ",
-                      given.epoch.value, " than this node. The state is rejected; please report this bug"));
+        return write(turn, LogLevel::error, "consensus invariant",
+                     kit::text("consensus invariant violated: ", parts_.cluster_view.name(from),
+                               " and this node have different cluster metadata for epoch ", given.epoch.value,
+                               ". The other node's metadata was rejected; please report this bug"));
     }
     if (held.epoch().value == 0 && agreed->member(state().node) == nullptr) {
         return say(turn, not_among_lasts,
-                   kit::text("the cluster has a ring of ", agreed->ring.members.size(), " nodes (epoch ",
-                             given.epoch.value, ") and this node is not among them: ",
+                   kit::text("this node is not a member of the cluster (", agreed->ring.members.size(),
+                             " nodes, epoch ", given.epoch.value, "): ",
                              prospects(*agreed, parts_.cluster_view.all(), parts_.cluster_view.self(),
                                        parts_.rules.replace_dead_node_after)));
     }
@@ -175,7 +178,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState&
 
 void Consensus::learn(const port::Turn& turn, const ledger::Agreed& decided, bool tell, Then then) {
     if (decided.epoch() <= learning_)
-        return then(turn, fail(Code::conflict, "this node is storing the same epoch or a newer one"));
+        return then(turn, fail(Code::conflict, "this node is already storing this epoch or a newer one"));
     if (parts_.check)
         if (auto served = parts_.check(decided); !served) {
             say(turn, unserved_lasts, served.error().detail);
@@ -188,7 +191,7 @@ void Consensus::learn(const port::Turn& turn, const ledger::Agreed& decided, boo
         turn,
         [this, before, now](ledger::State& at) -> Result<void> {
             if (now->epoch() <= at.agreed.epoch())
-                return fail(Code::conflict, "this node has the same epoch or a newer one");
+                return fail(Code::conflict, "this node already has this epoch or a newer one");
             *before = at.agreed;
             const bool empty = joins_without_data(at, *now);
             tables::OwnershipChange change;

@@ -45,7 +45,7 @@ std::string namesakes(const std::vector<PeerView>& sightings) {
     for (const auto& [name, nodes] : bearers)
         if (nodes.size() > 1)
             out +=
-                kit::text(out.empty() ? "" : "; ", nodes.size(), " nodes are called ", name, " (", listed(nodes), ")");
+                kit::text(out.empty() ? "" : "; ", nodes.size(), " nodes are named ", name, " (", listed(nodes), ")");
     return out;
 }
 
@@ -96,20 +96,20 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
     const std::vector<std::string> older = too_old(sightings);
     out.ready = out.complete && all_well && apart.empty() && odd.empty() && shared.empty() && older.empty();
     if (!older.empty()) {
-        out.problem = kit::text("cannot form the first ring: some nodes have a node.machine, which the version of ",
-                                listed(older), " does not know: upgrade these");
+        out.problem = kit::text("cannot form the cluster: some nodes set node.machine, which the version on ",
+                                listed(older), " does not support; upgrade those nodes");
     } else if (!odd.empty()) {
-        out.problem =
-            kit::text("cannot form the first ring: ", listed(odd), ", this node ", expect,
-                      ": set cluster.initial_size to the same number on all, and restart the nodes you change");
-    } else if (!shared.empty()) {
-        out.problem = kit::text("cannot form the first ring: ", shared,
-                                ": give each its own node.name, and restart the nodes you change");
-    } else if (expect > 1 && ids.size() > expect) {
         out.problem = kit::text(
-            "cannot form the first ring: cluster.initial_size is ", expect, ", but ", ids.size(),
-            " nodes without a ring are up: ", listed(names),
-            "; stop those that do not belong to the cluster, or set cluster.initial_size to their number on all");
+            "cannot form the cluster: ", listed(odd), ", but this node expects ", expect,
+            ". Set cluster.initial_size to the same value on every node, and restart the nodes that you change");
+    } else if (!shared.empty()) {
+        out.problem = kit::text("cannot form the cluster: ", shared,
+                                ". Give each node a unique node.name, and restart the nodes that you change");
+    } else if (expect > 1 && ids.size() > expect) {
+        out.problem = kit::text("cannot form the cluster: cluster.initial_size is ", expect, ", but ", ids.size(),
+                                " new nodes are up: ", listed(names),
+                                ". Stop the nodes that do not belong to the cluster, or set cluster.initial_size to "
+                                "the number of nodes on all of them");
     }
     return out;
 }

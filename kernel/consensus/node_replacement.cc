@@ -63,33 +63,33 @@ std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& s
     const std::vector<Member> members = held.members();
     const bool knows_all =
         std::all_of(members.begin(), members.end(), [&](const Member& m) { return is_sighted(sightings, m.node); });
-    const std::string takes_in = kit::text("`ashlar cluster plan --join ", self.name, "` takes it in");
-    if (bearers.empty() && knows_all) return "it waits to join: " + takes_in;
+    const std::string takes_in = kit::text("add it with `ashlar cluster plan --join ", self.name, "`");
+    if (bearers.empty() && knows_all) return "it is waiting to join; " + takes_in;
     if (after.us == 0)
-        return kit::text("cluster.replace_dead_node_after is 0, so it does not replace a dead member; ", takes_in,
-                         " beside them. If it was a member, stop it and start it with its old data directory");
+        return kit::text("cluster.replace_dead_node_after is 0, so it will not replace a dead node; ", takes_in,
+                         ". If it used to be a member, stop it and start it with its original data directory");
     const auto up = std::ranges::count_if(sightings, [&held](const PeerView& seen) {
         return seen.state != PeerState::down && held.member(seen.entry->node) != nullptr;
     });
-    const std::string wait =
-        kit::text(" once that node has been down for ", after.us / 1'000'000, " s (cluster.replace_dead_node_after)",
-                  2 * up < std::ssize(members)
-                      ? " and a majority of the members is up, which is not so now: see `ashlar status` on a member"
-                      : "");
-    if (bearers.empty()) return kit::text("it waits to replace the member called ", self.name, wait);
+    const std::string wait = kit::text(
+        " once that node has been down for ", after.us / 1'000'000, " s (cluster.replace_dead_node_after)",
+        2 * up < std::ssize(members)
+            ? " and a majority of the nodes is up, which is not the case now: run `ashlar status` on a cluster member"
+            : "");
+    if (bearers.empty()) return kit::text("it is waiting to replace the node named ", self.name, wait);
     if (bearers.size() > 1)
-        return kit::text(bearers.size(), " other nodes are called ", self.name,
-                         ", so it is unclear which one it replaces: give it its own node.name");
+        return kit::text(bearers.size(), " other nodes are named ", self.name,
+                         ", so it is unclear which one it should replace: give this node a unique node.name");
     const wire::RosterEntry& bearer = *bearers.front()->entry;
     const std::string who = kit::text(called(bearer), " at ", bearer.background_at);
     const Member* member = held.member(bearer.node);
     if (member == nullptr) return who + " has the same name and is not a member either: stop one of the two";
     if (!place_of(*member, self))
-        return kit::text("the member with its name, ", who, ", is in data centre ", member->datacentre, ", rack ",
-                         member->rack, ": to replace it, set node.datacentre and node.rack to the same");
+        return kit::text("the member with the same name, ", who, ", is in data centre ", member->datacentre, ", rack ",
+                         member->rack, ": to replace it, set node.datacentre and node.rack to match");
     const bool is_gone = bearers.front()->state == PeerState::down || bearer.background_at == self.background_at;
-    return kit::text("it waits to replace ", who, wait,
-                     is_gone ? "" : "; if that node is alive, give this one its own node.name");
+    return kit::text("it is waiting to replace ", who, wait,
+                     is_gone ? "" : "; if that node is still in use, give this node a different node.name");
 }
 
 bool joins_without_data(const ledger::State& at, const ledger::Agreed& now) {
@@ -115,7 +115,7 @@ void replace_in(Ring& ring, const NodeReplacement& who) {
 
 Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who) {
     if (state.member(who.was) == nullptr || state.member(who.now.node) != nullptr) {
-        return fail(Code::conflict, kit::text("node ", kit::hex16(who.was.value), " is replaced already"));
+        return fail(Code::conflict, kit::text("node ", kit::hex16(who.was.value), " has already been replaced"));
     }
     replace_in(state.ring, who);
     for (port::FormerRing& former : state.move.former) replace_in(former.ring, who);

@@ -20,9 +20,9 @@ constexpr std::uint32_t pause_doublings = 5;
 
 void Proposer::propose(const port::Turn& turn, Proposal proposal) {
     if (waiting_.size() >= waiting_max) {
-        return proposal.then(turn,
-                             fail(Code::overloaded,
-                                  kit::text(waiting_.size(), " cluster changes are waiting already; try again later")));
+        return proposal.then(
+            turn,
+            fail(Code::overloaded, kit::text(waiting_.size(), " cluster changes are already queued; try again later")));
     }
     waiting_.push_back(std::move(proposal));
     if (step_ == Step::idle) next(turn);
@@ -34,7 +34,7 @@ void Proposer::give_up_late(const port::Turn& turn) {
     std::vector<Proposal> ended(std::make_move_iterator(late), std::make_move_iterator(waiting_.end()));
     waiting_.erase(late, waiting_.end());
     for (Proposal& proposal : ended)
-        proposal.then(turn, fail(Code::unavailable, "timed out behind other cluster changes"));
+        proposal.then(turn, fail(Code::unavailable, "timed out while waiting for earlier cluster changes"));
 }
 
 void Proposer::next(const port::Turn& turn) {
@@ -81,9 +81,9 @@ Result<bool> Proposer::set_out() {
         at_.voters = at_.proposal.founders;
     }
     if (!std::binary_search(at_.voters.begin(), at_.voters.end(), self())) {
-        return fail(Code::unavailable, epoch.value == 1
-                                           ? "there is no ring yet; it is formed once cluster.initial_size nodes are up"
-                                           : "this node is not a member of the ring: ask one that is");
+        return fail(Code::unavailable,
+                    epoch.value == 1 ? "the cluster has not formed yet; it forms once cluster.initial_size nodes are up"
+                                     : "this node is not a cluster member: send the request to a member");
     }
     at_.mark = voters_hash(epoch.value == 1 ? 0 : state.agreed.origin, at_.voters);
     if (auto made = make_value(); !made) return made.error();
@@ -191,8 +191,8 @@ Result<void> Proposer::refused(const port::Turn& turn, const wire::Ballot& by) {
         collide(turn, by);
         return {};
     }
-    return fail(Code::corrupt, kit::text("ballot ", own.round, " on epoch ", at_.epoch.value,
-                                         " was rejected for ballot ", by.round, ", which is impossible"));
+    return fail(Code::corrupt, kit::text("ballot ", own.round, " for epoch ", at_.epoch.value,
+                                         " was rejected in favour of ballot ", by.round, ", which is impossible"));
 }
 
 void Proposer::put_to_vote(const port::Turn& turn) {
@@ -280,9 +280,10 @@ void Proposer::learned(const port::Turn& turn, const ledger::Agreed& now) {
     bool own = now.epoch() == at_.epoch && !at_.own.empty() && now.stamp == at_.stamp;
     if (own) return end(turn, {});
     if (now.epoch() > at_.epoch && at_.exposed) {
-        return end(turn, fail(Code::timed_out, kit::text("the cluster moved on to epoch ", now.epoch().value,
-                                                         ": whether this change was made in epoch ", at_.epoch.value,
-                                                         " is unknown. Check, and try again if it was not")));
+        return end(turn, fail(Code::timed_out,
+                              kit::text("the cluster has advanced to epoch ", now.epoch().value,
+                                        ", and it is unknown whether this change was applied in epoch ",
+                                        at_.epoch.value, ". Check the result, and retry if it was not applied")));
     }
     at_.collisions = 0;
     attempt(turn);
@@ -306,15 +307,16 @@ void Proposer::close(const port::Turn& turn, bool last) {
     for (Proposal& proposal : waiting) proposal.then(turn, nothing);
     if (step_ == Step::idle || (step_ == Step::alone && !last)) return;
     constexpr const char* unknown =
-        "this node is stopping; the change may still take effect: check before you try again";
+        "this node is stopping; the change may still take effect, so check before you retry";
     end(turn, at_.exposed ? fail(Code::timed_out, unknown) : nothing);
 }
 
 Error Proposer::too_late() const {
     const std::string epoch = kit::text("epoch ", at_.epoch.value);
-    constexpr View slow_disk = ": the disk of this node is too slow";
+    constexpr View slow_disk = ": this node's disk is too slow";
     if (step_ == Step::alone)
-        return fail(Code::timed_out, kit::text(epoch, " was not stored in time, but may still be", slow_disk));
+        return fail(Code::timed_out,
+                    kit::text(epoch, " was not stored in time, but the change may still take effect", slow_disk));
     if (step_ == Step::binding && !at_.exposed)
         return fail(Code::unavailable, kit::text("the change was not started in ", epoch, slow_disk));
     std::string silent;
@@ -323,12 +325,12 @@ Error Proposer::too_late() const {
         if (voter != self() && !said) silent += (silent.empty() ? "" : ", ") + parts_.cluster_view.name(voter);
     }
     if (at_.exposed) {
-        return fail(Code::timed_out, kit::text(epoch, " was not decided in time; the change may still take effect",
-                                               silent.empty() ? "" : "; no answer from ", silent));
+        return fail(Code::timed_out, kit::text(epoch, " was not committed in time; the change may still take effect",
+                                               silent.empty() ? "" : "; no response from ", silent));
     }
     return fail(Code::unavailable,
-                kit::text("the change was not started in ", epoch, ": more than half of ", at_.voters.size(),
-                          " members must answer", silent.empty() ? "" : ", no answer from ", silent));
+                kit::text("the change was not started in ", epoch, ": a majority of the ", at_.voters.size(),
+                          " voters must respond", silent.empty() ? "" : "; no response from ", silent));
 }
 
 void Proposer::end(const port::Turn& turn, const Result<void>& outcome) {

@@ -51,9 +51,10 @@ void Consensus::look_around(const port::Turn& turn) {
     }
     if (held.epoch().value != 0 && held.member(state().node) == nullptr) {
         say(turn, parts_.rules.tick + parts_.rules.tick,
-            kit::text("this node was replaced while it was down, or has left: the ring (epoch ", held.epoch().value,
-                      ") does not include it any more, and its data is not used. It forwards requests and owns "
-                      "nothing. To take part again, restart it with an empty data directory"));
+            kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
+                      held.epoch().value,
+                      "). It owns no partitions, its data is unused, and it only forwards requests. To rejoin, restart "
+                      "it with an empty data directory"));
     }
     founders_.clear();
     if (held.epoch().value == 0 && parts_.rules.joins)
@@ -81,12 +82,13 @@ void Consensus::propose_replacement(const port::Turn& turn, const std::vector<Pe
     for (const PeerView& peer : seen)
         if (peer.entry->node == now->now.node && peer.entry->protocol_max < needed)
             return parts_.log.write(
-                LogLevel::error, kit::text(peer.entry->name,
-                                           " is back with an empty disk, but runs an older version, which "
-                                           "could not read the data of this cluster: upgrade it, and it is taken in"));
-    parts_.log.write(LogLevel::warn,
-                     kit::text(parts_.cluster_view.name(now->now.node), " is back with an empty disk; it replaces ",
-                               kit::hex16(now->was.value), ", which is down"));
+                LogLevel::error,
+                kit::text(peer.entry->name,
+                          " has returned with an empty data directory, but runs an older version that cannot read this "
+                          "cluster's data: upgrade it, and it will rejoin automatically"));
+    parts_.log.write(LogLevel::warn, kit::text(parts_.cluster_view.name(now->now.node),
+                                               " has returned with an empty data directory and replaces node ",
+                                               kit::hex16(now->was.value), ", which is down"));
     propose(
         turn, [who = *now](ledger::Agreed& at) { return replace_member(at, who); }, Instant{},
         [](const port::Turn&, const Result<void>&) {});
@@ -99,9 +101,8 @@ void Consensus::await_ring(const port::Turn& turn) {
         seen, [](const PeerView& peer) { return peer.state != PeerState::down && peer.entry->epoch.value != 0; });
     if (!is_heard)
         say(turn, parts_.rules.tick + parts_.rules.tick,
-            "this node waits to join a cluster (cluster.join), and none of its members answers: check cluster.seeds "
-            "and the "
-            "firewall");
+            "this node is waiting to join a cluster (cluster.join), but no cluster member responds: check "
+            "cluster.seeds and the firewall");
 }
 
 void Consensus::found(const port::Turn& turn, const Founders& seen) {
@@ -118,15 +119,15 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
     if (is_apart != disagreeing_.what) disagreeing_ = {is_apart, turn.now.steady};
     if (is_apart && turn.now.steady - disagreeing_.since >= apart_too_long) {
         say(turn, looks,
-            kit::text("cannot form the first ring: all ", parts_.rules.expect,
+            kit::text("cannot form the cluster: all ", parts_.rules.expect,
                       " nodes (cluster.initial_size) are up, but ", seen.apart,
-                      " and this node do not see the same nodes: `ashlar status` on each shows which nodes it misses "
-                      "or rejects"));
+                      " and this node do not see the same set of nodes. Run `ashlar status` on each to see which nodes "
+                      "it cannot reach or rejects"));
     }
     if (bound && seen.complete && vote.voters != seen.mark) {
         say(turn, looks,
-            "cannot form the first ring: this node has voted for another list of nodes than it sees now. If a node of "
-            "that list is gone for good, stop all nodes, empty their data directories (they hold no data yet) and "
+            "cannot form the cluster: this node has already voted for a different set of initial nodes. If one of "
+            "those nodes is permanently gone, stop all nodes, empty their data directories (they hold no data yet) and "
             "start them again");
     }
     if (!seen.ready || seen.mark != settled_.what) {
@@ -149,7 +150,7 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
     };
     proposal.then = [this](const port::Turn& later, const Result<void>& outcome) {
         if (!outcome)
-            say(later, parts_.rules.usual_deadline, "the first ring is not formed yet: " + outcome.error().detail);
+            say(later, parts_.rules.usual_deadline, "the cluster has not formed yet: " + outcome.error().detail);
     };
     proposer_.propose(turn, std::move(proposal));
 }

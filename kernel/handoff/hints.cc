@@ -58,12 +58,13 @@ Hints::Hints(StorageEngine& engine, port::Works& works, member::Members& members
       catalogue_(catalogue),
       limits_(limits),
       log_(log),
-      stored_(meter.metric("ashlar_hints_stored_total", "Hints stored for owners that missed a write.", "hints_stored",
-                           "hints_kept")),
-      delivered_(meter.metric("ashlar_hints_delivered_total", "Hints delivered to their owners.", "hints_delivered",
-                              "hints_paid")),
-      dropped_(meter.metric("ashlar_hints_dropped_total", "Hints without space; anti-entropy repairs these writes.")),
-      rerouted_(meter.metric("ashlar_hints_rerouted_total", "Hints that went to the owners of a later ring.")),
+      stored_(meter.metric("ashlar_hints_stored_total", "Hints stored for replicas that missed a write.",
+                           "hints_stored", "hints_kept")),
+      delivered_(meter.metric("ashlar_hints_delivered_total", "Hints delivered to their target replicas.",
+                              "hints_delivered", "hints_paid")),
+      dropped_(meter.metric("ashlar_hints_dropped_total",
+                            "Hints dropped for lack of space. Anti-entropy repairs these writes.")),
+      rerouted_(meter.metric("ashlar_hints_rerouted_total", "Hints redirected to new replicas after a ring change.")),
       refs_(first_ref) {}
 
 Result<void> Hints::admit(const tables::HintWrite& record) {
@@ -73,8 +74,8 @@ Result<void> Hints::admit(const tables::HintWrite& record) {
     // Keys written again may have been counted twice: a new count may find room.
     count_at_ = std::min(count_at_, counted_at_ + recount_pause);
     return fail(Code::overloaded,
-                kit::text("hints take ", bytes_, " bytes, ", record.bytes(), " more would exceed the limit of ",
-                          limits_.hint_bytes, " (limits.hint_bytes)"));
+                kit::text("hints already use ", bytes_, " bytes, and ", record.bytes(),
+                          " more would exceed the limit of ", limits_.hint_bytes, " (limits.hint_bytes)"));
 }
 
 void Hints::kept(NodeId owner, const tables::HintWrite& record) {
@@ -261,14 +262,14 @@ void Hints::scan(const port::Turn& turn, NodeId owner, Queue& queue) {
 void Hints::note_unreadable(const port::Turn& turn, const Error& why) {
     count_at_ = std::min(count_at_, turn.now.steady + pause);
     some_unread_ = false;
-    report_unreadable("hints cannot be read, more may be pending than is counted: " + why.detail);
+    report_unreadable("cannot read the stored hints, so the count of pending hints may be too low: " + why.detail);
 }
 
 /// The other hints are still delivered. After that the bad block may be discarded (repair/bad_block_repair.h).
 void Hints::note_all_unreadable(const port::Turn& turn, const std::string& why) {
     count_at_ = std::min(count_at_, turn.now.steady + recount_pause);
     some_unread_ = true;
-    report_unreadable("some hints cannot be read, more may be pending than is counted: " + why);
+    report_unreadable("cannot read some stored hints, so the count of pending hints may be too low: " + why);
 }
 
 void Hints::report_unreadable(std::string text) {
@@ -295,7 +296,7 @@ void Hints::scanned(const port::Turn& turn, NodeId owner, HintScan& scan) {
         if (queue.account.entries == 0) {
             queue.open = false;
             const std::string id = kit::hex16(owner.value);
-            log_.write_fields(LogLevel::info, kit::text("all hints for node ", id, " are delivered"),
+            log_.write_fields(LogLevel::info, kit::text("all hints for node ", id, " have been delivered"),
                               {{"peer_id", id}});
         }
     }
@@ -306,7 +307,7 @@ void Hints::hold_up(NodeId owner, Queue& queue, std::uint64_t entries, View why)
     queue.held_up += entries;
     const std::string id = kit::hex16(owner.value);
     log_.write_fields(LogLevel::error,
-                      kit::text(entries, " hints for node ", id, " cannot be delivered and stay pending: ", why),
+                      kit::text(entries, " hints for node ", id, " cannot be delivered and remain pending: ", why),
                       {{"peer_id", id}});
 }
 

@@ -23,7 +23,7 @@ void Hints::note(const std::vector<tables::HintWrite>& marks) {
     for (const tables::HintWrite& mark : marks) writes.push_back(mark.write());
     // If the engine refuses the write, the marks last only until this node stops.
     if (!engine_.apply(writes))
-        log_.write(LogLevel::error, "a replica misses writes, and this could not be recorded: the disk refuses writes");
+        log_.write(LogLevel::error, "cannot record that a replica has missed writes: the disk is rejecting writes");
 }
 
 void Hints::lost(const std::vector<std::pair<TableId, Token>>& partitions) {
@@ -47,12 +47,13 @@ std::string Hints::problem() const {
         if (queue.missed.empty()) continue;
         const wire::RosterEntry* entry = members_.entry(owner);
         who += kit::text(who.empty() ? "" : ", ", entry == nullptr ? kit::hex16(owner.value) : entry->name,
-                         " misses writes in ", queue.missed.size(), " partitions");
+                         " has missed writes in ", queue.missed.size(), " partitions");
         away = away || members_.state(owner) == PeerState::down;
     }
     if (who.empty()) return {};
-    return kit::text(who, ": hints exceeded limits.hint_bytes or were lost in a damaged block; ",
-                     away ? "anti-entropy repairs it once all replicas are up" : "anti-entropy is repairing it");
+    return kit::text(
+        who, ": hints exceeded limits.hint_bytes or were lost in a damaged block; ",
+        away ? "anti-entropy will repair the data once all replicas are up" : "anti-entropy is repairing the data");
 }
 
 bool Hints::all_delivered() const {

@@ -11,9 +11,9 @@ constexpr Duration doubt_pause = milliseconds(200);
 
 void Changes::ask(const port::Turn& turn, Edit edit, Then then) {
     if (waiting_.size() >= waiting_max) {
-        return then(turn, fail(Code::overloaded,
-                               kit::text(waiting_.size(),
-                                         " changes of the node's metadata are waiting already: its disk is too slow")));
+        return then(
+            turn, fail(Code::overloaded,
+                       kit::text(waiting_.size(), " node metadata updates are already queued: the disk is too slow")));
     }
     waiting_.push_back(Change{std::move(edit), std::move(then)});
     start(turn);
@@ -59,10 +59,10 @@ void Changes::rewrite(const port::Turn& turn) {
 
 std::string Changes::problem() const {
     if (!worn_ || worn_->empty()) return {};
-    return kit::text(
-        Ledger::name,
-        " is damaged on the disk and cannot be rewritten, so a restart may fail (`ashlar scrub` tries again): ",
-        *worn_);
+    return kit::text(Ledger::name,
+                     " (the node metadata file) is damaged and cannot be rewritten, so a restart may fail (run `ashlar "
+                     "scrub` to retry): ",
+                     *worn_);
 }
 
 void Changes::pump(const port::Turn& turn) {

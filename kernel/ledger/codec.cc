@@ -1,5 +1,5 @@
-// The ledger file. docs/internals/disk.md, section "Ledger", has the table. What an older format can say is written in that, so
-// that a node may go back to the build before.
+// The ledger file. docs/internals/disk.md, section "Ledger", has the table. What an older format can say is written in
+// that, so that a node may go back to the build before.
 #include <algorithm>
 #include <utility>
 
@@ -180,19 +180,21 @@ Result<State> decode(View bytes) {
     std::uint32_t length = header.u32();
     std::uint64_t found_sum = header.u64();
     if (header.bad() || found_magic != magic) {
-        return fail(Code::corrupt, kit::text("the ledger (", bytes.size(), " bytes) is corrupt: bad magic number"));
+        return fail(Code::corrupt,
+                    kit::text("the node metadata file (", bytes.size(), " bytes) is corrupt: bad magic number"));
     }
-    if (found_format > format_with_rounds) return kit::newer_format("the ledger", found_format, format_with_rounds);
+    if (found_format > format_with_rounds)
+        return kit::newer_format("the node metadata file", found_format, format_with_rounds);
     if (found_format < oldest_format) {
-        return fail(Code::corrupt, kit::text("the ledger is corrupt: there is no format ", found_format));
+        return fail(Code::corrupt, kit::text("the node metadata file is corrupt: unknown format ", found_format));
     }
     View body = bytes.substr(header_bytes);
     if (body.size() != length) {
-        return fail(Code::corrupt,
-                    kit::text("the ledger is corrupt: its header says ", length, " bytes, it has ", body.size()));
+        return fail(Code::corrupt, kit::text("the node metadata file is corrupt: its header declares ", length,
+                                             " bytes, but it has ", body.size()));
     }
     if (checksum(bytes.substr(8, 8), body) != found_sum) {
-        return fail(Code::corrupt, "ledger checksum mismatch");
+        return fail(Code::corrupt, "the node metadata file is corrupt: checksum mismatch");
     }
     kit::Reader in(body);
     State state;
@@ -207,7 +209,7 @@ Result<State> decode(View bytes) {
     state.partitioner = take_text(in);
     state.engine = take_text(in);
     auto agreed = decode_agreed(in.blob());
-    if (in.ok() && !agreed) return fail(agreed.error().code, "in the ledger: " + agreed.error().detail);
+    if (in.ok() && !agreed) return fail(agreed.error().code, "in the node metadata file: " + agreed.error().detail);
     state.vote = take_vote(in);
     state.dropped = take_tables(in);
     if (found_format >= 2) {
@@ -237,7 +239,7 @@ Result<State> decode(View bytes) {
         state.keeps_request_records = in.u8() == 1;
         state.round_lease = in.varint();
     }
-    if (!in.done()) return fail(Code::corrupt, "the ledger has a valid checksum, but malformed contents");
+    if (!in.done()) return fail(Code::corrupt, "the node metadata file has a valid checksum but malformed contents");
     state.agreed = std::move(*agreed);
     return state;
 }

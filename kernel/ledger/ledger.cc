@@ -19,8 +19,8 @@ const std::string spare_name = "ledger.spare";
 constexpr std::uint64_t bytes_max = 64u << 20;
 /// An older copy will not do: the node would give out numbers of writes a second time.
 constexpr View damage_advice =
-    " (the file `ledger` in node.data_directory). Nothing was changed. Put back a copy of the whole data directory "
-    "made after this node last ran, or start with an empty directory as a new node without data";
+    " (the file `ledger` in node.data_directory). Nothing was changed. Restore a copy of the whole data directory that "
+    "was taken after this node last ran, or start with an empty directory as a new node without data";
 
 Result<void> write_new(Disk& disk, const std::string& name, View bytes) {
     // What an interrupted write left behind; it never became the ledger.
@@ -53,14 +53,14 @@ Result<void> write_file(Disk& disk, View bytes, bool& renamed) {
 }
 
 Error about_ledger(const Error& error) {
-    return fail(error.code, "ledger: " + error.detail);
+    return fail(error.code, "node metadata file `ledger`: " + error.detail);
 }
 
 /// not_found: there is no file.
 Result<State> read_file(Disk& disk) {
     auto file = disk.open(file_name);
     if (!file) return about_ledger(file.error());
-    if ((*file)->size() > bytes_max) return fail(Code::corrupt, "the ledger is corrupt: it is too large");
+    if ((*file)->size() > bytes_max) return fail(Code::corrupt, "the node metadata file is corrupt: it is too large");
     Bytes bytes;
     auto read = (*file)->read(0, static_cast<std::size_t>((*file)->size()), bytes);
     if (!read) return about_ledger(read.error());
@@ -174,8 +174,8 @@ Result<void> begin_actor(State& state, std::uint32_t used_up) {
     used_up = std::max(used_up, state.incarnation);
     if (used_up >= incarnation_max)
         return fail(Code::unsupported,
-                    "this node has used all its incarnations: start it with an empty data directory, where it becomes "
-                    "another node");
+                    "this node has run out of incarnation numbers: start it with an empty data directory, which gives "
+                    "it a new node ID");
     state.incarnation = used_up + 1;
     state.keyed_since = 0;
     return {};

@@ -29,8 +29,8 @@ std::string_view without_minor(std::string_view plugin) {
 }
 
 std::string here_and_there(std::string_view field, std::string_view ours, std::string_view theirs) {
-    return kit::text(field, " is ", ours.empty() ? "none" : ours, " here and ", theirs.empty() ? "none" : theirs,
-                     " there");
+    return kit::text(field, " is ", ours.empty() ? "none" : ours, " on this node and ",
+                     theirs.empty() ? "none" : theirs, " on the other");
 }
 
 void put_one(std::string& out, const std::string& difference) {

@@ -29,8 +29,8 @@ std::map<std::string, std::string> values_of(std::string_view parts) {
 void put_difference(std::string& out, const std::string& field, const std::string& ours, const std::string& theirs) {
     if (ours == theirs) return;
     if (!out.empty()) out += "; ";
-    out += kit::text(field, " is ", ours.empty() ? "none" : ours, " here and ", theirs.empty() ? "none" : theirs,
-                     " there");
+    out += kit::text(field, " is ", ours.empty() ? "none" : ours, " on this node and ",
+                     theirs.empty() ? "none" : theirs, " on the other");
 }
 
 /// Each piece that differs, with both values.
@@ -91,7 +91,7 @@ void leave_out_replicator(wire::RosterEntry& self) {
 std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, const Resolvers& used) {
     std::string out;
     if (theirs.protocol_max < ours.protocol_min || theirs.protocol_min > ours.protocol_max)
-        return kit::text("protocol is ", range(ours), " here and ", range(theirs), " there. ",
+        return kit::text("protocol is ", range(ours), " on this node and ", range(theirs), " on the other. ",
                          wire::upgrade_advice(ours.protocol_max, theirs.protocol_max));
     const bool is_new = ours.epoch.value == 0 || theirs.epoch.value == 0;
     // Between members the agreed state says which replicator counts, and they may not be at the same one.
@@ -114,9 +114,9 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
 CompatibilityCheck::CompatibilityCheck(Log& log, Meter& meter)
     : log_(log),
       refusals_(meter.metric(R"(ashlar_gossip_entries_refused_total{reason="rejected"})",
-                             "News about nodes that were refused.", "member_entries_refused")),
+                             "Gossip entries that this node discarded, by reason.", "member_entries_refused")),
       malformed_(meter.metric(R"(ashlar_gossip_entries_refused_total{reason="malformed"})",
-                              "News about nodes that were refused.", "member_entries_malformed")) {}
+                              "Gossip entries that this node discarded, by reason.", "member_entries_malformed")) {}
 
 CompatibilityCheck::Answer CompatibilityCheck::judge(const wire::RosterEntry& ours, const wire::RosterEntry& theirs,
                                                      bool by_itself, View cluster, Instant now) {
@@ -143,7 +143,7 @@ CompatibilityCheck::Answer CompatibilityCheck::judge(const wire::RosterEntry& ou
     if (is_known) return Answer::refused;
     refusal.why = why;
     auto line = said_.say(kit::hex16(theirs.node.value),
-                          kit::text(who, " is refused in cluster ", cluster, ": ", printable(why)), now);
+                          kit::text(who, " is incompatible with cluster ", cluster, ": ", printable(why)), now);
     if (!line) return Answer::refused;
     log_.write_fields(LogLevel::error, *line, {{"peer", theirs.name}, {"peer_id", kit::hex16(theirs.node.value)}});
     return Answer::refused_aloud;

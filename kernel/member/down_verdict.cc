@@ -73,7 +73,7 @@ std::string reasons(const PeerRecord& known) {
     std::string out;
     for (Channel channel : known.own.against) {
         if (channel == Channel::word) continue;
-        out += out.empty() ? "no answer by " : ", ";
+        out += out.empty() ? "no response to " : ", ";
         out += name_of_channel(channel);
     }
     constexpr std::size_t named_max = 3;

@@ -23,7 +23,7 @@ void gather_accusers(Roster& roster, Instant fresh_from);
 /// `lenient`: this node was paused lately and marks no further peer down.
 PeerState verdict(const Roster& roster, NodeId node, const PeerRecord& known, bool lenient);
 
-/// "no answer by gossip, probe; suspected by 0000000000000002": the reasons of a verdict, for people.
+/// "no response to gossip, probe; suspected by 0000000000000002": the reasons of a verdict, for people.
 std::string reasons(const PeerRecord& known);
 
 const char* name_of(PeerState state);

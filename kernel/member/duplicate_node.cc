@@ -92,10 +92,10 @@ void Members::Impl::meet(const wire::RosterEntry& entry, std::uint32_t life, boo
 
 std::string Members::Impl::duplicate_problem() const {
     if (schedule.now >= duplicate.until) return {};
-    return kit::text("another process runs with the identity of this node, ", called(roster.self), ": it is at ",
-                     printable(duplicate.at), ", this one at ", roster.self.background_at,
-                     ". The data directory was copied: stop one of the two, or start it with an empty data directory "
-                     "to make it another node");
+    return kit::text("another process is running with the identity of this node, ", called(roster.self), ": it is at ",
+                     printable(duplicate.at), ", and this one is at ", roster.self.background_at,
+                     ". The data directory was copied: stop one of the two, or restart one with an empty data "
+                     "directory so that it becomes a new node");
 }
 
 /// Counts only if at least half of the peers that are not down report a higher incarnation.

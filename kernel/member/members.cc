@@ -116,8 +116,8 @@ std::string Members::clock_problem() const {
     // If more than one clock differs, and most do, this node's own clock is probably wrong.
     const bool is_own = count > 1 && count * 2 > others;
     return kit::text("clocks differ by more than limits.clock_skew (", impl_->rules.clock_skew.us / 1'000'000,
-                     " s): compared with this node ", off, is_own ? ", so its own is likely wrong" : "",
-                     "; set them right (NTP), values expire by the clock");
+                     " s): relative to this node, ", off, is_own ? ", so this node's clock is probably wrong" : "",
+                     "; synchronise the clocks with NTP, because TTLs depend on them");
 }
 
 std::string Members::duplicate_problem() const {

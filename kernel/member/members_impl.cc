@@ -34,20 +34,21 @@ constexpr std::size_t looks_max = 16;
 }  // namespace
 
 Counters::Counters(Meter& meter)
-    : rounds(meter.metric("ashlar_gossip_rounds_total", "Rounds of gossip.", "member_rounds")),
-      probes(meter.metric("ashlar_probes_total", "Probes of silent nodes.", "member_probes")),
-      probes_failed(meter.metric("ashlar_probes_failed_total", "Probes without an answer.", "member_probes_failed")),
-      stalls(meter.metric("ashlar_pauses_total", "Times this node was paused for more than a second.", "member_pauses",
-                          "member_stalls")),
-      duplicates(meter.metric("ashlar_duplicate_names_total", "Nodes with the name of another one.",
+    : rounds(meter.metric("ashlar_gossip_rounds_total", "Gossip rounds started by this node.", "member_rounds")),
+      probes(meter.metric("ashlar_probes_total", "Probes sent to unresponsive nodes.", "member_probes")),
+      probes_failed(
+          meter.metric("ashlar_probes_failed_total", "Probes that received no response.", "member_probes_failed")),
+      stalls(meter.metric("ashlar_pauses_total", "Times that this node was paused for more than a second.",
+                          "member_pauses", "member_stalls")),
+      duplicates(meter.metric("ashlar_duplicate_names_total", "Nodes seen with the same name as another node.",
                               "member_duplicate_names", "member_namesakes")),
       rejected(meter.metric("ashlar_nodes_rejected_total",
-                            "Nodes that were rejected, such as those with other plugins.", "member_rejected",
-                            "member_turned_away")),
+                            "Nodes rejected as incompatible, for example because of different plugins.",
+                            "member_rejected", "member_turned_away")),
       unconfirmed(meter.metric("ashlar_down_reports_verified_total",
-                               "Reports of other nodes about a node that is down, which this node verified.",
+                               "Reports from peers that a node is down, which this node checked for itself.",
                                "member_claims_verified", "member_doubted")),
-      marked_down(meter.metric("ashlar_nodes_marked_down_total", "Nodes that this one found to be down.",
+      marked_down(meter.metric("ashlar_nodes_marked_down_total", "Times that this node marked a peer as down.",
                                "member_marked_down", "member_condemned")),
       known(meter.status_only("member_known")),
       suspect(meter.status_only("member_suspect")),
@@ -102,7 +103,7 @@ void Members::Impl::notice(Instant now) {
     counters.stalls.add();
     log.write(LogLevel::warn,
               kit::text("this node was paused for ", away.us / 1000,
-                        " ms, or its machine was overloaded: it ignores heartbeats missed in that time"));
+                        " ms, or its machine was overloaded; ignoring the heartbeats missed in that time"));
     detector.paused(away, now);
     probing.clear();
     schedule.lenient_until = now + Duration{rules.gossip_interval.us * lenient_rounds};
@@ -181,7 +182,8 @@ void Members::Impl::keep_to(const Ring& ring, Instant now) {
         if (known.state == PeerState::down && now - known.heard >= absent && ring.member(node) == nullptr)
             gone.push_back(node);
     for (NodeId node : gone) {
-        tell("state", roster.find(node)->entry, "is down and not in the ring: removed from the list of nodes", now);
+        tell("state", roster.find(node)->entry, "is down and not in the ring; removed it from the membership list",
+             now);
         roster.forget(node);
         detector.forget(node);
         ++changes;
@@ -209,7 +211,7 @@ void Members::Impl::settle(NodeId node, PeerRecord& known, Instant now) {
     std::string why;
     if (state == PeerState::suspect || state == PeerState::down) why = reasons(known);
     tell("state", known.entry,
-         kit::text("is ", name_of(state), ", was ", name_of(known.state), why.empty() ? "" : ": ", why), now,
+         kit::text("is ", name_of(state), " (was ", name_of(known.state), ")", why.empty() ? "" : ": ", why), now,
          state == PeerState::down ? LogLevel::warn : LogLevel::info);
     if (state == PeerState::down) counters.marked_down.add();
     known.state = state;
@@ -226,10 +228,11 @@ void Members::Impl::tell(View topic, const wire::RosterEntry& entry, const std::
 void Members::Impl::compare_clock(PeerRecord& known) {
     if (known.clock_is_off == base::is_far_off(known.clock.value(), rules.clock_skew)) return;
     known.clock_is_off = !known.clock_is_off;
-    const std::string line = known.clock_is_off
-                                 ? kit::text("compared with this node's the clock of ", lead_text(known),
-                                             ", more than limits.clock_skew: one of the two clocks is wrong")
-                                 : kit::text("the clocks of ", called(known.entry), " and this node agree again");
+    const std::string line =
+        known.clock_is_off
+            ? kit::text("the clock of ", lead_text(known),
+                        " relative to this node, which exceeds limits.clock_skew: one of the two clocks is wrong")
+            : kit::text("the clocks of ", called(known.entry), " and this node are in sync again");
     log.write_fields(known.clock_is_off ? LogLevel::warn : LogLevel::info, line,
                      {{"peer", known.entry.name}, {"peer_id", kit::hex16(known.entry.node.value)}});
 }

@@ -15,11 +15,9 @@ AdminJobs::Kept* AdminJobs::find(std::uint64_t number) {
 AdminJobs::Kept* AdminJobs::begin(const port::Turn& turn, port::Ticket ticket, AdminJob::Kind kind) {
     auto running = [](const Kept& kept) { return kept.job.state == AdminJob::State::running; };
     if (static_cast<std::size_t>(std::count_if(kept_.begin(), kept_.end(), running)) >= remembered) {
-        port::refuse(
-            turn, ticket,
-            fail(Code::overloaded,
-                 kit::text(remembered,
-                           " jobs are running on this node, which is the limit: wait for one to end, or cancel one")));
+        port::refuse(turn, ticket,
+                     fail(Code::overloaded, kit::text("this node is already running the maximum of ", remembered,
+                                                      " jobs: wait for one to finish, or cancel one")));
         return nullptr;
     }
     Kept& kept = kept_.emplace_back();
@@ -93,21 +91,22 @@ Result<repair::RepairRequest> AdminJobs::request_of(const port::Repair& asked) c
     const Ring& ring = *catalogue_.ring();
     repair::RepairRequest out;
     if (ring.claims.empty())
-        return fail(Code::unavailable, "there is no ring yet, so there are no replicas to compare");
+        return fail(Code::unavailable, "this node has not joined a cluster yet, so there are no replicas to compare");
     if (ring.member(catalogue_.self()) == nullptr)
-        return fail(Code::unavailable, "this node is not in the ring and owns nothing that could be compared");
+        return fail(Code::unavailable, "this node is not in the ring, so it has no replicas to compare");
     if (!asked.table.empty()) {
         const tables::ServedTable* table = catalogue_.find(asked.table);
         if (table == nullptr) return fail(Code::not_found, kit::text("there is no table '", asked.table, "'"));
         out.table = table->table->id;
     }
     if (asked.tokens.first > asked.tokens.last)
-        return fail(Code::invalid_request, kit::text("the range ends at ", kit::hex16(asked.tokens.last),
-                                                     ", before it begins at ", kit::hex16(asked.tokens.first)));
-    if (!asked.datacentre.empty() && asked.datacentre != catalogue_.seat().datacentre)
         return fail(Code::invalid_request,
-                    kit::text("this node is in data centre ", catalogue_.seat().datacentre,
-                              " and cannot compare the replicas of ", asked.datacentre, ": ask a node there"));
+                    kit::text("the token range ends at ", kit::hex16(asked.tokens.last),
+                              ", which is before its start at ", kit::hex16(asked.tokens.first)));
+    if (!asked.datacentre.empty() && asked.datacentre != catalogue_.seat().datacentre)
+        return fail(Code::invalid_request, kit::text("this node is in data centre ", catalogue_.seat().datacentre,
+                                                     " and cannot compare the replicas in ", asked.datacentre,
+                                                     ": send the request to a node in that data centre"));
     out.tokens = asked.tokens;
     out.datacentre = asked.datacentre;
     out.as_first = asked.as_first;

@@ -28,9 +28,10 @@ public:
 
 private:
     void report(Duration jump, Instant now) {
-        problem_ = kit::text("this node's clock has jumped ", jump.us > 0 ? "forward" : "back", " by ",
-                             std::abs(jump.us / 1'000'000), " s, more than limits.clock_skew (",
-                             clock_skew_.us / 1'000'000, " s): check that it is right now, since TTLs depend on it");
+        problem_ =
+            kit::text("this node's clock has jumped ", jump.us > 0 ? "forward" : "back", " by ",
+                      std::abs(jump.us / 1'000'000), " s, more than limits.clock_skew (", clock_skew_.us / 1'000'000,
+                      " s): check that the time is correct, because TTLs depend on it");
         shown_until_ = now + seconds(600);
         log_.write(LogLevel::warn, problem_);
     }

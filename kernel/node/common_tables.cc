@@ -33,16 +33,17 @@ Result<void> check_resolvers(const ledger::Agreed& before, const ledger::Agreed&
                 different.insert(kit::text(entry->name, " (", unsigned{*there}, ")"));
         }
         if (!lacking.empty())
-            return fail(Code::unsupported,
-                        kit::text("table '", table.name, "' needs the conflict resolver ", table.resolver,
-                                  ", which these nodes lack: ", kit::joined(lacking), ". Install conflict_resolver_",
-                                  table.resolver, ".so in plugins.directory there, and restart them first"));
+            return fail(
+                Code::unsupported,
+                kit::text("table '", table.name, "' needs the conflict resolver ", table.resolver,
+                          ", which is missing on these nodes: ", kit::joined(lacking), ". Install conflict_resolver_",
+                          table.resolver, ".so in their plugins.directory and restart them first"));
         if (!different.empty())
             return fail(Code::unsupported,
                         kit::text("table '", table.name, "' needs the conflict resolver ", table.resolver,
                                   ", which stores entries in format ", unsigned{*format},
-                                  " here, and in another one at these nodes: ", kit::joined(different),
-                                  ". Install the same version everywhere first"));
+                                  " on this node, but in a different format on these nodes: ", kit::joined(different),
+                                  ". Install the same version on every node first"));
     }
     return {};
 }

@@ -83,7 +83,8 @@ Node::Components::Components(Parts given)
       checkpoints(engine, parts.engine_name, parts.engine_disk, works, *parts.log, *parts.meter),
       jobs(catalogue, engine, maintenance, anti_entropy, block_repair, missing, changes),
       saved_trees(parts, forest, works, changes),
-      scans(parts.meter->metric("ashlar_repair_scans_total", "Buckets of the hash trees that were scanned.")) {
+      scans(parts.meter->metric("ashlar_repair_scans_total",
+                                "Merkle tree buckets that were scanned to compute their hashes.")) {
     fence.connect(consensus);
     catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);
@@ -120,7 +121,7 @@ request::SettingChanges::Propose Node::Components::propose() {
 void Node::Components::cut_epochs(const port::Turn& turn) {
     if (!past_actors.takes_cut(turn)) return;
     const auto cut = [was = changes.state().agreed.named_from](ledger::Agreed& state) -> Result<void> {
-        if (state.named_from != was) return fail(Code::conflict, "another node was faster");
+        if (state.named_from != was) return fail(Code::conflict, "another node has already made this change");
         state.named_from = Epoch{state.epoch().value + 1};
         return {};
     };
@@ -176,16 +177,17 @@ consensus::Parts Node::Components::consensus_parts() {
         for (const port::FormerRing& former : now.move.former) named.push_back(former.replicator);
         for (const std::string& name : named)
             if (replicators.find(name) == nullptr)
-                return fail(Code::unsupported,
-                            kit::text("the cluster places its keys with the replicator ", name,
-                                      ", which this node lacks, so it cannot follow: install replicator_", name,
-                                      ".so in plugins.directory, and restart it"));
+                return fail(Code::unsupported, kit::text("the cluster uses the replicator ", name,
+                                                         ", which this node has not loaded, so it cannot apply the new "
+                                                         "cluster metadata: install replicator_",
+                                                         name, ".so in plugins.directory and restart the node"));
         for (const port::Table& table : now.tables)
             if (catalogue.resolver(table.resolver) == nullptr)
                 return fail(Code::unsupported,
                             kit::text("table '", table.name, "' uses the conflict resolver ", table.resolver,
-                                      ", which this node lacks, so it cannot follow: install conflict_resolver_",
-                                      table.resolver, ".so in plugins.directory, and restart it"));
+                                      ", which this node has not loaded, so it cannot apply the new cluster metadata: "
+                                      "install conflict_resolver_",
+                                      table.resolver, ".so in plugins.directory and restart the node"));
         return {};
     };
     consensus::Rules rules = parts.consensus;

@@ -31,8 +31,8 @@ Result<Bytes> EntryJoiner::join(TableId table, View a, View b) const noexcept {
     if (!resolver && dropped_.contains(table)) return Bytes(std::max(a, b));
     if (!resolver) return resolver.error();
     if (kit::tag_of(a) != kit::tag_of(b)) {
-        return fail(Code::corrupt,
-                    kit::text("two entries of one key of table ", table.value, " have different conflict resolvers"));
+        return fail(Code::corrupt, kit::text("two entries for the same key in table ", table.value,
+                                             " have different conflict resolvers"));
     }
     return (*resolver)->join(a, b);
 }

@@ -15,7 +15,7 @@ constexpr std::uint32_t starts_max = 0xffff;
 
 Error another(View what, View made, View wanted, View cure) {
     return fail(Code::unsupported, kit::text("this data was created with ", what, " '", made,
-                                             "', the configuration says '", wanted, "': ", cure));
+                                             "', but the configuration specifies '", wanted, "': ", cure));
 }
 
 /// Keys stay where they are, whatever the configuration says by now. So what places them must be there.
@@ -26,17 +26,17 @@ Result<void> check_replicators(const ledger::State& state, const Identity& wante
     for (const std::string& name : used)
         if (name != wanted.replicator && std::ranges::count(wanted.replicators, name) == 0)
             return fail(Code::unsupported,
-                        kit::text("the cluster places its keys with the replicator ", name,
+                        kit::text("the cluster uses the replicator ", name,
                                   ", which is not loaded: install replicator_", name, ".so in plugins.directory"));
     return {};
 }
 
 Result<void> check_same(const ledger::State& state, const Identity& wanted) {
-    constexpr View place = "point node.data_directory at this node's own data, or set it back";
+    constexpr View place = "point node.data_directory at this node's own data, or restore the previous setting";
     constexpr View cluster =
-        "set it back, since a cluster keeps the name it was made with, and nodes that join it take that. If nothing is "
-        "stored here yet, start with an empty data directory instead";
-    constexpr View choice = "set it back, or start with an empty data directory and import the data";
+        "restore the previous setting, because a cluster cannot be renamed and joining nodes must use its name. If "
+        "this node holds no data yet, you can start it with an empty data directory instead";
+    constexpr View choice = "restore the previous setting, or start with an empty data directory and import the data";
     if (state.cluster != wanted.cluster) return another("cluster.name", state.cluster, wanted.cluster, cluster);
     // Before there is a ring, no other node knows this name, and nothing is stored.
     if (state.name != wanted.name && state.agreed.epoch().value != 0)
@@ -48,8 +48,9 @@ Result<void> check_same(const ledger::State& state, const Identity& wanted) {
     if (auto loaded = check_replicators(state, wanted); !loaded) return loaded;
     for (const port::Table& table : state.agreed.tables) {
         if (std::find(wanted.resolvers.begin(), wanted.resolvers.end(), table.resolver) == wanted.resolvers.end()) {
-            return fail(Code::unsupported, kit::text("table '", table.name, "' was made with conflict resolver '",
-                                                     table.resolver, "', which is not loaded: add it to the plugins"));
+            return fail(Code::unsupported,
+                        kit::text("table '", table.name, "' was created with conflict resolver '", table.resolver,
+                                  "', which is not loaded: install it in plugins.directory"));
         }
     }
     return {};
@@ -60,7 +61,7 @@ Result<void> check_default_resolver(const ledger::State& state, const Identity& 
     for (const port::Table& table : state.agreed.tables) {
         if (table.id.value != 1 || table.resolver == wanted.default_resolver) continue;
         return another("conflict resolver (table 'default')", table.resolver, wanted.default_resolver,
-                       "set it back, or make a new table with the other resolver");
+                       "restore the previous setting, or create a new table with the other resolver");
     }
     return {};
 }
@@ -100,8 +101,8 @@ Result<void> found_alone(ledger::State& state, const Identity& wanted, Random& r
     if (state.agreed.epoch().value != 0 || wanted.expect > 1 || wanted.joins) return {};
     if (state.vote.epoch.value != 0) {
         return fail(Code::unsupported,
-                    "this node has voted for a first ring of several nodes, but cluster.initial_size is 1 now: set it "
-                    "back, or start with an empty data directory");
+                    "this node has already voted to form a cluster of several nodes, but cluster.initial_size is now "
+                    "1: restore the previous setting, or start with an empty data directory");
     }
     std::vector<Member> members{
         Member{state.node, wanted.datacentre, wanted.rack, wanted.capacity, port::machine_number(wanted.machine)}};
@@ -141,7 +142,8 @@ Result<ledger::Agreed> first_agreed(const Identity& wanted, std::span<const Memb
     auto ring = replicator == nullptr ? partitioner.plan(request)
                                       : ring::plan_over_racks(partitioner, *replicator, wanted.replication, request);
     if (!ring) return ring.error();
-    if (ring->claims.empty()) return fail(Code::unsupported, "the partitioner planned a first ring without claims");
+    if (ring->claims.empty())
+        return fail(Code::unsupported, "the partitioner returned an initial ring with no partitions");
     agreed.ring = std::move(*ring);
     agreed.ring.members.assign(members.begin(), members.end());
     return agreed;
@@ -188,8 +190,9 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
     if (state.incarnation > ledger::incarnation_max) {
         return fail(Code::unsupported,
                     kit::text("this node has used all ", ledger::incarnation_max,
-                              " incarnations, one for each start after an unclean stop or without another member: find "
-                              "the cause, and start it with an empty data directory, where it becomes another node"));
+                              " incarnation numbers. One is used at each start after an unclean shutdown or with no "
+                              "other member reachable. Find the cause, then start the node with an empty data "
+                              "directory, which gives it a new node ID"));
     }
     state.counter_lease = state.counter_used + block;
     state.clean = false;

@@ -183,11 +183,11 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     const wire::RosterEntry& entry = memory->entry;
     const std::uint32_t life = state_.known_life();
     if (entry.incarnation != life)
-        return fail(Code::conflict,
-                    older_copy_words(kit::text("start ", incarnation_text(entry.incarnation)), incarnation_text(life)));
-    return fail(Code::conflict,
-                older_copy_words(kit::text("versions up to ", entry.counters, " of start ", incarnation_text(life)),
-                                 std::to_string(state_.counter_lease)));
+        return fail(Code::conflict, older_copy_words(kit::text("incarnation ", incarnation_text(entry.incarnation)),
+                                                     incarnation_text(life)));
+    return fail(Code::conflict, older_copy_words(kit::text("versions up to ", entry.counters, " of incarnation ",
+                                                           incarnation_text(life)),
+                                                 std::to_string(state_.counter_lease)));
 }
 
 }  // namespace ashlar::node

@@ -36,9 +36,10 @@ bool ProvenNames::admits(const port::Heard& heard, const Ring& ring, Instant now
     }
     if (claimed.empty() || claimed == proven) return true;
     refused_.add();
-    const std::string words = kit::text(
-        "a node that has proven to be '", member::printable(proven), "' speaks as '", member::printable(claimed), "' (",
-        kit::hex16(sender.value), "): its messages are discarded. Each node needs the keys made for its own node.name");
+    const std::string words =
+        kit::text("a peer authenticated as '", member::printable(proven), "' claims to be '",
+                  member::printable(claimed), "' (", kit::hex16(sender.value),
+                  "); discarding its messages. Each node needs a certificate issued for its own node.name");
     if (const auto line = said_.say(proven, words, now)) log_.write(LogLevel::error, *line);
     return false;
 }

@@ -22,8 +22,8 @@ public:
           members_(members),
           log_(log),
           refused_(meter.metric("ashlar_peer_messages_refused_total",
-                                "Messages of a node that spoke in the name of another one.", "messages_refused_name")) {
-    }
+                                "Peer messages discarded because the sender's name did not match its certificate.",
+                                "messages_refused_name")) {}
 
     /// False: the message is to be discarded.
     bool admits(const port::Heard& heard, const Ring& ring, Instant now);

@@ -22,18 +22,18 @@ void turn_away(const port::Turn& turn, port::Ticket ticket, const std::string& w
 Quarantine::Quarantine(Log& log, std::string duplicate_at, wire::RosterEntry self)
     : log_(log), double_at_(std::move(duplicate_at)), self_(std::move(self)) {
     if (double_at_.empty()) return;
-    stand(kit::text("another process runs with the identity of this node, ", member::printable(self_.name), " (",
-                    kit::hex16(self_.node.value), "): it is at ", member::printable(double_at_), ", this one at ",
+    stand(kit::text("another process is running with the identity of this node, ", member::printable(self_.name), " (",
+                    kit::hex16(self_.node.value), "): it is at ", member::printable(double_at_), ", and this one, at ",
                     self_.background_at,
-                    ", which serves no requests. The data directory was copied: stop one of the two, and restart this "
-                    "one if you keep it"));
+                    ", is not serving requests. The data directory was copied: stop one of the two, and restart this "
+                    "one if it is the one that you keep"));
     self_.incarnation = no_incarnation;
     self_.heartbeat = 1;
 }
 
 void Quarantine::stand_as_copy(std::uint32_t life) {
     if (stands()) return;
-    stand(older_copy_words(kit::text("start ", incarnation_text(life)), incarnation_text(self_.incarnation)));
+    stand(older_copy_words(kit::text("incarnation ", incarnation_text(life)), incarnation_text(self_.incarnation)));
 }
 
 void Quarantine::stand(std::string problem) {

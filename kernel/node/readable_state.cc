@@ -35,10 +35,12 @@ Result<void> check_readable(const ledger::Agreed& before, const ledger::Agreed& 
     }
     if (older.empty()) return {};
     const std::string release = kit::release_of(ledger::format_of(next));
-    return fail(Code::unsupported, kit::text("these nodes run a version before ", release,
-                                             ", or were not heard since this node started, and could "
-                                             "not read the new cluster state: ",
-                                             older, ". Start them with ", release, " or later first"));
+    return fail(
+        Code::unsupported,
+        kit::text(
+            "this change requires version ", release,
+            " or later, but these nodes run an older version or have not been reachable since this node started: ",
+            older, ". Start them with ", release, " or later first"));
 }
 
 Result<void> check_reads_records(const ledger::State& state, const ledger::Agreed& next,
@@ -49,8 +51,8 @@ Result<void> check_reads_records(const ledger::State& state, const ledger::Agree
         if (state.agreed.member(member.node) != nullptr || entry == nullptr) continue;
         if (entry->protocol_max < ledger::protocol_of_request_records)
             return fail(Code::unsupported, kit::text(entry->name,
-                                                     " runs a version before 0.7.0, and could not read the data of "
-                                                     "this cluster. Start it with 0.7.0 or later first"));
+                                                     " runs a version before 0.8.0 and cannot read this cluster's "
+                                                     "data. Start it with 0.8.0 or later first"));
     }
     return {};
 }

@@ -33,18 +33,19 @@ std::string incarnation_text(std::uint32_t life) {
 }
 
 std::string older_copy_words(View remembered, View known) {
-    return kit::text("the data directory is an older copy: other members remember ", remembered,
-                     " of this node, the copy ends at ", known,
-                     ". Starting with it would bring back deleted data. Start this node with an empty data directory: "
-                     "it replaces itself, and the others send it its data");
+    return kit::text("the data directory is an outdated copy: other members have seen ", remembered,
+                     " of this node, but the copy ends at ", known,
+                     ". Starting from it would bring back deleted data. Start this node with an empty data directory "
+                     "instead; it will replace its old identity and be rebuilt from the other replicas");
 }
 
 std::string older_but_serving_words(std::uint32_t remembered, std::uint32_t known) {
-    return kit::text("the data directory is an older copy: other members remember start ", incarnation_text(remembered),
-                     " of this node, the copy ends at start ", incarnation_text(known),
-                     ". This node does not count for reads until it has been compared with the other replicas, and "
-                     "data deleted since the copy may come back. To prevent that, stop it and start it with an empty "
-                     "data directory, one such node at a time");
+    return kit::text("the data directory is an outdated copy: other members have seen incarnation ",
+                     incarnation_text(remembered), " of this node, but the copy ends at incarnation ",
+                     incarnation_text(known),
+                     ". This node does not count towards read quorums until anti-entropy has repaired it, and data "
+                     "deleted since the copy was taken may come back. To prevent that, stop the node and start it with "
+                     "an empty data directory, one node at a time");
 }
 
 bool lives_are_noted(const ledger::State& state) {

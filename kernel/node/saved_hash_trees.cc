@@ -17,7 +17,7 @@ void SavedHashTrees::plant(const port::Turn& turn, const tables::Catalogue& cata
         if (parts_.past.life != 0) last.life = parts_.past.life;
         return repair::read_trees(*bytes, last);
     }();
-    if (!trees) return parts_.log->write(LogLevel::info, "hash trees must be rebuilt: " + trees.error().detail);
+    if (!trees) return parts_.log->write(LogLevel::info, "Merkle trees must be rebuilt: " + trees.error().detail);
     const std::vector<port::Table>& tables = catalogue.tables();
     std::erase_if(*trees, [&](const auto& tree) {
         return std::none_of(tables.begin(), tables.end(), [&](const auto& table) { return table.id == tree.first; });
@@ -26,11 +26,10 @@ void SavedHashTrees::plant(const port::Turn& turn, const tables::Catalogue& cata
     for (const auto& [table, tree] : *trees) known += tree.known_buckets();
     forest_.plant(std::move(*trees));
     parts_.meter
-        ->metric("ashlar_hash_buckets_restored", "Buckets of the hash trees known from the last clean stop.",
+        ->metric("ashlar_hash_buckets_restored", "Merkle tree buckets restored from the last clean shutdown.",
                  "hash_buckets_restored", "repair_buckets_kept")
         .set(static_cast<std::int64_t>(known));
-    parts_.log->write(LogLevel::info,
-                      kit::text("hash trees: ", known, " of ", forest_.buckets(), " buckets were restored"));
+    parts_.log->write(LogLevel::info, kit::text("restored ", known, " of ", forest_.buckets(), " Merkle tree buckets"));
 }
 
 void SavedHashTrees::keep(const port::Turn& turn, std::function<void(const port::Turn&)> then) {
@@ -39,14 +38,15 @@ void SavedHashTrees::keep(const port::Turn& turn, std::function<void(const port:
     if (parts_.trees == nullptr || forest_.trees().empty()) return then(turn);
     // A machine crash could still take away what is not synced.
     if (parts_.engine->synced() != bond.applied) {
-        parts_.log->write(LogLevel::warn,
-                          "hash trees not saved, the next start rescans: the engine has unsynced writes");
+        parts_.log->write(
+            LogLevel::warn,
+            "cannot save the Merkle trees, so the next start will rebuild them: the engine has unsynced writes");
         return then(turn);
     }
     auto written = [this, then = std::move(then)](const port::Turn& later, const Result<void>& outcome) {
         if (!outcome)
-            parts_.log->write(LogLevel::warn,
-                              "hash trees not saved, the next start rescans: " + outcome.error().detail);
+            parts_.log->write(LogLevel::warn, "cannot save the Merkle trees, so the next start will rebuild them: " +
+                                                  outcome.error().detail);
         then(later);
     };
     parts_.trees->write(turn, works_, forest_, bond, std::move(written));

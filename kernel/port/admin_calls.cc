@@ -13,7 +13,7 @@ std::string table_words(View name) {
 }
 
 std::string plan_words(const RingRequest& plan) {
-    std::string out = "plan a change of the ring";
+    std::string out = "plan a ring change";
     const auto add = [&out](View option, View node) { out += kit::text(" --", option, " ", node); };
     for (const std::string& node : plan.join) add("join", node);
     for (const std::string& node : plan.leave) add("leave", node);
@@ -42,7 +42,7 @@ Need ExplainKey::need() const {
 }
 
 Need Scrub::need() const {
-    return {kit::right::operate, "begin a scrub"};
+    return {kit::right::operate, "start a scrub"};
 }
 
 Need Repair::need() const {
@@ -58,29 +58,29 @@ Need ChangeRing::need() const {
     switch (ring.action) {
         case RingRequest::Action::status:
         case RingRequest::Action::advice:
-            return {kit::right::status, "see the state of the ring"};
+            return {kit::right::status, "view the ring status"};
         case RingRequest::Action::plan:
             return {kit::right::operate, plan_words(ring)};
         case RingRequest::Action::commit:
             return {kit::right::operate, "commit plan " + kit::hex16(ring.plan)};
         case RingRequest::Action::pause:
-            return {kit::right::operate, "pause the change of the ring"};
+            return {kit::right::operate, "pause rebalancing"};
         case RingRequest::Action::resume:
-            return {kit::right::operate, "resume the change of the ring"};
+            return {kit::right::operate, "resume rebalancing"};
         case RingRequest::Action::note:
-            return {kit::right::operate, "leave a note of autoscale"};
+            return {kit::right::operate, "store the autoscaler's status"};
         case RingRequest::Action::cancel:
             break;
     }
-    return {kit::right::operate, "cancel the change of the ring"};
+    return {kit::right::operate, "cancel rebalancing"};
 }
 
 Need AskCheckpoint::need() const {
-    return {kit::right::backup, "make a backup"};
+    return {kit::right::backup, "create a backup"};
 }
 
 Need ReadCheckpoint::need() const {
-    return {kit::right::backup, "make a backup"};
+    return {kit::right::backup, "create a backup"};
 }
 
 Need AlterCluster::need() const {
@@ -91,7 +91,7 @@ Need AlterCluster::need() const {
 }
 
 Need AskUnnamed::need() const {
-    return {kit::right::status, "see who uses the cluster"};
+    return {kit::right::status, "view ungranted access"};
 }
 
 }  // namespace ashlar::port

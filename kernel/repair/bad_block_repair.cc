@@ -28,7 +28,8 @@ void BadBlockRepair::pump(const port::Turn& turn) {
             wanted.push_back(std::move(block));
             continue;
         }
-        problem_ = kit::text("a damaged block of ", block.file, " at ", block.offset, " cannot be repaired: ", why);
+        problem_ =
+            kit::text("a damaged block in ", block.file, " at offset ", block.offset, " cannot be repaired: ", why);
         needs_new_disk_ = needs_new_disk_ || refused_.contains(name) || !waits_for_hints(block);
         if (said_.insert(name).second) log_.write(LogLevel::error, problem_);
     }
@@ -49,8 +50,9 @@ std::set<BadBlockRepair::Name> BadBlockRepair::to_discard() const {
 
 std::string BadBlockRepair::why_left(const BadBlock& block) const {
     if (const std::string what = catalogue_.owned_alone(block.tokens, engine_); !what.empty())
-        return "no other node owns " + what;
-    if (waits_for_hints(block)) return "it may contain hints, and is discarded once all readable hints are delivered";
+        return "no other node has a replica of " + what;
+    if (waits_for_hints(block))
+        return "it may contain hints, and will be discarded once all readable hints have been delivered";
     return {};
 }
 
@@ -67,8 +69,7 @@ void BadBlockRepair::heal(const port::Turn& turn, std::vector<BadBlock> blocks) 
     for (const BadBlock& block : blocks) base::add(tokens, block.tokens);
     missing_.forget(turn, tokens, [this, blocks = std::move(blocks)](const port::Turn&, const Result<void>& outcome) {
         opening_ = false;
-        if (!outcome)
-            return log_.write(LogLevel::error, "damaged blocks are not repaired yet: " + outcome.error().detail);
+        if (!outcome) return log_.write(LogLevel::error, "cannot repair damaged blocks yet: " + outcome.error().detail);
         // A hint may have been stored meanwhile.
         for (const BadBlock& block : blocks)
             if (why_left(block).empty()) give_up(block);
@@ -80,14 +81,14 @@ void BadBlockRepair::give_up(const BadBlock& block) {
     if (!done && done.error().code == Code::overloaded) return;  // it is still among the bad blocks next time
     if (!done && done.error().code != Code::not_found) {
         refused_.emplace(block.file, block.offset);
-        return log_.write(LogLevel::error, kit::text("a damaged block could not be discarded: ", done.error().detail));
+        return log_.write(LogLevel::error, kit::text("cannot discard a damaged block: ", done.error().detail));
     }
     if (block.tokens.holds(tables::hint_token)) hints_.lost(catalogue_.partitions(engine_));
     discarded_count_.add();
     discarded_.emplace(block.file, block.offset);
-    log_.write(LogLevel::warn, kit::text(block.file, " at ", block.offset, " is damaged (", block.detail,
-                                         "): the block is discarded and its data fetched from the other replicas; "
-                                         "until then this node does not serve that data"));
+    log_.write(LogLevel::warn, kit::text(block.file, " at offset ", block.offset, " is damaged (", block.detail,
+                                         "): discarded the block. This node will not serve the affected data until it "
+                                         "has been fetched from the other replicas"));
 }
 
 }  // namespace ashlar::repair

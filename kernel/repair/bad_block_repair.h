@@ -32,7 +32,7 @@ public:
           log_(log),
           discarded_count_(
               meter.metric("ashlar_blocks_discarded_total",
-                           "Blocks with a wrong checksum, discarded to fetch their data from other replicas.",
+                           "Corrupt blocks discarded so that their data can be fetched from other replicas.",
                            "blocks_discarded", "blocks_given_up")) {}
 
     void pump(const port::Turn& turn);

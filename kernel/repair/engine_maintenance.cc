@@ -82,7 +82,8 @@ void EngineMaintenance::ask(const port::Turn& turn) {
                      ask_at_ = wake_at_ = later.now.steady;
                      if (outcome) return;
                      ask_at_ = wake_at_ = later.now.steady + failure_pause;
-                     log_.write(LogLevel::warn, "maintenance failed, will retry: " + outcome.error().detail);
+                     log_.write(LogLevel::warn,
+                                "storage maintenance failed and will be retried: " + outcome.error().detail);
                  });
 }
 

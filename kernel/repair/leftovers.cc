@@ -83,7 +83,8 @@ void Leftovers::drop(const Run& run) {
     all.tokens = run.second;
     all.whole = true;
     if (auto retired = engine_.retire(all); !retired)
-        return log_.write(LogLevel::warn, "data that others own now cannot be dropped yet: " + retired.error().detail);
+        return log_.write(LogLevel::warn,
+                          "cannot yet clean up data that has moved to other nodes: " + retired.error().detail);
     forest_.mark_range(run.first, run.second);
     ++dropped_;
 }
@@ -91,8 +92,7 @@ void Leftovers::drop(const Run& run) {
 /// There may be thousands.
 void Leftovers::tell_dropped() {
     if (dropped_ == 0) return;
-    log_.write(LogLevel::info,
-               kit::text("dropped what was left of ", dropped_, " ranges of tokens that other nodes own now"));
+    log_.write(LogLevel::info, kit::text("cleaned up ", dropped_, " token ranges that have moved to other nodes"));
     dropped_ = 0;
 }
 

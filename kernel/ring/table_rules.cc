@@ -15,24 +15,27 @@ bool table_name_ok(View name) {
 
 Result<void> check_table(const port::Table& table) {
     if (!table_name_ok(table.name)) {
-        return fail(Code::invalid_request,
-                    kit::text("a table name has 1 to ", table_name_max, " of a-z, 0-9, _ and -; this one has ",
-                              table.name.size(), " bytes or other characters"));
+        return fail(Code::invalid_request, kit::text("invalid table name (", table.name.size(), " bytes): use 1 to ",
+                                                     table_name_max, " characters from a-z, 0-9, _ and -"));
     }
-    if (table.ttl.us < 0) return fail(Code::invalid_request, "a time to live cannot be negative; 0 means never");
+    if (table.ttl.us < 0)
+        return fail(Code::invalid_request, "a TTL cannot be negative; 0 means that values never expire");
     if (table.replication.per_datacentre.empty() && table.replication.replicas == 0) {
         return fail(Code::invalid_request, "a table needs at least 1 replica");
     }
     if (table.resolver == kit::serial_name && (table.read.level != Level::quorum || table.write.level != Level::quorum))
         return fail(Code::invalid_request,
-                    "every request to a serial table needs a majority of all owners: its levels can only be quorum");
+                    "a serial table supports only consistency level quorum, because every request needs a majority of "
+                    "the replicas");
     if (table.read.level == Level::any) {
         return fail(Code::invalid_request,
-                    "level any is for writes: reads of the table need another default, such as one or quorum");
+                    "consistency level any applies only to writes: choose a different default for reads, such as one "
+                    "or quorum");
     }
     if (!table.group_by.empty() && !separator_of(table.group_by)) {
         return fail(Code::invalid_request,
-                    kit::text("group-by is one byte, such as / or : or 0x00; this one has ", table.group_by.size()));
+                    kit::text("group-by must be a single byte, such as / or : or 0x00, but the given value has ",
+                              table.group_by.size(), " bytes"));
     }
     return {};
 }

@@ -85,9 +85,9 @@ Result<void> Catalogue::check_placed(const ledger::Agreed& state, const Replicat
         if (former.replicator == state.replicator) continue;
         if (auto good = replicators_.of(former.replicator).check(replication); !good)
             return fail(Code::conflict,
-                        kit::text("the replicator changes from ", former.replicator, " to ", state.replicator,
-                                  ", and the former one could not place this table: ", good.error().detail,
-                                  ". Wait until `ashlar cluster status` says that nothing moves"));
+                        kit::text("the replicator is changing from ", former.replicator, " to ", state.replicator,
+                                  ", and the old replicator cannot place this table: ", good.error().detail,
+                                  ". Wait until `ashlar cluster status` shows that rebalancing has finished"));
     }
     return {};
 }
@@ -154,14 +154,14 @@ OwnedTokens Catalogue::owned() {
 }
 
 std::string Catalogue::owned_alone(const TokenRange& tokens, const StorageEngine& engine) {
-    if (ring_->members.size() < 2) return "what it held";
+    if (ring_->members.size() < 2) return "its data";
     for (std::size_t at = 0; at < ring_->claims.size(); ++at) {
         const TokenRange part = ring_->range_of(at);
         if (part.last < tokens.first || tokens.last < part.first) continue;
         for (const ServedTable& table : served_) {
             const std::vector<NodeId> holders = table.placement->holders(part.first);
             if (holders.size() < 2 && std::ranges::count(holders, seat_.self) != 0 && engine.may_hold(table.table->id))
-                return "table " + table.table->name + ", which has entries here";
+                return "table " + table.table->name + ", which has data on this node";
         }
     }
     return {};

@@ -11,7 +11,7 @@ namespace ashlar::tables {
 namespace {
 
 Error malformed_records() {
-    return fail(Code::corrupt, "the request records of the entry are malformed");
+    return fail(Code::corrupt, "the entry's request ID records are malformed");
 }
 
 /// `held`: the hashes of the dots of all versions in the entry, sorted.

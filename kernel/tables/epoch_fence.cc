@@ -9,11 +9,11 @@ Result<void> EpochFence::compare(const port::Turn& turn, NodeId from, Epoch aske
     if (asked < mine) {
         if (exchange_ != nullptr) exchange_->give(turn, from);
         return fail(Code::conflict,
-                    kit::text("epoch ", asked.value, " is outdated, this node is at epoch ", mine.value));
+                    kit::text("epoch ", asked.value, " is outdated; this node is at epoch ", mine.value));
     }
     if (exchange_ != nullptr) exchange_->catch_up(turn, from);
     return fail(Code::conflict,
-                kit::text("this node is at epoch ", mine.value, " and is catching up with ", asked.value));
+                kit::text("this node is at epoch ", mine.value, " and is catching up to epoch ", asked.value));
 }
 
 Result<void> EpochFence::admit_epoch(const port::Turn& turn, NodeId from, Epoch asked) const {
@@ -30,7 +30,7 @@ Result<ServedTable*> EpochFence::admit(const port::Turn& turn, NodeId from, Epoc
     if (served == nullptr && catalogue_.topology().moves()) {
         if (exchange_ != nullptr) exchange_->catch_up(turn, from);
         return fail(Code::conflict,
-                    kit::text("this node is at epoch ", mine.value, " and is catching up with ", asked.value));
+                    kit::text("this node is at epoch ", mine.value, " and is catching up to epoch ", asked.value));
     }
     if (served == nullptr) return fail(Code::not_found, kit::text("there is no table ", table.value, " in this epoch"));
     return served;

@@ -71,9 +71,10 @@ void HybridClock::fall_back(WallTime wall) {
 void HybridClock::pump(const port::Turn& turn) {
     if (!beyond(farthest_, turn.now.wall, skew_most_)) return problem_.clear();
     const bool known = !problem_.empty();
-    problem_ = kit::text("a timestamp of node ", kit::hex16(maker_.value), " is ",
-                         (farthest_.us - turn.now.wall.us) / 1'000'000, " s ahead of this node's clock, over ",
-                         skew_most_.us / 1'000'000, " s (limits.clock_skew): its clock or this node's is wrong");
+    problem_ =
+        kit::text("a timestamp from node ", kit::hex16(maker_.value), " is ",
+                  (farthest_.us - turn.now.wall.us) / 1'000'000, " s ahead of this node's clock, over the limit of ",
+                  skew_most_.us / 1'000'000, " s (limits.clock_skew): one of the two clocks is wrong");
     if (!known) log_.write(LogLevel::error, problem_);
 }
 

@@ -116,7 +116,7 @@ void MissingRanges::close_filled(const port::Turn& turn, const base::TokenRanges
         turn,
         [closed = std::move(closed), known = times_marked()](ledger::State& state) -> Result<void> {
             if (state.times_marked != known)
-                return fail(Code::conflict, "another range was marked as missing meanwhile");
+                return fail(Code::conflict, "another range was marked as missing in the meantime");
             for (const ledger::Gap& one : closed) ledger::close_gap(state, one);
             return {};
         },

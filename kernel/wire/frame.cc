@@ -34,7 +34,7 @@ bool has_only_known(kit::Reader messages, std::uint8_t protocol) {
 
 std::string upgrade_advice(std::uint8_t ours_max, std::uint8_t theirs_max) {
     if (theirs_max < protocol_min)
-        return "It runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release";
+        return "That node runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release";
     return theirs_max < ours_max ? "Upgrade that node first, by at most two releases at a time"
                                  : "Upgrade this node first, by at most two releases at a time";
 }
@@ -88,7 +88,7 @@ Result<std::uint32_t> body_length(View head, std::uint32_t bytes_max) {
     std::uint32_t length = in.u32();
     if (in.bad() || found != magic) return fail(Code::corrupt, "not an Ashlar frame: bad magic number");
     if (length < stamp_bytes || length > bytes_max)
-        return fail(Code::corrupt, kit::text("a frame of ", length, " bytes is announced, the limit is ", bytes_max));
+        return fail(Code::corrupt, kit::text("invalid frame length of ", length, " bytes; the limit is ", bytes_max));
     return length;
 }
 
@@ -97,9 +97,9 @@ Result<FrameReader> FrameReader::open(View frame, std::uint64_t cluster) {
     if (!out) return out;
     const std::uint8_t spoken = out->protocol_;
     if (spoken > protocol_max || (spoken < protocol_min && (spoken == 0 || !has_only_known(out->in_, spoken))))
-        return fail(Code::unsupported,
-                    kit::text("a frame of protocol ", unsigned{spoken}, ", this node speaks ", unsigned{protocol_min},
-                              " to ", unsigned{protocol_max}, ". ", upgrade_advice(protocol_max, spoken)));
+        return fail(Code::unsupported, kit::text("the frame uses protocol version ", unsigned{spoken},
+                                                 ", but this node supports ", unsigned{protocol_min}, " to ",
+                                                 unsigned{protocol_max}, ". ", upgrade_advice(protocol_max, spoken)));
     return out;
 }
 
@@ -107,8 +107,8 @@ Result<FrameReader> FrameReader::open_any(View frame, std::uint64_t cluster) {
     auto length = body_length(frame);
     if (!length) return length.error();
     if (frame.size() != head_bytes + *length)
-        return fail(Code::corrupt, kit::text("frame length mismatch: ", frame.size(), " bytes, its header says ",
-                                             head_bytes + *length));
+        return fail(Code::corrupt, kit::text("frame length mismatch: ", frame.size(),
+                                             " bytes, but its header declares ", head_bytes + *length));
     kit::Reader head(frame.substr(8, 8));
     if (head.u64() != checksum(frame)) return fail(Code::corrupt, "frame checksum mismatch");
     FrameReader out(frame.substr(head_bytes));
@@ -116,8 +116,9 @@ Result<FrameReader> FrameReader::open_any(View frame, std::uint64_t cluster) {
     std::uint64_t theirs = out.in_.u64();
     out.sender_.node.value = out.in_.u64();
     out.sender_.incarnation = out.in_.u32();
-    if (theirs != cluster) return fail(Code::not_authorized, "a frame from another cluster: compare cluster.name");
-    if (out.sender_.node.value == 0) return fail(Code::corrupt, "a frame without a sender");
+    if (theirs != cluster)
+        return fail(Code::not_authorized, "the frame is from a different cluster: check that cluster.name matches");
+    if (out.sender_.node.value == 0) return fail(Code::corrupt, "the frame has no sender");
     return out;
 }
 

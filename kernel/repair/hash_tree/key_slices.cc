@@ -13,7 +13,7 @@ bool is_among(View key, const wire::KeySlices& keys) {
 Result<void> check_slices(const wire::KeySlices& keys) {
     const bool sorted = std::ranges::adjacent_find(keys.slices, std::greater_equal<>()) == keys.slices.end();
     if (sorted && keys.bits <= wire::slice_bits_max && (keys.bits == 0) == keys.slices.empty()) return {};
-    return fail(Code::invalid_request, "slices of keys must be sorted, and have 1 to 32 bits");
+    return fail(Code::invalid_request, "key slices must be sorted and have 1 to 32 bits");
 }
 
 Result<void> check_slices(const wire::KeySlices& within, std::uint8_t bits) {
@@ -21,7 +21,7 @@ Result<void> check_slices(const wire::KeySlices& within, std::uint8_t bits) {
     const std::uint64_t given = std::max<std::size_t>(within.slices.size(), 1);
     if (within.bits < bits && bits <= wire::slice_bits_max && given << (bits - within.bits) <= wire::slices_max)
         return {};
-    return fail(Code::invalid_request, "the slices that are asked for must be finer than those given, and few");
+    return fail(Code::invalid_request, "the requested key slices are too many, or are not finer than the given slices");
 }
 
 Result<void> SliceScan::walk() {

@@ -68,7 +68,7 @@ std::optional<BucketTree::Bucket> take_bucket(kit::Reader& in, Token first) {
 }
 
 Error damaged() {
-    return fail(Code::corrupt, "their file is damaged");
+    return fail(Code::corrupt, "the saved file is damaged");
 }
 
 /// Reads a record piece by piece.
@@ -102,14 +102,14 @@ private:
         bond.full = in_.u32();
         seal_ = in_.u64();
         if (in_.bad() || found_magic != magic) return damaged();
-        if (found_format != format) return fail(Code::unsupported, "their file has another format");
+        if (found_format != format) return fail(Code::unsupported, "the saved file has a different format");
         if (seal_ != kit::hash64(bytes.substr(0, head_bytes - 8))) return damaged();
         if (bond.node != now_.node || bond.life != now_.life)
-            return fail(Code::conflict, "their file is from another incarnation");
+            return fail(Code::conflict, "the saved file is from a different incarnation of this node");
         if (bond.applied != now_.applied)
-            return fail(Code::conflict,
-                        kit::text("their file covers ", bond.applied, " writes, the engine has ", now_.applied));
-        if (bond.ways != now_.ways) return fail(Code::conflict, "entries are hashed in another way now");
+            return fail(Code::conflict, kit::text("the saved file covers ", bond.applied,
+                                                  " writes, but the storage engine has ", now_.applied));
+        if (bond.ways != now_.ways) return fail(Code::conflict, "the hashing of entries has changed");
         if (bond.full != now_.full) return fail(Code::conflict, "repair.keys_per_bucket was changed");
         if (now_.at < bond.at) return fail(Code::conflict, "the clock was set back");
         return {};

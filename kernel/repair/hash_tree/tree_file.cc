@@ -19,7 +19,7 @@ Result<Bytes> read(Disk& disk) {
     auto file = disk.open(file_name);
     if (!file && file.error().code == Code::not_found) return fail(Code::not_found, "none were saved");
     if (!file) return file.error();
-    if ((*file)->size() > TreeRecording::bytes_max) return fail(Code::corrupt, "their file is too large");
+    if ((*file)->size() > TreeRecording::bytes_max) return fail(Code::corrupt, "the saved file is too large");
     Bytes bytes;
     auto done = (*file)->read(0, static_cast<std::size_t>((*file)->size()), bytes);
     if (!done) return done.error();
@@ -86,9 +86,9 @@ private:
 
 Result<void> TreeFile::take(const ledger::State& last, bool kept) {
     if (!last.clean)
-        taken_ = fail(Code::conflict, "the last stop was not clean");
+        taken_ = fail(Code::conflict, "the last shutdown was not clean");
     else if (!kept)
-        taken_ = fail(Code::conflict, "the storage engine does not keep data over a restart");
+        taken_ = fail(Code::conflict, "the storage engine does not keep data across restarts");
     else
         taken_ = read(disk_);
     for (const std::string& name : {file_name, aside_name}) {
@@ -99,7 +99,7 @@ Result<void> TreeFile::take(const ledger::State& last, bool kept) {
 }
 
 Result<Bytes> TreeFile::taken() {
-    return std::exchange(taken_, fail(Code::not_found, "their file was read already"));
+    return std::exchange(taken_, fail(Code::not_found, "the saved file has already been read"));
 }
 
 void TreeFile::write(const port::Turn& turn, port::Works& works, const HashTrees& forest, const ValidityStamp& bond,
@@ -127,7 +127,8 @@ void TreeFile::go_on(const port::Turn& turn, const std::shared_ptr<Writing>& wri
         });
     }
     writing->bytes += piece.size();
-    if (writing->bytes > TreeRecording::bytes_max) return give_up(turn, fail(Code::unsupported, "there are too many"));
+    if (writing->bytes > TreeRecording::bytes_max)
+        return give_up(turn, fail(Code::unsupported, "the trees are too large"));
     start(Step::What::append, std::move(piece),
           [this, writing, give_up](const port::Turn& later, const Result<void>& outcome) {
               if (!outcome) return give_up(later, outcome.error());

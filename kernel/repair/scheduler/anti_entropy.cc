@@ -64,17 +64,19 @@ AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
              parts.limits.keys_fetched_whole},
       permits_(parts.engine, parts.catalogue, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
-      counters_{parts.meter.metric("ashlar_repair_rounds_total", "Comparisons of a partition between its owners."),
-                parts.meter.metric("ashlar_repair_rounds_failed_total", "Comparisons that were not completed."),
-                parts.meter.metric("ashlar_repair_keys_differing_total", "Keys that differed, at least."),
-                parts.meter.metric("ashlar_repair_sent_entries_total", "Entries sent to other replicas.",
-                                   "repair_entries_given"),
-                parts.meter.metric("ashlar_repair_sent_bytes_total", "Bytes of entries sent to other replicas.",
-                                   "repair_bytes_given"),
-                parts.meter.metric("ashlar_repair_received_entries_total", "Entries fetched from other replicas.",
-                                   "repair_entries_fetched"),
-                parts.meter.metric("ashlar_repair_received_bytes_total",
-                                   "Bytes of entries fetched from other replicas.", "repair_bytes_fetched")} {}
+      counters_{
+          parts.meter.metric("ashlar_repair_rounds_total", "Anti-entropy comparisons of a partition's replicas."),
+          parts.meter.metric("ashlar_repair_rounds_failed_total", "Anti-entropy comparisons that did not complete."),
+          parts.meter.metric("ashlar_repair_keys_differing_total",
+                             "Lower bound on the keys that differed between replicas."),
+          parts.meter.metric("ashlar_repair_sent_entries_total", "Entries sent to other replicas by anti-entropy.",
+                             "repair_entries_given"),
+          parts.meter.metric("ashlar_repair_sent_bytes_total", "Bytes sent to other replicas by anti-entropy.",
+                             "repair_bytes_given"),
+          parts.meter.metric("ashlar_repair_received_entries_total",
+                             "Entries fetched from other replicas by anti-entropy.", "repair_entries_fetched"),
+          parts.meter.metric("ashlar_repair_received_bytes_total", "Bytes fetched from other replicas by anti-entropy.",
+                             "repair_bytes_fetched")} {}
 
 Duration AntiEntropy::interval() const {
     return Duration{std::max<std::int64_t>(limits_.convergence_target.us / 3, 1)};
@@ -393,7 +395,7 @@ std::string AntiEntropy::problem() const {
                                 ? so_far_.problem
                                 : kit::text("repair.window is closed until ", clock_text(window.from_minute), " UTC");
     if (why.empty()) return {};
-    return kit::text("some replicas were not proven equal for ", oldest_.us / 1'000'000, " s: ", why);
+    return kit::text("some replicas have not been verified in sync for ", oldest_.us / 1'000'000, " s: ", why);
 }
 
 void AntiEntropy::tell_owners(const port::Turn& turn, const Comparison& age, const wire::Message& end) const {

@@ -58,7 +58,7 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
         RepairReport tally;
         const bool dropped = std::none_of(tables_.begin(), tables_.end(),
                                           [&place](const ComparedTable& table) { return table.id == place.first; });
-        tally.problem = dropped ? "the table was dropped meanwhile" : "this node does not own the partition any more";
+        tally.problem = dropped ? "the table has been dropped" : "this node no longer owns the partition";
         if (job != nullptr) jobs_.done(turn, *job, false, 0, tally);
         return;
     }

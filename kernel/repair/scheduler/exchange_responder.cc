@@ -58,7 +58,7 @@ void ExchangeResponder::say(const port::Turn& turn, NodeId to, port::Channel cha
 Result<void> ExchangeResponder::admit_more() const {
     if (closed_) return fail(Code::closed, "this node is stopping");
     if (under_way_ >= under_way_most)
-        return fail(Code::overloaded, kit::text(under_way_, " anti-entropy requests are running"));
+        return fail(Code::overloaded, kit::text(under_way_, " anti-entropy requests are already running"));
     return {};
 }
 
@@ -66,17 +66,17 @@ Result<GroupToHash> ExchangeResponder::admit(const port::Turn& turn, NodeId from
     if (auto room = admit_more(); !room) return room.error();
     if (auto same = tools_.fence.admit_epoch(turn, from, ask.epoch); !same) return same.error();
     const std::uint32_t at = partitions_.group_of(ask.table, ask.token);
-    if (at == PartitionGroups::none) return fail(Code::not_found, "this node holds no such partition");
+    if (at == PartitionGroups::none) return fail(Code::not_found, "this node does not hold that partition");
     const GroupState& group = partitions_.groups()[at];
     if (std::ranges::find(group.owners, from) == group.owners.end())
-        return fail(Code::invalid_request, "only the owners of partitions compare them");
+        return fail(Code::invalid_request, "the requesting node is not a replica of these partitions");
     GroupToHash out;
     out.tables =
         ask.by_partition ? std::vector{ask.table} : partitions_.map().replications[group.of.replication].tables;
     out.partitions = partitions_.tokens_of(group.of);
     out.as_of = ask.as_of;
     if (!out.left_out.take(ask.left_out, out.partitions.size()))
-        return fail(Code::invalid_request, "the partitions left out must be sorted, and in the group");
+        return fail(Code::invalid_request, "the excluded partitions must be sorted and belong to the partition group");
     return out;
 }
 

@@ -33,7 +33,7 @@ RepairReport& RepairReport::operator+=(const RepairReport& other) {
 
 Result<std::uint64_t> RepairJobs::open(const port::Turn& turn, std::vector<Job> jobs, JobDone then) {
     if (open_.size() >= open_most)
-        return fail(Code::overloaded, kit::text(open_.size(), " repairs are running on this node already"));
+        return fail(Code::overloaded, kit::text(open_.size(), " repairs are already running on this node"));
     const std::uint64_t name = ++names_;
     Open& open = open_[name];
     for (Job& job : jobs) {

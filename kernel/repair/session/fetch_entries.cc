@@ -47,7 +47,7 @@ void FetchEntries::go_on(const port::Turn& turn) {
                             const auto* answer =
                                 message == nullptr ? nullptr : std::get_if<wire::FetchResponse>(message);
                             if (answer == nullptr)
-                                return self->end(later, fail(Code::timed_out, "a replica did not answer"));
+                                return self->end(later, fail(Code::timed_out, "a replica did not respond"));
                             self->heard(later, *answer, asked);
                         });
 }
@@ -76,7 +76,8 @@ void FetchEntries::heard(const port::Turn& turn, const wire::FetchResponse& answ
     const bool forward =
         answer.through >= asked.first && answer.through <= asked.last &&
         (!after_.given || std::pair(after_.token, View(after_.key)) < std::pair(answer.through, answer.through_key));
-    if (answer.more && !forward) return end(turn, fail(Code::corrupt, "a replica's pages end too early"));
+    if (answer.more && !forward)
+        return end(turn, fail(Code::corrupt, "a replica sent a page that does not advance the scan"));
     std::vector<Line> lines;
     for (const wire::ScanLine& line : answer.lines)
         lines.push_back(Line{line.token, Bytes(line.key), Bytes(line.entry)});

@@ -61,7 +61,7 @@ const wire::GroupResponse* GroupExchange::usable(NodeId node, const wire::Messag
     const auto* response = message == nullptr ? nullptr : std::get_if<wire::GroupResponse>(message);
     if (response == nullptr) {
         const bool is_down = tools_.members.state(node) == PeerState::down;
-        failed(node, fail(Code::timed_out, is_down ? "a replica is down" : "a replica did not answer"));
+        failed(node, fail(Code::timed_out, is_down ? "a replica is down" : "a replica did not respond"));
     } else if (!response->fault.none()) {
         failed(node, response->fault.error());
         return nullptr;

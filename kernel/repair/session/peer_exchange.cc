@@ -19,7 +19,7 @@ Result<std::vector<DifferingPiece>> differing(const std::vector<TokenRange>& pie
                                               const wire::HashResponse& theirs) {
     if (theirs.pieces.size() != pieces.size() || mine.pieces.size() != pieces.size())
         return fail(Code::corrupt,
-                    kit::text("a replica answered ", theirs.pieces.size(), " sums for ", pieces.size(), " pieces"));
+                    kit::text("a replica sent ", theirs.pieces.size(), " hashes for ", pieces.size(), " ranges"));
     std::vector<DifferingPiece> out;
     for (std::size_t i = 0; i < pieces.size(); ++i) {
         const wire::PieceSum& sum = theirs.pieces[i];
@@ -42,12 +42,12 @@ wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces)
 Result<const wire::HashResponse*> hashes_in(RoundTools& tools, Task& task, NodeId peer, const wire::Message* message) {
     if (task.stopped) return fail(Code::closed, "the comparison was stopped");
     const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
-    if (answer == nullptr) return fail(Code::timed_out, "a replica did not answer");
+    if (answer == nullptr) return fail(Code::timed_out, "a replica did not respond");
     if (!answer->fault.none()) return answer->fault.error();
     (void)tools.answered(peer, 1, answer->load_milli);
     if (answer->forget_before <= task.keep.forget_before) return answer;
     task.newer_permit = std::max(task.newer_permit, answer->forget_before);
-    return fail(Code::conflict, "a replica has a newer permit to purge tombstones");
+    return fail(Code::conflict, "a replica has a newer tombstone purge cutoff");
 }
 
 void PeerExchange::end(const port::Turn& turn, const Result<void>& outcome) {
@@ -153,7 +153,8 @@ void PeerExchange::tokens_told(const port::Turn& turn, const DifferingPiece& pie
         last = sum.token;
     }
     const Token through = std::min({mine.through, theirs.through, piece.tokens.last});
-    if (through < piece.tokens.first) return end(turn, fail(Code::corrupt, "a replica's hashes end too early"));
+    if (through < piece.tokens.first)
+        return end(turn, fail(Code::corrupt, "a replica's hashes end before the requested range"));
     if (through < piece.tokens.last)
         left_.push_back(DifferingPiece{{through + 1, piece.tokens.last}, piece.mine, piece.theirs});
     Difference found = difference(mine.tokens, theirs.tokens, through);

@@ -50,7 +50,7 @@ void SendEntries::scanned(const port::Turn& turn, EntryScan& scan) {
                                                                                    const wire::Message* message) {
                             const auto* answer = message == nullptr ? nullptr : std::get_if<wire::EntriesAck>(message);
                             if (answer == nullptr)
-                                return self->end(later, fail(Code::timed_out, "a replica did not answer"));
+                                return self->end(later, fail(Code::timed_out, "a replica did not respond"));
                             self->taken(later, *answer, entries, bytes);
                         });
 }

@@ -72,14 +72,14 @@ void SyncRound::heard(const port::Turn&, NodeId node, const wire::Message* messa
     if (answer == nullptr)
         return failed(
             node, fail(Code::timed_out, tools_.members.state(node) == PeerState::down ? "a replica is down"
-                                                                                      : "a replica did not answer"));
+                                                                                      : "a replica did not respond"));
     if (!answer->fault.none()) return failed(node, answer->fault.error());
     if (answer->forget_before > request_.keep.forget_before) {
         task_->newer_permit = std::max(task_->newer_permit, answer->forget_before);
-        return failed(node, fail(Code::conflict, "a replica has a newer permit to purge tombstones"));
+        return failed(node, fail(Code::conflict, "a replica has a newer tombstone purge cutoff"));
     }
     if (answer->pieces.size() != task_->pieces.size())
-        return failed(node, fail(Code::corrupt, "a replica sent other hashes than requested"));
+        return failed(node, fail(Code::corrupt, "a replica sent hashes that do not match the request"));
     said_[node] = Said{true, answer->clear, answer->wall, answer->pieces};
 }
 

@@ -30,19 +30,21 @@ std::uint32_t missing_in(const port::ExplainedEntry& other, const port::Explaine
 
 void KeyExplain::explain(const port::Turn& turn, const port::AdminRequest& request, const port::ExplainKey& call) {
     tables::ServedTable* table = catalogue_.find(View(call.table));
-    if (closed_) return port::refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; ask another"));
+    if (closed_)
+        return port::refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; use another node"));
     if (catalogue_.ring()->claims.empty())
-        return port::refuse(turn, request.ticket, fail(Code::unavailable, "this node is in no ring yet"));
+        return port::refuse(turn, request.ticket, fail(Code::unavailable, "this node has not joined a cluster yet"));
     if (table == nullptr)
         return port::refuse(
             turn, request.ticket,
             fail(Code::not_found, kit::text("there is no table '", View(call.table).substr(0, 64), "'")));
     if (call.key.empty())
         return port::refuse(turn, request.ticket,
-                            fail(Code::invalid_request, "the key is empty; a key has at least 1 byte"));
+                            fail(Code::invalid_request, "the key is empty; a key must be at least 1 byte long"));
     if (questions_.size() >= questions_max)
-        return port::refuse(turn, request.ticket,
-                            fail(Code::overloaded, kit::text(questions_.size(), " explain requests are running")));
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::overloaded, kit::text(questions_.size(), " explain requests are already running")));
     Question& question = questions_.emplace_back();
     // Start with the time, so that no response to a question from before a restart matches.
     if (refs_ == 0) refs_ = static_cast<std::uint64_t>(turn.now.wall.us);
@@ -177,7 +179,7 @@ Instant KeyExplain::due() const {
 void KeyExplain::close(const port::Turn& turn) {
     closed_ = true;
     for (const Question& question : questions_)
-        port::refuse(turn, question.ticket, fail(Code::closed, "this node is stopping; ask another"));
+        port::refuse(turn, question.ticket, fail(Code::closed, "this node is stopping; use another node"));
     questions_.clear();
 }
 
@@ -197,7 +199,7 @@ void KeyExplain::end(const port::Turn& turn) {
 void KeyExplain::conclude(const port::Turn& turn, Question& question) {
     const tables::ServedTable* table = catalogue_.find(question.explanation.table);
     if (table == nullptr)
-        return port::refuse(turn, question.ticket, fail(Code::not_found, "the table was dropped meanwhile"));
+        return port::refuse(turn, question.ticket, fail(Code::not_found, "the table has been dropped"));
     // A message to a node that is down was not received.
     for (port::ExplainedReplica& replica : question.explanation.replicas) {
         replica.state = health_.state(replica.node);
@@ -264,9 +266,10 @@ void KeyExplain::hear(const port::Turn& turn, NodeId from, const wire::ExplainRe
     failure.epoch = catalogue_.ring()->epoch;
     Error error;
     if (closed_) error = fail(Code::closed, "this node is stopping");
-    if (catalogue_.find(ask.key.table) == nullptr) error = fail(Code::not_found, "there is no such table in its epoch");
+    if (catalogue_.find(ask.key.table) == nullptr)
+        error = fail(Code::not_found, "the table is not in this node's cluster metadata");
     if (serving_ >= serving_max)
-        error = fail(Code::overloaded, kit::text(serving_, " explain requests of other nodes are running"));
+        error = fail(Code::overloaded, kit::text(serving_, " explain requests from other nodes are already running"));
     if (!error.detail.empty()) {
         failure.fault = wire::Fault::of(error);
         return say(turn, from, failure);

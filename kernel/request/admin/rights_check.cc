@@ -52,9 +52,9 @@ std::vector<std::string> open_members(const Survey& members) {
 
 Result<void> check_users(const RightsChange& change) {
     if (!change.members.silent.empty())
-        return would_harm(kit::text(some_of(change.members.silent),
-                                    " did not say who would be refused there. Try again when all nodes are up, or "
-                                    "add --anyway"));
+        return would_harm(kit::text(
+            some_of(change.members.silent),
+            " did not report which clients would lose access. Try again when all nodes are up, or add --force"));
     std::vector<std::string> refused;
     std::string grant;
     for (const port::UnnamedUse& use : change.members.uses(change.next)) {
@@ -62,21 +62,22 @@ Result<void> check_users(const RightsChange& change) {
         const port::User user = user_called(use.user);
         if (access::allows(change.next, user, use.right, table)) continue;
         if (!access::allows(change.before, user, use.right, access::table_named(change.before, use.table))) continue;
-        refused.push_back(kit::text(use.user.empty() ? "somebody without a name at " + use.address : use.user, " (",
+        refused.push_back(kit::text(use.user.empty() ? "an anonymous client at " + use.address : use.user, " (",
                                     kit::rights_text(use.right), use.table.empty() ? "" : " ", use.table, ", ",
                                     kit::written_seconds(use.ago.us / 1'000'000), " ago)"));
         if (grant.empty() && !use.user.empty()) grant = " (" + kit::grant_command(use.user, use.right, use.table) + ")";
     }
     if (!refused.empty())
-        return would_harm(kit::text("this would refuse ", some_of(refused), ". Grant it", grant, ", or add --anyway"));
+        return would_harm(kit::text("this would deny access to ", some_of(refused), ". Grant the permission first",
+                                    grant, ", or add --force"));
     if (access::has_rules(change.before)) return {};
     const kit::Names named = access::named_users(change.next);
     for (const std::string& user : change.members.users())
         if (user != change.by.name() && !std::ranges::binary_search(named, user)) refused.push_back(user);
     if (refused.empty()) return {};
-    return would_harm(kit::text("this might refuse ", some_of(refused),
-                                ": uses are counted from the first grant on. Grant first, see `ashlar rights "
-                                "--unnamed`, then close; or add --anyway"));
+    return would_harm(kit::text("this might deny access to ", some_of(refused),
+                                ": access is tracked only after the first grant. Grant permissions first, check "
+                                "`ashlar acl --ungranted`, and then restrict access; or add --force"));
 }
 
 /// A member does not report its chain. This node knows the chain if the member has connected with that certificate, and
@@ -115,13 +116,14 @@ Result<void> check_revoked_members(const RightsChange& change) {
     if (has_majority && change.anyway) return {};
     const std::string remedy =
         revoked_ca.empty()
-            ? kit::text("Only its file was stolen? First: ashlar keys renew ", leaving.front(),
-                        ", give it the new file")
-            : kit::text("The CA ", kit::quoted_name(revoked_ca),
-                        " is on the chain of node certificates. First give the nodes certificates from another CA");
-    return would_harm(kit::text(some_of(leaving), " would leave the cluster",
-                                has_majority ? "" : ", and too few nodes would be left to agree on anything", ". ",
-                                remedy, ", and revoke again", has_majority ? ". Else add --anyway" : ""));
+            ? kit::text("If only the node's private key was stolen, first run `ashlar cert renew ", leaving.front(),
+                        "`, install the new file on the node")
+            : kit::text(
+                  "The CA ", kit::quoted_name(revoked_ca),
+                  " is in the chain of node certificates. First issue the nodes certificates from a different CA");
+    return would_harm(kit::text(some_of(leaving), " would be cut off from the cluster",
+                                has_majority ? "" : ", and the remaining nodes would not form a majority", ". ", remedy,
+                                ", and then revoke again", has_majority ? ". Otherwise, add --force" : ""));
 }
 
 std::vector<std::string> notes_on(const RightsChange& change) {
@@ -130,21 +132,23 @@ std::vector<std::string> notes_on(const RightsChange& change) {
     const std::set<std::string> known = change.members.users();
     for (const std::string& user : access::named_users(change.next))
         if (!std::ranges::binary_search(before, user) && !known.contains(user) && out.size() < 10)
-            out.push_back(kit::text("granted, but no '", user, "' has connected lately",
-                                    known.empty() ? "" : ". Known: ", some_of({known.begin(), known.end()})));
+            out.push_back(kit::text("granted, but no user named '", user, "' has connected recently",
+                                    known.empty() ? "" : ". Known users: ", some_of({known.begin(), known.end()})));
     if (!newly_named_only(change).empty() && !change.next.settings.named_only)
         out.push_back(
-            "everybody may still alter, drop and back up tables: `ashlar cluster alter --named-only` ends that");
+            "any client can still alter, drop and back up tables: prevent that with `ashlar cluster alter "
+            "--restricted`");
     for (const kit::SigningCa& ca : change.own.certificate.chain) {
         const std::string entry = "serial:" + kit::plain_serial(ca.serial);
         if (ca.needs_issuer && std::ranges::binary_search(change.next.settings.revoked, entry) &&
             !std::ranges::binary_search(change.before.settings.revoked, entry))
-            out.push_back(kit::text("the CA ", kit::quoted_name(ca.name), " of this node also has the serial number ",
-                                    ca.serial, " and stays valid. To revoke a CA, use --certificate FILE"));
+            out.push_back(kit::text("this node's CA ", kit::quoted_name(ca.name), " also has the serial number ",
+                                    ca.serial, " and remains valid. To revoke a CA, use --certificate FILE"));
     }
     const std::vector<std::string> open = open_members(change.members);
     if (!open.empty() && !std::ranges::includes(change.before.settings.revoked, change.next.settings.revoked))
-        out.push_back(some_of(open) + " lets in everybody who comes without TLS: set security.mode to required there");
+        out.push_back("clients without TLS are still accepted by " + some_of(open) +
+                      ": set security.mode to required there");
     return out;
 }
 
@@ -154,13 +158,13 @@ Result<std::vector<std::string>> check_rights(const RightsChange& change) {
     const bool closes = closes_any(change);
     const std::vector<std::string> open = open_members(change.members);
     if (!open.empty() && (closes || !newly_named_only(change).empty()))
-        return would_harm(some_of(open) +
-                          " has security.mode off or both, so whoever comes without TLS could act as a node: set it to "
-                          "required there first");
+        return would_harm(
+            "security.mode is off or both on " + some_of(open) +
+            ", so any client that connects without TLS could impersonate a node: set it to required there first");
     if (!change.anyway && access::allows(change.before, change.by, kit::right::admin, nullptr) &&
         !access::allows(change.next, change.by, kit::right::admin, nullptr))
-        return would_harm(kit::text("you (", change.by.name(), ") would be no administrator: ",
-                                    kit::grant_command(change.by.name(), kit::right::admin, {}), ", or add --anyway"));
+        return would_harm(kit::text("you (", change.by.name(), ") would no longer be an administrator: first run `",
+                                    kit::grant_command(change.by.name(), kit::right::admin, {}), "`, or add --force"));
     if (closes && !change.anyway)
         if (auto known = check_users(change); !known) return known.error();
     if (auto stay = check_revoked_members(change); !stay) return stay.error();

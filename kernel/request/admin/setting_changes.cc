@@ -17,7 +17,8 @@ Result<void> apply_to_cluster(const port::AlterCluster& call, ledger::Agreed& st
         for (const auto& [setting, text] : texts) {
             const auto* row = kit::setting_named(kit::table_settings, setting);
             if (row != nullptr && (row->since <= kit::last_with_fields || row->is_fixed()))
-                return fail(Code::invalid_request, kit::text(setting, " cannot be changed together with the cluster"));
+                return fail(Code::invalid_request,
+                            kit::text(setting, " cannot be changed in the same call as cluster settings"));
         }
         if (auto applied = kit::apply_texts(kit::table_settings, texts, *table); !applied) return applied;
     }
@@ -29,8 +30,8 @@ Result<void> apply_to_cluster(const port::AlterCluster& call, ledger::Agreed& st
 bool SettingChanges::has_room(const port::Turn& turn, port::Ticket ticket) const {
     if (!survey_.is_full()) return true;
     port::refuse(turn, ticket,
-                 fail(Code::overloaded,
-                      kit::text(RightsSurvey::surveys_max, " calls about rights wait for other nodes: try again")));
+                 fail(Code::overloaded, kit::text(RightsSurvey::surveys_max,
+                                                  " permission calls are already waiting for other nodes: try again")));
     return false;
 }
 
@@ -46,15 +47,16 @@ void SettingChanges::change(const port::Turn& turn, const port::AdminRequest& re
 void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequest& request, bool anyway, Edit edit,
                                    Done done) {
     if (guard_.agreed().epoch().value == 0)
-        return port::refuse(turn, request.ticket,
-                            fail(Code::unavailable, "there is no ring yet: `ashlar status` says why"));
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why"));
     if (!has_room(turn, request.ticket)) return;
     survey_.ask(turn, true, request.deadline, [=, this](const port::Turn& asked, const Survey& members) {
         if (!members.older.empty())
             return port::refuse(asked, request.ticket,
-                                fail(Code::unsupported, members.older.front() +
-                                                            " runs 0.6.0 or older, which does not know this setting "
-                                                            "and would let everybody in: upgrade it first"));
+                                fail(Code::unsupported,
+                                     members.older.front() + " runs 0.6.0 or older, which does not support this "
+                                                             "setting and would allow all access: upgrade it first"));
         const auto notes = std::make_shared<std::vector<std::string>>();
         // Judged on the state that it is made of, which another operator may have changed meanwhile.
         Edit checked = [=, this, now = survey_.slowest_clock(asked.now.wall)](ledger::Agreed& state) -> Result<void> {

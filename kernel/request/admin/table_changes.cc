@@ -18,11 +18,11 @@ auto position_of(std::vector<port::Table>& tables, const std::string& name) {
 Result<void> add_table(ledger::Agreed& state, port::Table& table) {
     auto at = position_of(state.tables, table.name);
     if (at != state.tables.end() && at->name == table.name) {
-        return fail(Code::conflict, kit::text("there is a table '", table.name, "' already"));
+        return fail(Code::conflict, kit::text("table '", table.name, "' already exists"));
     }
     if (state.tables.size() >= ring::tables_max) {
-        return fail(Code::invalid_request,
-                    kit::text("there are ", state.tables.size(), " tables, the limit is ", ring::tables_max));
+        return fail(Code::invalid_request, kit::text("the cluster already has ", state.tables.size(),
+                                                     " tables, and the limit is ", ring::tables_max));
     }
     table.id = TableId{++state.last_table};
     // Already here, so that members who could not read that are named.
@@ -74,12 +74,13 @@ void note_what_stops(const port::Table& table, const Ring& ring, std::vector<std
     }
     if (datacentres.size() == 2)
         notes.push_back(kit::text("'", table.name,
-                                  "' needs a majority of all owners, which are in two data centres: the failure of "
-                                  "one can stop it. Use three, or one (--replicas ",
+                                  "' needs a majority of its replicas, which are in two data centres, so the failure "
+                                  "of one can make it unavailable. Use three data centres, or one (--replicas ",
                                   *datacentres.begin(), "=3)"));
     else if (owners == 2)
-        notes.push_back(kit::text(
-            "'", table.name, "' needs both owners of a key, so it stops while either is away: three can spare one"));
+        notes.push_back(kit::text("'", table.name,
+                                  "' needs both replicas of a key, so it is unavailable while either is down: three "
+                                  "replicas tolerate one failure"));
 }
 
 }  // namespace
@@ -94,8 +95,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
             if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
         if (!engine_is_persistent_)
             return fail(Code::invalid_request,
-                        kit::text("a serial table needs a storage engine that keeps what is synced, such as lsm; this "
-                                  "node runs ",
+                        kit::text("a serial table needs a durable storage engine, such as lsm, but this node uses ",
                                   defaults_.engine));
     }
     fill_unsaid(table, model != nullptr ? *model->table : defaults_);
@@ -104,18 +104,18 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     if (const ring::Separator separator = ring::separator_of(table.group_by)) {
         if (catalogue_.keeps_order())
             return fail(Code::invalid_request,
-                        "this cluster's partitioner keeps all keys in order, which groups would undo. Leave group-by "
-                        "away: a scan of any prefix reads only its keys here");
+                        "group-by cannot be used with this cluster's partitioner, which keeps all keys in order. Omit "
+                        "it: a prefix scan already reads only the matching keys");
         table.group_by = ring::text_of(*separator);
     }
     if (catalogue_.resolver(table.resolver) == nullptr) {
-        return fail(Code::invalid_request,
-                    kit::text("conflict resolver '", table.resolver, "' is not loaded; add it to the plugins"));
+        return fail(Code::invalid_request, kit::text("conflict resolver '", table.resolver,
+                                                     "' is not loaded; install it in plugins.directory"));
     }
     if (auto good = check_ttl(catalogue_, table); !good) return good.error();
     if (table.engine != defaults_.engine) {
         return fail(Code::invalid_request, kit::text("storage engine '", table.engine,
-                                                     "' is not what this node runs ('", defaults_.engine, "')"));
+                                                     "' is not available: this node uses '", defaults_.engine, "'"));
     }
     if (auto good = catalogue_.replicator().check(table.replication); !good) return good.error();
     if (auto good = check_against_ring(table); !good) return good.error();
@@ -131,8 +131,8 @@ Result<void> TableChanges::check_against_ring(const port::Table& table) const {
             std::any_of(members.begin(), members.end(),
                         [&, name = View(datacentre)](const Member& member) { return member.datacentre == name; }))
             continue;
-        return fail(Code::invalid_request, kit::text("no node of the ring is in data centre '", datacentre,
-                                                     "'; `ashlar status` shows where they are"));
+        return fail(Code::invalid_request, kit::text("the cluster has no node in data centre '", datacentre,
+                                                     "'; `ashlar status` shows each node's data centre"));
     }
     ring::Placement placement(catalogue_.ring(), catalogue_.replicator(), table.replication, catalogue_.seat());
     for (const Consistency& level : {table.read, table.write})
@@ -149,12 +149,13 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
         return add_table(state, *table);
     };
     const auto done = [this, table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
-        log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' made, id ", table->id.value),
+        log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' created, id ", table->id.value),
                           {{"table", table->name}});
         const ledger::Agreed& state = changes_.state().agreed;
         if (access::is_closed(state, table.get()) && table->readers.empty() && table->writers.empty() &&
             state.settings.readers.empty() && state.settings.writers.empty())
-            known.notes.push_back(kit::text("nobody may use '", table->name, "' yet: ashlar table grant ", table->name,
+            known.notes.push_back(kit::text("no user has access to '", table->name,
+                                            "' yet. To grant it: ashlar table grant ", table->name,
                                             " USER read,write"));
         if (table->resolver == kit::serial_name) note_what_stops(*table, *catalogue_.ring(), known.notes);
         later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
@@ -195,8 +196,9 @@ void TableChanges::alter(const port::Turn& turn, const port::AdminRequest& reque
     for (const auto& [name, text] : call.settings) {
         const auto* row = kit::setting_named(kit::table_settings, name);
         if (row != nullptr && row->is_fixed())
-            return port::refuse(turn, request.ticket,
-                                fail(Code::invalid_request, kit::text(name, " is chosen when a table is made")));
+            return port::refuse(
+                turn, request.ticket,
+                fail(Code::invalid_request, kit::text(name, " cannot be changed after a table has been created")));
         is_later = is_later || (row != nullptr && row->since > kit::last_with_fields);
     }
     const auto table = std::make_shared<port::Table>();
@@ -235,8 +237,8 @@ void TableChanges::retire(const port::Turn& turn, TableId table) {
     all.whole = true;
     if (auto retired = engine_.retire(all); !retired) {
         // It stays in the ledger's list, so the next start tries again.
-        log_.write(LogLevel::warn,
-                   kit::text("dropped table ", table.value, " is not cleared yet: ", retired.error().detail));
+        log_.write(LogLevel::warn, kit::text("cannot yet delete the data of dropped table ", table.value, ": ",
+                                             retired.error().detail));
         return;
     }
     syncs_.after_all([this, table](const port::Turn& later) {

@@ -12,8 +12,8 @@ namespace {
 constexpr Duration ttl_max = seconds(1000LL * 366 * 86'400);
 
 Result<void> admit_expiry(WallTime expires, WallTime now) {
-    const char* const what = expires <= now            ? "it has passed: this node's clock shows "
-                             : expires > now + ttl_max ? "it is more than 1,000 years ahead of this node's clock, "
+    const char* const what = expires <= now            ? "that is in the past: this node's clock shows "
+                             : expires > now + ttl_max ? "that is more than 1,000 years ahead: this node's clock shows "
                                                        : nullptr;
     if (what == nullptr) return {};
     return fail(Code::invalid_request,
@@ -38,18 +38,21 @@ Result<WallTime> admit_written(const AdmissionContext& gate, const tables::Serve
 
 Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
     if (touch.us < 0 || touch > ttl_max)
-        return fail(Code::invalid_request, "the time of a touch must lie between 0 (none) and 1,000 years");
+        return fail(Code::invalid_request, "the touch duration must be between 0 (no touch) and 1,000 years");
     if (table.resolver.is_serial)
-        return fail(Code::unsupported, kit::text("table '", table.table->name,
-                                                 "' is serial and takes no touch: to lengthen a life, write the value "
-                                                 "again by put_if"));
+        return fail(
+            Code::unsupported,
+            kit::text(
+                "table '", table.table->name,
+                "' is a serial table and does not support touch: to extend a TTL, write the value again with put_if"));
     if (table.resolver.takes_touches()) return {};
     const std::string which = kit::text("table '", table.table->name, "' (resolver ", table.table->resolver, ") ");
     if (table.resolver.has_operations())
-        return fail(Code::invalid_request, which + "holds values that merge, which never expire: get without a touch");
-    return fail(Code::unsupported, which +
-                                       "cannot lengthen the life of a value: put it again with the context of "
-                                       "the read, and a time to live");
+        return fail(Code::invalid_request, which + "holds CRDTs, which never expire: read the key without touch");
+    return fail(
+        Code::unsupported,
+        which +
+            "does not support touch: to extend a TTL, put the value again with the context of the read and a new TTL");
 }
 
 /// The call an item of a multi_* is.
@@ -60,12 +63,12 @@ port::Call call_of_item(port::Call call) {
 }
 
 Result<void> admit_sizes(const port::Limits& limits, const port::Item& item) {
-    if (item.key.empty()) return fail(Code::invalid_request, "the key is empty; a key has at least 1 byte");
+    if (item.key.empty()) return fail(Code::invalid_request, "the key is empty; a key must be at least 1 byte long");
     std::uint64_t size = std::uint64_t{item.key.size()} + item.value.size();
     if (size <= limits.entry_bytes) return {};
     return fail(Code::invalid_request,
-                kit::text("key of ", item.key.size(), " bytes and value of ", item.value.size(), " bytes are ", size,
-                          " bytes together, over the limit of ", limits.entry_bytes, " (limits.entry_bytes)"));
+                kit::text("the key (", item.key.size(), " bytes) and the value (", item.value.size(), " bytes) total ",
+                          size, " bytes, over the limit of ", limits.entry_bytes, " (limits.entry_bytes)"));
 }
 
 /// Whether it is a put that says nothing of what is stored. The context of a read that found nothing says something,
@@ -86,8 +89,8 @@ Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View h
     // A context may not have seen the end of an epoch that has not begun: that would hide all writes.
     if (seen.actor == kit::past_actor) {
         if (seen.counter <= gate.dots.named_from().value) return {};
-        return fail(Code::unavailable, kit::text("the context has seen all before epoch ", seen.counter,
-                                                 ", which this node has not heard of; try again in a second"));
+        return fail(Code::unavailable, kit::text("the context refers to epoch ", seen.counter,
+                                                 ", which this node has not reached yet; try again in a second"));
     }
     const NodeId node = seen.actor.node;
     const bool own = node == gate.dots.node();
@@ -96,11 +99,11 @@ Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View h
     const auto proven = own || held.empty() ? std::nullopt : kit::CausalContext::parse(held);
     const kit::CausalContext::Seen* there = proven ? proven->of(seen.actor) : nullptr;
     if (there != nullptr && seen.counter <= there->highest()) return {};
-    const std::string claim = kit::text("the context claims version ", seen.counter, " of node ",
-                                        kit::hex16(node.value), ", which has made at most ", given);
-    if (own) return fail(Code::invalid_request, claim + "; send one that a read returned, unchanged");
+    const std::string claim = kit::text("the context refers to version ", seen.counter, " from node ",
+                                        kit::hex16(node.value), ", which has issued at most ", given);
+    if (own) return fail(Code::invalid_request, claim + "; pass the context from a read unchanged");
     // A node that has just begun a new life may have given more than this one has heard of.
-    return fail(Code::unavailable, claim + " as far as this node has heard; try again in a second");
+    return fail(Code::unavailable, claim + " as far as this node knows; try again in a second");
 }
 
 }  // namespace
@@ -108,27 +111,29 @@ Result<void> admit_counter(const AdmissionContext& gate, const Dot& seen, View h
 Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const port::Turn& turn,
                                            const port::Request& request) {
     if (request.deadline <= turn.now.steady) {
-        return fail(Code::timed_out, "deadline exceeded before the request was started; nothing was done");
+        return fail(Code::timed_out, "the request timed out before it was started and had no effect");
     }
     if (gate.catalogue.ring()->claims.empty()) {
-        return fail(Code::unavailable,
-                    "this node has no ring yet: the first ring is formed once cluster.initial_size nodes are up; "
-                    "`ashlar status` shows which nodes are missing");
+        return fail(
+            Code::unavailable,
+            "this node has not joined a cluster yet: a new cluster forms once cluster.initial_size nodes are up; "
+            "`ashlar status` shows which nodes are missing");
     }
     tables::ServedTable* table = gate.catalogue.find(request.table);
     if (table == nullptr) {
         return fail(Code::not_found, kit::text("there is no table '", request.table.substr(0, 64),
-                                               "'; `ashlar table create` makes one"));
+                                               "'; create it with `ashlar table create`"));
     }
     if (table->resolver.is_serial || request.only_serial || request.call == port::Call::increment)
         if (auto fits = admit_serial(*table, request); !fits) return fits.error();
     if (request.consistency.level == Level::any && !writes(call_of_item(request.call))) {
-        return fail(Code::invalid_request,
-                    "level any is for writes only: a read can use one, two, three, quorum, all, a local level, "
-                    "each_quorum or a number of replicas");
+        return fail(
+            Code::invalid_request,
+            "consistency level any applies only to writes: a read can use one, two, three, quorum, all, a local level, "
+            "each_quorum or a number of replicas");
     }
     if (request.items.size() > gate.limits.batch_items) {
-        return fail(Code::invalid_request, kit::text(request.items.size(), " items are over the limit of ",
+        return fail(Code::invalid_request, kit::text(request.items.size(), " items exceed the batch limit of ",
                                                      gate.limits.batch_items, " (limits.batch_items)"));
     }
     return table;
@@ -156,7 +161,7 @@ Result<void> admit_counters(const AdmissionContext& gate, View causal, View held
         if (outcome) outcome = admit_counter(gate, Dot{seen.actor(), highest}, held);
     }
     if (in.done()) return outcome;
-    return fail(Code::invalid_request, "the context is damaged; send one that a read returned, unchanged");
+    return fail(Code::invalid_request, "the context is damaged; pass the context from a read unchanged");
 }
 
 Result<bool> doubts_counters(const AdmissionContext& gate, View causal) {
@@ -170,19 +175,20 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
                         const port::Request& request, const port::Item& item, Operation& op) {
     if (auto fits = admit_sizes(gate.limits, item); !fits) return fits;
     if (item.operation && !is_applied(table, item.value) && table.resolver.has_operations())
-        return fail(Code::invalid_request, "the value is not an operation (docs/crdt.md has their format)");
+        return fail(Code::invalid_request,
+                    "the value is not a valid CRDT operation (docs/client_author.md describes the encoding)");
     if (item.operation && !is_applied(table, item.value))
         return fail(Code::invalid_request,
                     kit::text("table '", table.table->name, "' (resolver ", table.table->resolver,
-                              ") stores plain values, and this is an operation on a value that merges; `ashlar table "
-                              "create NAME --resolver crdt` makes a table for these"));
+                              ") stores plain values and does not support CRDT operations; create a CRDT table with "
+                              "`ashlar table create NAME --resolver crdt`"));
     op.call = call_of_item(request.call);
     if (!table.table->blind_puts && is_blind(op.call, item) && !is_applied(table, item.value))
-        return fail(Code::invalid_request,
-                    kit::text("table '", table.table->name,
-                              "' takes no blind put, one with neither the context of a read nor overwrite, since it "
-                              "would leave what others wrote as siblings: send the context of a read to replace what "
-                              "was read, or set overwrite to replace whatever is there"));
+        return fail(
+            Code::invalid_request,
+            kit::text("table '", table.table->name,
+                      "' does not allow blind puts, which would leave existing values as siblings: pass the context "
+                      "from a read to replace the values that were read, or set overwrite to replace all values"));
     op.ticket = request.ticket;
     op.table = table.table->id;
     op.token = ring::token_of(gate.partitioner, item.key, table.separator);
@@ -202,12 +208,12 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     if (op.writes()) {
         if (table.table->read_only)
             return fail(Code::invalid_request,
-                        kit::text("table '", table.table->name, "' is read-only: ashlar table alter ",
+                        kit::text("table '", table.table->name, "' is read-only. To allow writes: ashlar table alter ",
                                   table.table->name, " --no-read-only"));
         if (item.lacks_value && op.call != port::Call::remove)
             return fail(Code::invalid_request,
-                        "no value was given: set the field `value`, to no bytes for an empty one (a misspelt field is "
-                        "not sent by some languages)");
+                        "the request has no value: set the field `value`, using zero bytes for an empty value (some "
+                        "languages silently omit a misspelt field)");
         auto needs = table.placement->write_needs(op.write_level, op.token);
         if (!needs) return needs.error();
         op.write_needs = std::move(*needs);
@@ -228,7 +234,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
             op.written_at = *written;
         }
         if (op.ttl.us < 0 || op.ttl > ttl_max) {
-            return fail(Code::invalid_request, "the time to live must lie between 0 (never expires) and 1,000 years");
+            return fail(Code::invalid_request, "the TTL must be between 0 (never expires) and 1,000 years");
         }
         auto given = admit_context(gate, turn, table, item.key, item.has_context ? item.context : View{});
         if (!given) return given.error();

@@ -39,18 +39,20 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
       dots_(dots),
       members_(members),
       replica_(engine, works, syncs, hints, *this),
-      counters_{
-          meter.status_only("request_orders"),
-          meter.status_only("request_timeouts"),
-          meter.metric("ashlar_siblings_warnings_total", "Writes to keys with more than limits.siblings_warn siblings.",
-                       "request_siblings_warned"),
-          meter.metric("ashlar_recognised_retries_total", "Repeated writes that were not made twice.",
-                       "request_retries_recognised"),
-          meter.metric("ashlar_speculative_reads_total",
-                       "Reads for which another replica was asked because one was slow.", "request_speculative_reads"),
-          meter.metric("ashlar_touches_total", "Gets that lengthened the life of a value."),
-          meter.metric("ashlar_touches_missed_total",
-                       "Gets that could not: too few replicas, a read-only table, or a member before 0.8.0.")},
+      counters_{meter.status_only("request_orders"),
+                meter.status_only("request_timeouts"),
+                meter.metric("ashlar_siblings_warnings_total",
+                             "Writes to keys with more than limits.siblings_warn siblings.", "request_siblings_warned"),
+                meter.metric("ashlar_recognised_retries_total",
+                             "Retried writes that were recognised by their request ID and not applied again.",
+                             "request_retries_recognised"),
+                meter.metric("ashlar_speculative_reads_total",
+                             "Reads that were sent to an additional replica because one was slow.",
+                             "request_speculative_reads"),
+                meter.metric("ashlar_touches_total", "Gets that extended a value's TTL."),
+                meter.metric("ashlar_touches_missed_total",
+                             "Gets that failed to extend a TTL because of too few replicas, a read-only table or a "
+                             "node older than 0.8.0.")},
       ops_(context_, members, meter, life),
       records_(changes, members, context_.limits),
       common_protocol_(changes, members),
@@ -81,14 +83,15 @@ bool Coordinator::too_early(const port::Turn& turn) const {
 void Coordinator::request(const port::Turn& turn, const port::Request& request) {
     counters_.orders.add();
     if (ops_.closed())
-        return replies_.refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; ask another"));
+        return replies_.refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; use another node"));
     if (ops_.away(turn.now.steady) && several())
         return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)));
     auto table = admit_request(context_, turn, request);
     if (!table) {
         if (table.error().code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
             knows_of_later_epoch(members_, *context_.catalogue.ring()))
-            table = fail(Code::unavailable, "this node has just started, and does not know the latest tables yet");
+            table = fail(Code::unavailable,
+                         "this node has just started and has not received the latest table definitions yet");
         return replies_.refuse(turn, request.ticket, table.error());
     }
     if (!context_.guard.lets(request, (*table)->position))
@@ -135,8 +138,8 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
         auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
         if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
             admitted = fail(Code::invalid_request,
-                            "the key occurs twice in a batch with one request_id, which stands for one write of each "
-                            "key: send the second in another batch");
+                            "the key occurs twice in the batch, but a request_id covers only one write per key: send "
+                            "the second write in a separate batch");
         if (!admitted) {
             ops_.end(id);
             replies_.refuse_item(batch, i, admitted.error());

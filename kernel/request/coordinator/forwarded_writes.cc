@@ -61,7 +61,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardSta
     const base::SlotId id = ops_.id_of(start.there);
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage != Stage::awaiting_start || origin_of(*op) != from) {
-        const Error gone = fail(Code::unavailable, "the request is not waiting on this node any more");
+        const Error gone = fail(Code::unavailable, "the request is no longer pending on this node");
         wire::ForwardResponse answer;
         answer.ref = start.ref;
         answer.fault = wire::Fault::of(gone);
@@ -90,16 +90,17 @@ NodeId Forwarder::origin_of(const Operation& op) {
 }
 
 Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
-    if (ops_.closed()) return fail(Code::closed, "this node is stopping; ask another");
+    if (ops_.closed()) return fail(Code::closed, "this node is stopping; use another node");
     if (ops_.away(turn.now.steady)) return fail(Code::unavailable, std::string(was_away_words));
     if (auto room = ops_.check_room(1); !room) return room.error();
     auto admitted =
         context_.fence.admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});
     if (!admitted) return admitted.error().code == Code::not_found ? table_dropped() : admitted.error();
     tables::ServedTable* const table = *admitted;
-    if (table->resolver.is_serial) return fail(Code::invalid_request, "only the leader writes a key of a serial table");
+    if (table->resolver.is_serial)
+        return fail(Code::invalid_request, "only the leader can write a key in a serial table");
     if (!single_key(ask.call) || ask.key.key.empty())
-        return fail(Code::invalid_request, "not a request for a single key");
+        return fail(Code::invalid_request, "only single-key requests can be forwarded");
     auto doubted = doubts_counters(context_, ask.seen);
     if (!doubted) return doubted.error();
     if (table->resolver.stamps_decide()) context_.stamps.observe_stamp(ask.stamp, turn.now.wall);

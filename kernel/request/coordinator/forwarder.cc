@@ -65,8 +65,8 @@ bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
         lifecycle_.refuse(turn, id,
                           fail(Code::unavailable, op.written_at.us == 0
                                                       ? "no reachable node can coordinate this write"
-                                                      : "no reachable node can coordinate this write, which keeps the "
-                                                        "time of its value (written_us): that takes an owner"));
+                                                      : "no reachable node can coordinate this write: a write that "
+                                                        "sets written_us must be coordinated by a replica of the key"));
     return true;
 }
 

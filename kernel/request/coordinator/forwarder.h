@@ -25,7 +25,7 @@ public:
           ops_(ops),
           lifecycle_(lifecycle),
           forwards_(meter.metric("ashlar_forwarded_writes_total",
-                                 "Writes that this node passed on to an owner of their key.", "request_forwards")),
+                                 "Writes that this node forwarded to a replica of their key.", "request_forwards")),
           life_(life) {}
 
     /// Whether another node passed this write on to this one, and gets the answer.

@@ -128,8 +128,8 @@ void Coordinator::send_again(const port::Turn& turn, base::SlotId id, View held)
     op.writing.applied = true;
     refuse(turn, id,
            fail(Code::unavailable,
-                "an earlier attempt made the write, but it is not stored here any more: it was replaced and purged, or "
-                "lost with a damaged block; read the key"));
+                "an earlier attempt applied this write, but this node no longer stores it: it was overwritten and "
+                "purged, or lost in a damaged block. Read the key to check its value"));
 }
 
 /// Another node was told to make the write, and may have failed. If a copy has reached this node, sends it to the other

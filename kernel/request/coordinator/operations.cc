@@ -60,7 +60,7 @@ void Operations::mark_answered(Operation& op) {
 
 Result<void> Operations::check_room(std::size_t more) const {
     if (waiting() + more <= context_.limits.requests_in_flight) return {};
-    return fail(Code::overloaded, kit::text(waiting(), " requests are in flight, the limit is ",
+    return fail(Code::overloaded, kit::text(waiting(), " requests are in flight, and the limit is ",
                                             context_.limits.requests_in_flight, " (limits.requests_in_flight)"));
 }
 

@@ -68,7 +68,7 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
         // At level any a write without a context needs no answer at all.
         if (heard || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
     }
-    return too_few(op, "hold all of the range");
+    return too_few(op, "have complete data for its range");
 }
 
 std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {

@@ -17,7 +17,8 @@ public:
         : context_(context),
           ops_(ops),
           replica_(replica),
-          repairs_(meter.metric("ashlar_read_repairs_total", "Entries sent to replicas that answered a read with less.",
+          repairs_(meter.metric("ashlar_read_repairs_total",
+                                "Entries sent by read repair to replicas that returned stale data.",
                                 "request_read_repairs")) {}
 
     /// The entry that this node holds in memory, if that is all there is to read: one answer is enough, and its own

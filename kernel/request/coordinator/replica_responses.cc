@@ -92,7 +92,7 @@ void Coordinator::pass_by_silent(const port::Turn& turn, base::SlotId id) {
         forwarder_.ask_next_owner(turn, id);
     } else if (op.makes_do() || context_.catalogue.find(op.table) == nullptr) {
         take_read(turn, id, silent,
-                  LocalReadResult{false, fail(Code::unavailable, "a replica does not answer"), {}, true, 0});
+                  LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
     } else {
         // park() then finds that a stand-in can be asked at once. The silent one's answer still counts.
         ask->settled = !reads_.add_stand_in(op, ask->target);

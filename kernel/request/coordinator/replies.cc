@@ -41,7 +41,7 @@ port::Failure Replies::failure_of(const Operation& op, const Error& error) const
     const auto lack = op.quorum.lack();
     if (error.code == Code::unavailable && lack && lack->can < lack->must)
         failure.error.detail +=
-            kit::text(": ", lack->must, " must answer", lack->place(), ", ", lack->can, " of ", lack->of, " can");
+            kit::text(": ", lack->must, " required", lack->place(), ", ", lack->can, " of ", lack->of, " available");
     if (op.writing.applied) failure.error.detail.append(may_still_land);
     return failure;
 }
@@ -159,7 +159,7 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
     std::size_t bytes = item.context.size();
     for (const port::ReplyVersion& version : item.values) bytes += version.value.size();
     if (batch.bytes + bytes > batch_pages * context_.limits.page_bytes) {
-        kept.failure = failure_of(op, fail(Code::overloaded, "the reply is full: ask for fewer keys at once"));
+        kept.failure = failure_of(op, fail(Code::overloaded, "the response is too large: request fewer keys at once"));
         return;
     }
     batch.bytes += bytes;

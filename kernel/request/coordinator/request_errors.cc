@@ -7,7 +7,7 @@
 namespace ashlar::request {
 
 Error table_dropped() {
-    return fail(Code::not_found, "the table was dropped meanwhile");
+    return fail(Code::not_found, "the table has been dropped");
 }
 
 Error not_asked() {
@@ -20,18 +20,18 @@ Error too_few(const Operation& op, View what) {
         return ask.target.owner() &&
                (ask.state == ReplicaRequest::State::lacks || ask.state == ReplicaRequest::State::no);
     });
-    return fail(Code::unavailable, kit::text("too few replicas of the key ", some_lack ? what : "are alive"));
+    return fail(Code::unavailable, kit::text("too few replicas of the key ", some_lack ? what : "are up"));
 }
 
 Error too_late(const Operation& op) {
-    std::string why = "while the request waited on this node";
+    std::string why = "while it was queued on this node";
     if (op.stage == Stage::forwarded)
-        why = "before the coordinator of the write had answered";
+        why = "before the coordinator of the write responded";
     else if (op.stage == Stage::with_leader)
-        why = "before the leader of the key had a majority of its owners";
+        why = "before the key's leader reached a majority of the replicas";
     else if (const auto lack = op.quorum.lack())
-        why = kit::text("when ", lack->did, " of ", lack->must, " needed replicas", lack->place(), " had answered");
-    return fail(Code::timed_out, "the deadline passed " + why);
+        why = kit::text("after ", lack->did, " of ", lack->must, " required replicas", lack->place(), " had responded");
+    return fail(Code::timed_out, "the request timed out " + why);
 }
 
 }  // namespace ashlar::request

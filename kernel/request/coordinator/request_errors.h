@@ -7,7 +7,7 @@
 namespace ashlar::request {
 
 inline constexpr View another_write_words =
-    "the request_id was used for another write of this key: use a new one for each write";
+    "this request_id was already used for a different write to this key: use a new ID for each write";
 
 Error table_dropped();
 /// Of a replica that could not be sent the request.

@@ -83,7 +83,9 @@ bool ScanCoordinator::reserve_memory(const port::Turn& turn, base::SlotId id) {
     if (waiting_.empty() && reserve(memory_, plan_of(op))) return true;
     if (waiting_.size() >= waiting_max) {
         lifecycle_.refuse(
-            turn, id, fail(Code::overloaded, kit::text(waiting_.size(), " scans wait for memory (limits.scan_bytes)")));
+            turn, id,
+            fail(Code::overloaded,
+                 kit::text(waiting_.size(), " scans are already waiting for memory (limits.scan_bytes)")));
         return false;
     }
     op.stage = Stage::queued;

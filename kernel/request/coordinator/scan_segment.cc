@@ -61,7 +61,7 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, base::SlotId id, c
     if (op.quorum.enough()) return join_parts(turn, id);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return;
     if (ops_.count_returned(op)) return advance_segment(turn, id, last);
-    lifecycle_.refuse(turn, id, last.detail.empty() ? too_few(op, "hold all of the page's range") : last);
+    lifecycle_.refuse(turn, id, last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
 }
 
 void ScanCoordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {

@@ -16,11 +16,9 @@ namespace {
 /// Fails if a response cannot carry so many bytes of one key.
 Result<void> check_travels(std::uint64_t bytes) {
     if (bytes <= wire::entry_bytes_max) return {};
-    return fail(
-        Code::invalid_request,
-        kit::text(
-            "the key and its siblings exceed the ", wire::entry_bytes_max,
-            " bytes that can travel between nodes: read it at level one from a replica, and resolve its siblings"));
+    return fail(Code::invalid_request, kit::text("the key and its siblings exceed the ", wire::entry_bytes_max,
+                                                 " bytes that can be sent between nodes: read the key directly from a "
+                                                 "replica at consistency level one, and resolve its siblings"));
 }
 
 /// Whether a version says which request made it. Most do not, and this is cheaper than to open the entry.
@@ -46,12 +44,12 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       entries_(catalogue, stamps),
       taken_(taken),
       limits_(limits),
-      served_(meter.metric(R"(ashlar_replica_requests_total{result="ok"})", "Requests of other nodes to this replica.",
-                           "replica_asks_served")),
+      served_(meter.metric(R"(ashlar_replica_requests_total{result="ok"})",
+                           "Requests from other nodes to this replica, by result.", "replica_asks_served")),
       refused_(meter.metric(R"(ashlar_replica_requests_total{result="refused"})",
-                            "Requests of other nodes to this replica.", "replica_asks_refused")),
+                            "Requests from other nodes to this replica, by result.", "replica_asks_refused")),
       relayed_(meter.metric("ashlar_relayed_writes_total",
-                            "Writes of other data centres that this node passed on in its own.",
+                            "Writes from other data centres that this node relayed to local replicas.",
                             "replica_writes_relayed")),
       replica_(engine, works, syncs, hints, *this),
       scan_room_(limits.scan_bytes) {}
@@ -59,8 +57,9 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
 Result<void> ReplicaServer::admit() const {
     if (closed_) return fail(Code::closed, "this node is stopping");
     if (asked_.used() < limits_.requests_in_flight) return {};
-    return fail(Code::overloaded,
-                kit::text(asked_.used(), " requests of other nodes are in flight (limits.requests_in_flight)"));
+    return fail(
+        Code::overloaded,
+        kit::text(asked_.used(), " requests from other nodes are already in flight (limits.requests_in_flight)"));
 }
 
 Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn& turn, NodeId from, Epoch epoch, TableId table,
@@ -155,7 +154,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
     const std::uint32_t bytes = std::min(ask.bytes_max, limits_.page_bytes);
     base::Budget::Share room = scan_room_.take(bytes);
     if (table && !room.given())
-        table = fail(Code::overloaded, "scans of other nodes use all their memory on a replica (limits.scan_bytes)");
+        table = fail(Code::overloaded, "a replica has no memory left for scans from other nodes (limits.scan_bytes)");
     if (!table) {
         wire::ScanResponse answer;
         answer.ref = ask.ref;
@@ -221,10 +220,10 @@ Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from
         return fail(Code::not_found, kit::text("there is no table ", hint.key.table.value, " in this epoch"));
     // The partition has moved on. What nobody reads here any more is no safe copy: the sender finds the present owners.
     if (std::ranges::count(table->placement->holders(hint.key.token, true), catalogue_.self()) == 0)
-        return fail(Code::conflict, "this node does not own the key");
+        return fail(Code::conflict, "this node is not a replica of the key");
     // Its next owners may have been compared with this node already: what comes now would go with its copy.
     if ((table->placement->sides(hint.key.token, catalogue_.self()) & ring::wanted_side) == 0)
-        return fail(Code::conflict, "this node is handing the key over to its next owners");
+        return fail(Code::conflict, "this node is handing the key over to its new replicas");
     return table;
 }
 

@@ -25,7 +25,7 @@ Bytes encode_page(const Page& page) {
 Result<Page> decode_page(View bytes, TableId table, bool reverse) {
     auto bad = [](const char* why) {
         return fail(Code::invalid_request,
-                    std::string("the page ") + why + "; send one that a scan returned, unchanged");
+                    std::string("the page token ") + why + "; pass the token from a scan unchanged");
     };
     if (bytes.size() < 8) return bad("is too short");
     View covered = bytes.substr(0, bytes.size() - 8);
@@ -37,9 +37,9 @@ Result<Page> decode_page(View bytes, TableId table, bool reverse) {
     page.reverse = in.u8() == 1;
     page.token = in.u64();
     page.key = Bytes(in.blob());
-    if (!in.done()) return bad("is not well formed");
-    if (page.table != table) return bad("is of another table");
-    if (page.reverse != reverse) return bad("is of a scan in the other direction");
+    if (!in.done()) return bad("is malformed");
+    if (page.table != table) return bad("belongs to a different table");
+    if (page.reverse != reverse) return bad("belongs to a scan in the opposite direction");
     return page;
 }
 

@@ -153,9 +153,9 @@ bool KeyChanges::may_have_dropped(const wire::SerialRequest& asked) const {
 wire::SerialResponse KeyChanges::as_recorded(const wire::SerialRequest& asked, const kit::SerialRecord& record) const {
     const std::uint32_t fingerprint = serial_fingerprint(asked);
     if (fingerprint != 0 && record.fingerprint != 0 && fingerprint != fingerprint_of(record))
-        return serial_failure(Code::invalid_request,
-                              "the request_id was used for another write of this key: use a new one for each write",
-                              false);
+        return serial_failure(
+            Code::invalid_request,
+            "this request_id was already used for a different write to this key: use a new ID for each write", false);
     const bool was_refused = record.outcome == kit::SerialRecord::Outcome::refused;
     wire::SerialResponse out =
         was_refused ? shown(wire::SerialResponse::Outcome::refused, false) : wire::SerialResponse{};
@@ -182,25 +182,26 @@ std::optional<wire::SerialResponse> KeyChanges::check_age(const wire::SerialRequ
         const WallTime limit = std::min(std::max(entry_.forgotten_repeat, times_.purged_before), times_.now);
         if (!is_marked && made + id_time_span <= limit) return {};
         return serial_failure(Code::invalid_request,
-                              "the time in the request_id is older than what the key remembers, and nothing was "
-                              "written: send the write with a new id. If that fails too, the clock of a node or of the "
-                              "client is wrong (`ashlar status` compares those of the nodes)",
+                              "the timestamp in the request_id is older than the key's request history, so nothing was "
+                              "written: retry with a new ID. If that also fails, the clock of a node or of the client "
+                              "is wrong (`ashlar status` compares the nodes' clocks)",
                               false);
     }
     if (!is_marked && (made + id_time_span < times_.now || times_.now + id_time_span < made))
         return serial_failure(Code::invalid_request,
-                              "the key has no record of this request_id, whose first six bytes are not the time by "
-                              "the leader's clock: read the key to know what became of the write",
+                              "the key has no record of this request_id, and its first six bytes are not a current "
+                              "timestamp by the leader's clock: read the key to find out whether the write was applied",
                               true);
     if (made > times_.now && !forgotten_.has_room_for_retry_ahead())
         return serial_failure(Code::invalid_request,
-                              "the key has no record of this request_id, and no room for another one whose time is "
-                              "ahead of the leader's clock: read the key to know what became of the write",
+                              "the key has no record of this request_id, and cannot record another ID whose timestamp "
+                              "is ahead of the leader's clock: read the key to find out whether the write was applied",
                               true);
     if (!times_.may_be_purged(made) && !may_be_forgotten) return {};
-    return serial_failure(Code::invalid_request,
-                          "the key has forgotten requests as old as this one: read it to know what became of the write",
-                          true);
+    return serial_failure(
+        Code::invalid_request,
+        "this request is older than the key's request history: read the key to find out whether the write was applied",
+        true);
 }
 
 bool KeyChanges::holds(const wire::SerialRequest& asked) const {

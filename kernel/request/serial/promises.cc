@@ -22,7 +22,7 @@ SerialPromises::SerialPromises(ledger::Changes& changes, tables::Catalogue& cata
       limits_(limits),
       propose_(std::move(propose)),
       takeovers_(meter.metric("ashlar_serial_takeovers_total",
-                              "Partitions of serial tables that this node began to lead in the place of another.")),
+                              "Serial table partitions whose leadership this node took over from another node.")),
       forgotten_round_(changes.state().round_lease),
       may_have_lost_(missing.any()) {}
 
@@ -35,11 +35,12 @@ std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn&
                                                                const kit::SerialBallot& ballot) {
     if (ballot.term != catalogue_.serial().term) return Refusal{fail(Code::conflict, "a new epoch has begun")};
     if (has_lost())
-        return Refusal{fail(Code::unavailable, "an owner has lost data, and waits for the members to agree on that")};
+        return Refusal{
+            fail(Code::unavailable, "a replica has lost data and is waiting for the cluster to record that")};
     Promised& promised = of(table, token);
     if (ballot == promised.ballot) return {};
     if (ballot < promised.ballot || ballot.round <= forgotten_round_)
-        return Refusal{fail(Code::conflict, "another node leads the partition, or an owner was restarted"),
+        return Refusal{fail(Code::conflict, "another node leads the partition, or a replica has restarted"),
                        std::max(promised.ballot.round, forgotten_round_)};
     if (auto refusal = lease(turn, ballot.round)) return refusal;
     const bool leads = ballot.node == catalogue_.self();
@@ -51,7 +52,7 @@ std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn&
 /// Renews it when half is used.
 std::optional<SerialPromises::Refusal> SerialPromises::lease(const port::Turn& turn, std::uint64_t round) {
     if (round >= static_cast<std::uint64_t>(kit::SerialEntry::number_max) / 2)
-        return Refusal{fail(Code::corrupt, "a ballot has a round that no node can have reached")};
+        return Refusal{fail(Code::corrupt, "a ballot has an impossibly high round number")};
     const std::uint64_t leased = changes_.state().round_lease;
     if (round + round_lease_block / 2 > leased && !std::exchange(is_leasing_, true))
         changes_.ask(
@@ -65,7 +66,7 @@ std::optional<SerialPromises::Refusal> SerialPromises::lease(const port::Turn& t
                 lease_failure_ = outcome ? std::nullopt : std::optional(outcome.error());
             });
     if (round <= leased) return {};
-    return Refusal{lease_failure_.value_or(fail(Code::conflict, "an owner is storing its promise"))};
+    return Refusal{lease_failure_.value_or(fail(Code::conflict, "a replica is still storing its promise"))};
 }
 
 kit::SerialBallot SerialPromises::ballot_to_lead(TableId table, Token token) {
@@ -107,8 +108,8 @@ LeaderTimes SerialPromises::times(const Now& now, WallTime purged_before) {
 std::string SerialPromises::problem() const {
     if (purge_.lead <= limits_.clock_skew) return {};
     return kit::text("serial tables were purged up to a time ", purge_.lead.us / 1'000'000,
-                     " s ahead of this node's clock: this clock is slow, or the clocks of all nodes were fast; new "
-                     "fencing tokens are that far ahead");
+                     " s ahead of this node's clock: either this clock is slow, or all nodes' clocks were fast "
+                     "earlier. New fencing tokens are ahead by the same amount");
 }
 
 void SerialPromises::pump(const port::Turn& turn) {
@@ -134,7 +135,8 @@ void SerialPromises::pump(const port::Turn& turn) {
     propose_(
         turn,
         [purge, must = has_lost(), grace = limits_.tombstone_grace](ledger::Agreed& state) -> Result<void> {
-            if (!must && purge <= state.purged_before + grace) return fail(Code::conflict, "another node was faster");
+            if (!must && purge <= state.purged_before + grace)
+                return fail(Code::conflict, "another node has already made this change");
             state.purged_before = std::max(state.purged_before, purge);
             return {};
         },

@@ -27,9 +27,11 @@ SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t
     : parts_(parts),
       answer_here_(std::move(answer_here)),
       replica_(parts.engine, parts.works, parts.syncs, parts.hints, *this),
-      waiting_shown_(meter.metric("ashlar_serial_waiting", "Requests for keys of serial tables that this node leads.")),
-      rewrites_(meter.metric("ashlar_serial_rewrites_total",
-                             "Entries of serial tables that were stored again only so that they could be shown.")),
+      waiting_shown_(
+          meter.metric("ashlar_serial_waiting", "Pending requests for serial table keys that this node leads.")),
+      rewrites_(
+          meter.metric("ashlar_serial_rewrites_total",
+                       "Serial table entries that were rewritten unchanged so that they could be returned safely.")),
       steps_(static_cast<std::uint32_t>(life)) {}
 
 void SerialLeader::Round::clear() {
@@ -42,9 +44,10 @@ void SerialLeader::Round::clear() {
 Result<void> SerialLeader::admit(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) const {
     if (closed_) return fail(Code::closed, "the leader of the key is stopping");
     if (auto table = parts_.admit(turn, from, request.term, request.key.table); !table) return table.error();
-    if (!has_sound_times(request)) return fail(Code::invalid_request, "a node has passed on times that cannot be");
+    if (!has_sound_times(request)) return fail(Code::invalid_request, "a node forwarded a request with invalid times");
     if (waiting_ >= parts_.limits.requests_in_flight)
-        return fail(Code::overloaded, kit::text(waiting_, " requests wait at the leader (limits.requests_in_flight)"));
+        return fail(Code::overloaded,
+                    kit::text(waiting_, " requests are already queued on the leader (limits.requests_in_flight)"));
     return {};
 }
 
@@ -70,8 +73,10 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialR
     }
     Round& round = round_of(request.key);
     if (round.waiting.size() >= waiting_for_key_max)
-        return turn_down(turn, from, request.ref, Outcome::failed,
-                         fail(Code::overloaded, kit::text(round.waiting.size(), " requests wait for this key")), false);
+        return turn_down(
+            turn, from, request.ref, Outcome::failed,
+            fail(Code::overloaded, kit::text(round.waiting.size(), " requests are already queued for this key")),
+            false);
     const Instant until = turn.now.steady + std::min(request.left, serial_left_most);
     round.waiting.push_back(Asked{request, Bytes(request.value), from, until, {}});
     waiting_shown_.set(static_cast<std::int64_t>(++waiting_));
@@ -118,7 +123,8 @@ void SerialLeader::pump(const port::Turn& turn) {
 
 void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     const Instant now = turn.now.steady;
-    if (round.until <= now) return give_up(turn, round, fail(Code::timed_out, "no majority of the owners answered"));
+    if (round.until <= now)
+        return give_up(turn, round, fail(Code::timed_out, "timed out waiting for a majority of the replicas"));
     looks_.set(round.id.index, std::min(now + working_every, round.until));
     if (now < round.step_began + working_most) {
         wire::SerialResponse word;
@@ -148,7 +154,7 @@ void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
         Round* round = find(name);
         Voter* voter = round == nullptr ? nullptr : round->votes.find(peer);
         if (voter == nullptr || voter->state != Voter::State::asked) continue;
-        note_failure(*round, *voter, fail(Code::unavailable, "the connection to an owner of the key was lost"));
+        note_failure(*round, *voter, fail(Code::unavailable, "the connection to a replica of the key was lost"));
         count_votes(turn, *round);
     }
 }

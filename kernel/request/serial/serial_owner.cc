@@ -17,12 +17,13 @@ tables::ServedTable* SerialOwner::admit(const port::Turn& turn, wire::Ref ref, c
                                         const EntryKey& key) {
     parts_.silent.answered(ballot.node);
     auto table = parts_.admit(turn, ballot.node, ballot.term, key.table);
-    if (closed_) table = fail(Code::closed, "an owner of the key is stopping");
+    if (closed_) table = fail(Code::closed, "a replica of the key is stopping");
     if (asked_.used() >= parts_.limits.requests_in_flight)
-        table = fail(Code::overloaded,
-                     kit::text(asked_.used(), " requests of leaders are in flight (limits.requests_in_flight)"));
+        table =
+            fail(Code::overloaded,
+                 kit::text(asked_.used(), " requests from leaders are already in flight (limits.requests_in_flight)"));
     if (table && !tables::is_owner((*table)->placement->writers(key.token), parts_.catalogue.self()))
-        table = fail(Code::invalid_request, "a node was asked about a key that it does not own");
+        table = fail(Code::invalid_request, "the request was sent to a node that is not a replica of the key");
     if (!table) {
         refuse(turn, ballot.node, ref, table.error());
         return nullptr;
@@ -74,7 +75,8 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWr
     const kit::SerialBallot ballot{write.term, write.round, from};
     const auto entry = kit::open_serial(write.entry);
     if (!entry || entry->ballot != ballot)
-        return refuse(turn, from, write.ref, fail(Code::corrupt, "a leader has sent no entry of its ballot"));
+        return refuse(turn, from, write.ref,
+                      fail(Code::corrupt, "a leader sent an entry that does not match its ballot"));
     if (admit(turn, write.ref, ballot, write.key) == nullptr) return;
     parts_.catalogue.loads().write(write.key, write.entry.size());
     parts_.history.follow(write.key, *entry, turn.now.steady);

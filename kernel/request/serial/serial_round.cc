@@ -21,7 +21,7 @@ std::optional<kit::SerialEntry> open_or_none(View entry) {
 }
 
 Error no_serial_entry() {
-    return fail(Code::corrupt, "an owner holds bytes under the key that are no entry of a serial table");
+    return fail(Code::corrupt, "a replica holds data for this key that is not a valid serial table entry");
 }
 
 }  // namespace
@@ -37,9 +37,9 @@ void SerialLeader::begin_round(const port::Turn& turn, Round& round) {
     round.votes.voters.clear();
     begin_step(turn, round, Step::looking_up);
     const tables::ServedTable* table = parts_.catalogue.find(round.table);
-    if (table == nullptr) return give_up(turn, round, fail(Code::not_found, "the table was dropped meanwhile"));
+    if (table == nullptr) return give_up(turn, round, fail(Code::not_found, "the table has been dropped"));
     if (!parts_.catalogue.is_read_here(*table, round.token))
-        return give_up(turn, round, fail(Code::conflict, "the key has other owners now"));
+        return give_up(turn, round, fail(Code::conflict, "the key has moved to other replicas"));
     round.ballot = parts_.promises.ballot_to_lead(round.table, round.token);
     if (const auto refusal = parts_.promises.promise(turn, round.table, round.token, round.ballot))
         return give_up(turn, round, refusal->error);
@@ -79,7 +79,7 @@ void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const
     else if (parts_.send(turn, voter.node, message))
         voter.state = Voter::State::asked;
     else
-        note_failure(round, voter, fail(Code::unavailable, "an owner of the key cannot be reached"));
+        note_failure(round, voter, fail(Code::unavailable, "a replica of the key cannot be reached"));
 }
 
 /// A conflict passes by itself, so it is what counts if any owner has named one.
@@ -190,11 +190,11 @@ void SerialLeader::count_votes(const port::Turn& turn, Round& round) {
         std::ranges::count_if(round.votes.voters, [](const Voter& voter) { return voter.is_read && !voter.counts; });
     Error error = round.trouble.detail.empty() ? fail(Code::unavailable, "") : round.trouble;
     if (error.code == Code::unavailable || error.code == Code::closed)
-        error =
-            fail(Code::unavailable, kit::text("a serial table needs a majority of the key's owners: of ",
-                                              round.votes.voters.size(), ", ", round.votes.count(Voter::State::no),
-                                              " cannot answer", lack != 0 ? kit::text(" and ", lack, " lack data") : "",
-                                              error.detail.empty() ? "" : " (" + error.detail + ")"));
+        error = fail(Code::unavailable,
+                     kit::text("a serial table needs a majority of the key's ", round.votes.voters.size(),
+                               " replicas: ", round.votes.count(Voter::State::no), " unavailable",
+                               lack != 0 ? kit::text(", ", lack, " with incomplete data") : "",
+                               error.detail.empty() ? "" : " (" + error.detail + ")"));
     give_up(turn, round, error);
 }
 
@@ -210,11 +210,11 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
     if (waits) return;
     // An owner that will answer in a moment may be the only one with the latest entry, so the round is tried again.
     if (std::ranges::any_of(round.votes.voters, [](const Voter& voter) { return voter.is_read && voter.defers; }))
-        return give_up(turn, round, fail(Code::conflict, "an owner of the key is not ready to answer yet"));
+        return give_up(turn, round, fail(Code::conflict, "a replica of the key is not ready yet"));
     const kit::SerialBallot made = open_or_none(round.latest)->ballot;
     if (made > round.ballot) {
         parts_.promises.stop_leading(round.table, round.token, round.ballot, made.round);
-        return give_up(turn, round, fail(Code::conflict, "another node has led the partition meanwhile"));
+        return give_up(turn, round, fail(Code::conflict, "another node has taken over as the partition's leader"));
     }
     const bool is_stored =
         round.latest.empty() || (made.term >= round.owned_since && round.votes.all_hold(round.own_digest));

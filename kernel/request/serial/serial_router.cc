@@ -43,21 +43,22 @@ Result<void> admit_serial(const tables::ServedTable& table, const port::Request&
     if (!table.resolver.is_serial)
         return fail(Code::unsupported,
                     kit::text("table '", name, "' (resolver ", table.table->resolver,
-                              ") lets two clients both win, and does not know what became of a write: `ashlar table "
-                              "create NAME --resolver serial` makes one that does"));
+                              ") is not a serial table, so it has no linearizable writes and does not record their "
+                              "outcomes; create one with `ashlar table create NAME --resolver serial`"));
     if (request.call == port::Call::scan) return {};
     if (request.increment.min > request.increment.max)
         return fail(Code::invalid_request, kit::text("the minimum, ", request.increment.min,
                                                      ", is greater than the maximum, ", request.increment.max));
     if (request.consistency.level != Level::table_default && request.consistency.level != Level::quorum)
         return fail(Code::invalid_request, kit::text("table '", name,
-                                                     "' is serial: every request needs a majority of all owners. Leave "
-                                                     "the level out, or say quorum"));
+                                                     "' is a serial table, so every request needs a majority of the "
+                                                     "replicas: omit the consistency level, or use quorum"));
     if (request.sync != Sync::table_default && request.sync != Sync::always)
         return fail(Code::invalid_request,
-                    kit::text("table '", name, "' is serial: every write is synced. Leave sync out, or say always"));
+                    kit::text("table '", name,
+                              "' is a serial table, so every write is synced to disk: omit sync, or use always"));
     if ((request.call == port::Call::settle || request.repeated) && !request.request.given())
-        return fail(Code::invalid_request, "a write that is repeated or settled needs its request_id, of 16 bytes");
+        return fail(Code::invalid_request, "retrying or settling a write requires its 16-byte request_id");
     return {};
 }
 
@@ -107,7 +108,7 @@ Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, con
     kit::ContextCursor seen(in);
     if (!seen.next() || seen.base() != 0 || seen.dots() != 1)
         return fail(Code::invalid_request,
-                    "the context names no one version; send one that a read returned, unchanged");
+                    "the context does not identify a single version; pass the context from a read unchanged");
     out.expects = Expects::version;
     out.writer = seen.actor().node.value;
     out.time.us = static_cast<std::int64_t>(seen.dot());
@@ -130,7 +131,7 @@ void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
         op.asks.back().state = ReplicaRequest::State::no;
         silent_.note(op.asks.back().target.node, turn.now.steady);
         op.serial.repeated = op.writes();
-        op.trouble = fail(Code::timed_out, "the leader of the key does not answer");
+        op.trouble = fail(Code::timed_out, "the leader of the key is not responding");
     }
     for (;;) {
         op.writing.applied = op.serial.repeated;
@@ -141,7 +142,7 @@ void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
         if (leader.value == 0)
             return lifecycle_.refuse(
                 turn, id,
-                op.trouble.detail.empty() ? fail(Code::unavailable, "no owner of the key is up") : op.trouble);
+                op.trouble.detail.empty() ? fail(Code::unavailable, "no replica of the key is up") : op.trouble);
         op.asks.push_back(ReplicaRequest{tables::Target{leader, {}}, turn.now.steady});
         op.writing.applied = op.writes();
         if (leader == context_.catalogue.self()) return leader_.hear(turn, leader, *request);
@@ -184,7 +185,8 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialR
     if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, id, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
     op->writing.applied = op->serial.repeated;
-    op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader gave no reason") : response.fault.error();
+    op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
+                                        : response.fault.error();
     if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, Error(op->trouble));
     // Never from here: this node's own leader may be in the middle of a round.
     if (response.outcome == Outcome::again)
@@ -208,9 +210,10 @@ void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::Se
         op.writing.applied = false;
         return lifecycle_.refuse(
             turn, id,
-            fail(Code::conflict, op.has_context ? "the key has changed since the read of this context, and "
-                                                  "nothing was written: read it again"
-                                                : "the write was settled as not made: send a new one"));
+            fail(Code::conflict,
+                 op.has_context
+                     ? "the key has changed since this context was read, so nothing was written: read the key again"
+                     : "this write has been settled as not applied: send it again with a new request_id"));
     }
     write_causal(response, causal_);
     wrap_context(ContextOf{op.table, kit::serial_head.tag, op.key}, Given{causal_}, context_bytes_);

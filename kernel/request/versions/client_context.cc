@@ -56,7 +56,7 @@ Result<Given> open_context(View bytes, const ContextOf& of) {
     if (bytes.empty()) return Given{};
     auto bad = [](const char* why) {
         return fail(Code::invalid_request,
-                    std::string("the context ") + why + "; send one that a read returned, unchanged");
+                    std::string("the context ") + why + "; pass the context from a read unchanged");
     };
     if (bytes.size() < head_bytes + sum_bytes) return bad("is too short");
     View covered = bytes.substr(0, bytes.size() - sum_bytes);
@@ -64,18 +64,18 @@ Result<Given> open_context(View bytes, const ContextOf& of) {
     kit::Reader in(covered);
     const std::uint8_t version = in.u8();
     if (version < format || version > format_of_key_stamped) return bad("has an unknown format");
-    if (in.u32() != of.table.value) return bad("is of another table");
-    if (in.u32() != of.tag) return bad("is of another conflict resolver");
+    if (in.u32() != of.table.value) return bad("belongs to a different table");
+    if (in.u32() != of.tag) return bad("belongs to a different conflict resolver");
     if (version >= format_of_key && in.u64() != kit::hash64(of.key))
         return fail(Code::invalid_request,
-                    "the context is of another key: send the one that a read of this key returned");
+                    "the context belongs to a different key; pass the context from a read of this key");
     Given given;
     if (version == format_stamped || version == format_of_key_stamped) given.stamp.us = in.i64();
     if (in.bad()) return bad("is too short");
     given.causal = in.bytes(in.left());
     kit::Reader check(given.causal);
     for (kit::ContextCursor all(check); all.next();) continue;
-    if (!check.done()) return bad("is not well formed");
+    if (!check.done()) return bad("is malformed");
     return given;
 }
 
