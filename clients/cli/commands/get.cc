@@ -66,9 +66,9 @@ void check_touched(const Get& get, const thrift::GetResponse& answer, std::chron
         return version.__isset.expires_us && version.expires_us / 1'000'000 < least_s;
     };
     if (get.touch_s == 0 || std::ranges::none_of(answer.values, is_short)) return;
-    session.out.remark("not touched: it expires in less than " + written_seconds(get.touch_s) +
-                       ". Too few replicas took the write, the table is read-only, or a member runs a version before "
-                       "0.8.0");
+    session.out.remark(
+        "the TTL was not extended: the value expires in less than " + written_seconds(get.touch_s) +
+        ". Too few replicas accepted the write, the table is read-only, or a node runs a version before 0.8.0");
 }
 
 Exit run(const Get& get, Session& session) {
@@ -88,7 +88,7 @@ Exit run(const Get& get, Session& session) {
         if (get.show_context) session.out.line("context: " + to_base64(answer->context));
     } else if (get.sibling > answer->values.size()) {
         return session.fail(failed("there is no sibling " + std::to_string(get.sibling) + " of " +
-                                   quoted(get, session) + ": it has " + std::to_string(answer->values.size())));
+                                   quoted(get, session) + ": the key has " + std::to_string(answer->values.size())));
     } else if (several && get.sibling == 0) {
         print_siblings(get.table, get.key, *answer, session);
     } else {
@@ -124,29 +124,31 @@ Exit run(const Exists& exists, Session& session) {
 }  // namespace
 
 void add_get(Verb& ashlar) {
-    Verb& get = ashlar.verb("get", "Print the value of a key, raw when not on a terminal");
+    Verb& get = ashlar.verb("get", "Print the value of a key");
     auto& got = get.does<Get>(run);
     get.key(got.key);
     get.table(got.table);
-    get.option("--show-context", &got.show_context, "Also print the context, for put --context");
-    get.option("--strict", &got.strict, "Exit 6 when there are siblings");
-    get.number("--sibling", got.sibling, "Print only this one of the siblings, counted from 1", 1);
+    get.option("--show-context", &got.show_context, "Also print the causal context, for use with put --context");
+    get.option("--strict", &got.strict, "Exit with code 6 if the key has siblings");
+    get.number("--sibling", got.sibling, "Print only the sibling with this number, starting at 1", 1);
     const auto touch = [&got](const std::string& typed) -> std::optional<Failure> {
         const auto seconds = parse_seconds(typed);
-        if (!seconds) return misused("--touch " + typed + " is not a time in whole seconds, such as 30s, 1h30m or 7d");
+        if (!seconds)
+            return misused("--touch " + typed + " is not a duration in whole seconds, such as 30s, 1h30m or 7d");
         got.touch_s = *seconds;
         return std::nullopt;
     };
-    get.parsed("--touch", touch, "A value that expires lives at least so much longer: 30s, 1h30m, 7d").called("TIME");
+    get.parsed("--touch", touch, "Extend the TTL, if there is one, to at least this duration: 30s, 1h30m, 7d")
+        .called("TIME");
     get.request_options(got.options, Verb::Requests::read);
 }
 
 void add_exists(Verb& ashlar) {
-    Verb& exists = ashlar.verb("exists", "Say whether a key is there (exit 0 or 5)");
+    Verb& exists = ashlar.verb("exists", "Check whether a key exists (exit code 0 if it does, 5 if not)");
     auto& sought = exists.does<Exists>(run);
     exists.key(sought.key);
     exists.table(sought.table);
-    exists.option("-q,--quiet", &sought.quiet, "Print nothing");
+    exists.option("-q,--quiet", &sought.quiet, "Print nothing; only set the exit code");
     exists.request_options(sought.options, Verb::Requests::read);
 }
 

@@ -21,7 +21,7 @@ Result<Done> each_page(Session& session, thrift::ScanRequest& request,
         patience = {};
         if (!take(*answer) || !answer->__isset.page) return Done{};
         if (request.__isset.page && request.page == answer->page) {
-            return failed("the node gave the same page twice: stopped instead of turning for ever");
+            return failed("the node returned the same page twice; stopping to avoid an endless loop");
         }
         request.__set_page(answer->page);
     }

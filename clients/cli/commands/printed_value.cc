@@ -17,7 +17,7 @@ void print_value(const std::string& value, Session& session) {
         if (!value.ends_with('\n')) out.raw("\n");
     } else {
         out.line(text);
-        out.remark("(binary, shown escaped; a pipe or a file gets the bytes as they are)");
+        out.remark("(binary value, shown escaped; redirect the output to get the raw bytes)");
     }
 }
 

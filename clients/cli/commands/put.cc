@@ -76,8 +76,8 @@ Exit put_if(const Put& put, const std::string& value, Session& session) {
     if (!answer) return session.fail(answer.failure());
     report("stored", put.table, put.key, *answer, session, "stored", answer->stored);
     if (answer->stored) return Exit::ok;
-    session.out.complain(put.context.empty() ? "not stored: something is there already"
-                                             : "not stored: the key changed since that context was read");
+    session.out.complain(put.context.empty() ? "not stored: the key already exists"
+                                             : "not stored: the key has changed since that context was read");
     return Exit::conflict;
 }
 
@@ -164,8 +164,8 @@ std::optional<Failure> finish_put(const TypedPut& typed, Put& out) {
     if (auto bad = finish_ttl(typed.ttl, out.ttl_s)) return bad;
     if (typed.value.has_value() + typed.plain_value.has_value() + !typed.file.empty() + typed.standard_input != 1) {
         return misused(
-            "put needs one value: as an argument, with --value VALUE (also one that is or begins with a dash), with "
-            "--file FILE, or from standard input with - or -x");
+            "put needs exactly one value: pass it as an argument, with --value VALUE (if it begins with a dash), with "
+            "--file FILE, or on standard input with - or -x");
     }
     if (typed.plain_value) {
         out.value = {Source::Kind::argument, *typed.plain_value};
@@ -177,7 +177,7 @@ std::optional<Failure> finish_put(const TypedPut& typed, Put& out) {
         out.value = {Source::Kind::file, typed.file};
     }
     if (!typed.context.empty() + typed.blind + typed.if_context.has_value() + typed.if_absent > 1) {
-        return misused("--context, --blind, --if-context and --if-absent exclude each other");
+        return misused("--context, --blind, --if-context and --if-absent are mutually exclusive");
     }
     if (typed.blind) out.when = Put::When::blind;
     if (!typed.context.empty()) out.when = Put::When::on_context;
@@ -189,17 +189,19 @@ void describe_put(Verb& put) {
     auto& asked = put.does<Put>(run);
     auto& typed = put.keep<TypedPut>();
     put.key(asked.key);
-    put.option("value", &typed.value, "Value; - reads it from standard input");
-    put.option("--value", &typed.plain_value, "The value as it is, also one that is or begins with a dash");
-    put.option("-f,--file", &typed.file, "Take the value from this file").offers(Offers::files);
-    put.option("-x,--stdin", &typed.standard_input, "Take the value from standard input");
+    put.option("value", &typed.value, "The value, or - to read it from standard input");
+    put.option("--value", &typed.plain_value, "The value, taken literally even if it begins with a dash");
+    put.option("-f,--file", &typed.file, "Read the value from this file").offers(Offers::files);
+    put.option("-x,--stdin", &typed.standard_input, "Read the value from standard input");
     put.table(asked.table);
-    put.option("--context", &typed.context, "Replace exactly what the read with this context saw (base64)");
-    put.option("--blind", &typed.blind, "Write without reading: existing values stay as siblings");
+    put.option("--context", &typed.context,
+               "Replace only the values covered by this causal context from a read (base64)");
+    put.option("--blind", &typed.blind, "Write without a context, keeping existing values as siblings");
     put.option("--if-context", &typed.if_context,
-               "Only if the key still has exactly this context; empty: only if nothing is there");
-    put.option("--if-absent", &typed.if_absent, "Only if nothing is there");
-    put.option("--ttl", &typed.ttl, "Expire after this time: 30s, 1h30m, 7d; 0 never (a bare number: seconds)");
+               "Write only if the key is unchanged since this context was read (empty: if absent)");
+    put.option("--if-absent", &typed.if_absent, "Write only if the key does not exist");
+    put.option("--ttl", &typed.ttl,
+               "Expire the value after this duration: 90 (seconds), 30s, 1h30m, 7d, or 0 for never");
     put.request_options(asked.options, Verb::Requests::write_one_key);
     put.check([&](const Common&) { return finish_put(typed, asked); });
 }
@@ -211,12 +213,12 @@ void describe_update(Verb& update) {
     update.table(asked.table);
     const auto at_field = [&operation](const std::string& field) -> std::string {
         // An operation without a field would make the key itself a counter, a set or a register.
-        if (field.empty())
-            return "it is empty, and a field has a name; leave it away to change the value of the key itself";
+        if (field.empty()) return "a field name cannot be empty; omit --field to update the key's own value";
         operation.at(field);
         return "";
     };
-    update.option("--field", at_field, "What follows is done to this field of a map: NAME, or MAP/NAME").in_order();
+    update.option("--field", at_field, "Apply the operations that follow to this map field: NAME or MAP/NAME")
+        .in_order();
     constexpr auto lowest = std::numeric_limits<std::int64_t>::min(),
                    highest = std::numeric_limits<std::int64_t>::max();
     const auto increment = Verb::whole_number(
@@ -225,7 +227,7 @@ void describe_update(Verb& update) {
             if (!operation.is_at_field()) asked.amount = by;
         },
         lowest, highest);
-    update.option("--increment", increment, "Add to a counter").called("INT").in_order();
+    update.option("--increment", increment, "Add this amount to a counter").called("INT").in_order();
     auto& ttl = update.keep<std::string>();
     update.number("--min", asked.min, "Serial tables: exit with code 6 if the result would be lower", lowest);
     update.number("--max", asked.max, "Serial tables: exit with code 6 if the result would be higher", lowest);
@@ -238,13 +240,14 @@ void describe_update(Verb& update) {
         update.option(name, take, about).in_order();
     };
     step("--add", "Add an element to a set", [&operation](const std::string& text) { operation.add(text); });
-    step("--remove", "Take an element out of a set", [&operation](const std::string& text) { operation.remove(text); });
-    step("--assign", "Set a register", [&operation](const std::string& text) { operation.assign(text); });
-    step("--clear", "Take this field of a map away, of whatever kind", [&operation](const std::string& field) {
+    step("--remove", "Remove an element from a set", [&operation](const std::string& text) { operation.remove(text); });
+    step("--assign", "Set the value of a register", [&operation](const std::string& text) { operation.assign(text); });
+    step("--clear", "Remove this field from a map, whatever its type", [&operation](const std::string& field) {
         operation.at(field);
         operation.clear();
     });
-    update.base64("--context", asked.context, "Take away only what the read with this context saw (base64)");
+    update.base64("--context", asked.context,
+                  "Remove only what is covered by this causal context from a read (base64)");
     update.request_options(asked.options, Verb::Requests::write_one_key);
     update.check([&](const Common&) -> std::optional<Failure> {
         if (operation.empty()) return misused("update needs --increment, --add, --remove, --assign or --clear");
@@ -261,23 +264,24 @@ void describe_update(Verb& update) {
 }  // namespace
 
 void add_put(Verb& ashlar) {
-    describe_put(ashlar.verb("put", "Store a value, replacing the present one"));
-    describe_update(ashlar.verb("update", "Change a value that merges (resolver crdt): counter, set, register, map"));
+    describe_put(ashlar.verb("put", "Store a value, replacing the current one"));
+    describe_update(ashlar.verb("update", "Update a CRDT: a counter, set, register or map"));
 
-    Verb& remove = ashlar.verb("remove", "Remove a key, or all that begin with it");
+    Verb& remove = ashlar.verb("remove", "Remove a key, or all keys with a prefix");
     auto& asked = remove.does<Remove>(run);
     remove.key(asked.key);
     remove.table(asked.table);
-    remove.base64("--context", asked.context, "Remove only what the read with this context saw (base64)");
-    remove.option("--prefix", &asked.is_prefix, "Remove all keys that begin with KEY, as those of a group")
+    remove.base64("--context", asked.context,
+                  "Remove only the values covered by this causal context from a read (base64)");
+    remove.option("--prefix", &asked.is_prefix, "Remove all keys that begin with KEY, such as a key group")
         .excludes("--context");
-    remove.bytes("--from", asked.from, "With --prefix: only this key and those above it", "bound");
-    remove.bytes("--to", asked.to, "With --prefix: only keys below this one", "bound");
-    remove.option("--yes", &asked.sure, "With --prefix: also if it names no group");
+    remove.bytes("--from", asked.from, "With --prefix: start at this key (inclusive)", "bound");
+    remove.bytes("--to", asked.to, "With --prefix: stop at this key (exclusive)", "bound");
+    remove.option("--yes", &asked.sure, "With --prefix: allow a prefix that is not within one key group");
     remove.request_options(asked.options, Verb::Requests::write_one_key);
     remove.check([&asked](const Common&) -> std::optional<Failure> {
         if (!asked.is_prefix && (asked.sure || !asked.from.empty() || !asked.to.empty()))
-            return misused("--from, --to and --yes go with --prefix");
+            return misused("--from, --to and --yes require --prefix");
         if (asked.is_prefix && asked.key.empty())
             return misused("the prefix is empty: to remove all keys of a table, drop it and create it again");
         return std::nullopt;

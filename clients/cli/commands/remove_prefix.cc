@@ -30,9 +30,9 @@ Result<Done> check_names_group(const PrefixRemoval& removal, Session& session) {
     const std::size_t at = separator.empty() ? 0 : removal.keys.prefix.find(separator);
     if (at != 0 && at != std::string::npos) return Done{};
     const std::string prefix = "\"" + session.shown(removal.keys.prefix) + "\"";
-    return misused("nothing removed: " + prefix + " names no group of table " + escape(removal.table) +
-                   (separator.empty() ? "" : ", which ends with \"" + session.shown(separator) + "\"") +
-                   ". To remove every key that begins so, say --yes");
+    return misused("nothing removed: " + prefix + " does not identify a key group in table " + escape(removal.table) +
+                   (separator.empty() ? "" : ", whose group prefixes end with \"" + session.shown(separator) + "\"") +
+                   ". To remove every key with this prefix, add --yes");
 }
 
 Result<Done> remove_listed(const PrefixRemoval& removal, const thrift::ScanEntry& entry, Session& session) {
@@ -77,7 +77,8 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
     const std::string told = "removed " + std::to_string(removed) + (removed == 1 ? " key" : " keys");
     if (!walked || !outcome) {
         Failure failure = walked ? outcome.failure() : walked.failure();
-        if (removed != 0) failure.sentence += "; " + told + " before: run it again for the rest";
+        if (removed != 0)
+            failure.sentence += "; " + told + " before the error: run the command again to remove the rest";
         return session.fail(failure);
     }
     if (session.json) {

@@ -90,7 +90,8 @@ Exit run(const Scan& scan, Session& session) {
     });
     if (!walked) return session.fail(walked.failure());
     if (more && !session.out.gone()) {
-        session.out.remark("(more: --page " + to_base64(next) + ", or --limit 0 for all)");
+        session.out.remark("(more keys follow: continue with --page " + to_base64(next) +
+                           ", or use --limit 0 for all)");
     }
     return Exit::ok;
 }
@@ -98,17 +99,18 @@ Exit run(const Scan& scan, Session& session) {
 }  // namespace
 
 void add_scan(Verb& ashlar) {
-    Verb& scan = ashlar.verb("scan", "List entries: of a group in the order of their keys, else of the ring");
+    Verb& scan = ashlar.verb("scan", "List the keys and values of a table or a key group");
     auto& asked = scan.does<Scan>(run);
     scan.table(asked.table);
-    scan.bytes("--prefix", asked.keys.prefix, "Only keys that begin with it", "prefix");
-    scan.bytes("--from", asked.keys.from, "Only this key and those above it", "bound");
-    scan.bytes("--to", asked.keys.to, "Only keys below this one", "bound");
-    scan.number("--limit", asked.limit, "Entries in all; 0: the whole table").shows_default();
-    scan.base64("--page", asked.page, "Go on where an earlier scan ended (base64)");
-    scan.option("--reverse", &asked.reverse, "From the end");
-    scan.option("--keys-only", &asked.keys_only, "Without values");
-    scan.option("--count", &asked.count, "Print only how many keys there are").excludes("--limit");
+    scan.bytes("--prefix", asked.keys.prefix, "List only keys with this prefix (sorted by key within a key group)",
+               "prefix");
+    scan.bytes("--from", asked.keys.from, "Lower bound of the keys (inclusive)", "bound");
+    scan.bytes("--to", asked.keys.to, "Upper bound of the keys (exclusive)", "bound");
+    scan.number("--limit", asked.limit, "Maximum number of keys to list, or 0 for no limit").shows_default();
+    scan.base64("--page", asked.page, "Continue from the page token of an earlier scan (base64)");
+    scan.option("--reverse", &asked.reverse, "List in reverse order");
+    scan.option("--keys-only", &asked.keys_only, "Print keys without their values");
+    scan.option("--count", &asked.count, "Print only the number of keys").excludes("--limit");
     scan.request_options(asked.options, Verb::Requests::read);
 }
 

@@ -39,10 +39,11 @@ void describe_settle(Verb& settle) {
     auto& typed = settle.keep<std::string>();
     settle.key(request.key);
     settle.table(request.table);
-    settle.option("--request-id", &typed, "ID of the write, 32 hex digits, as its error message shows it").required();
+    settle.option("--request-id", &typed, "The write's request ID (32 hex digits), as shown in its error message")
+        .required();
     settle.check([&](const Common& common) -> std::optional<Failure> {
         const auto id = from_hex(typed);
-        if (!id || id->size() != 16) return misused("--request-id " + typed + " is not 16 bytes in hex");
+        if (!id || id->size() != 16) return misused("--request-id " + typed + " must be 32 hex digits");
         request.request_id = *id;
         request.options.__set_timeout_ms(static_cast<std::int32_t>(common.clients.timeout_ms));
         request.__isset.options = true;

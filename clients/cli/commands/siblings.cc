@@ -59,8 +59,8 @@ void print_siblings(const std::string& table, const std::string& key, const thri
     const bool plain = !session.hex && escape(key) == key && !key.starts_with('-');
     const std::string typed_key = plain ? quoted_word(key) : "--hex " + to_hex(key);
     const std::string typed_table = table == "default" ? "" : " -t " + escape(table);
-    say("settle them all: ashlar put " + typed_key + typed_table + " VALUE --context " + context);
-    say("print one, raw:  ashlar get " + typed_key + typed_table + " --sibling N");
+    say("to resolve them: ashlar put " + typed_key + typed_table + " VALUE --context " + context);
+    say("to print one:    ashlar get " + typed_key + typed_table + " --sibling N");
 }
 
 }  // namespace ashlar::cli

@@ -19,8 +19,8 @@ Result<std::string> read_all(int descriptor, const std::string& name) {
         if (got == 0) return out;
         out.append(block, 0, static_cast<std::size_t>(got));
         if (out.size() > value_bytes_max) {
-            return failed(name + " holds more than " + std::to_string(value_bytes_max) +
-                          " bytes: too much for one value");
+            return failed(name + " contains more than " + std::to_string(value_bytes_max) +
+                          " bytes, which is too large for a value");
         }
     }
 }
