@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "arguments/aliases.h"
 #include "kit/rights.h"
 #include "output/byte_text.h"
 #include "settings/json.h"
@@ -26,6 +27,11 @@ Result<Done> read_settings(const boost::json::object& from, const kit::Setting<O
     if (!texts) return failed("the settings in the backup are invalid: " + texts.failure().sentence);
     if (const auto applied = kit::apply_texts(rows, *texts, into); !applied) return failed(applied.error().detail);
     return Done{};
+}
+
+/// A setting as its command-line option spells it, which may differ from its stored name.
+std::string shown_setting(const std::string& name) {
+    return option_of_setting(name).substr(2);
 }
 
 bool is_access_setting(View name) {
@@ -158,7 +164,7 @@ private:
             if (wanted_.rights && !row.is_fixed() && name != "replicas" && !is_access_setting(name))
                 static_cast<void>(kit::apply_texts(kit::table_settings, {{name, was}}, next));
             else
-                kept += (kept.empty() ? "" : ", ") + name + " " + is + " instead of " + was;
+                kept += (kept.empty() ? "" : ", ") + shown_setting(name) + " " + is + " instead of " + was;
         }
         if (const auto read_only = table.from->read_only; read_only && *read_only != before.read_only) {
             if (wanted_.rights || (*read_only && table.is_unused))
@@ -230,12 +236,12 @@ std::string SettingChange::text() const {
     const std::string where = table.empty() ? "cluster: " : "table " + table + ": ";
     if (step == Step::create) return where + "create with " + to;
     if (edit == to)
-        return where + setting + ": " + from + " -> " + to +
+        return where + shown_setting(setting) + ": " + from + " -> " + to +
                (step == Step::freeze ? ", after its keys are restored" : "");
     std::string parts;
     for (const View part : kit::comma_parts(edit))
         parts += kit::text(parts.empty() ? "" : ", ", part.starts_with('+') ? "add " : "remove ", part.substr(1));
-    return where + setting + ": " + parts;
+    return where + shown_setting(setting) + ": " + parts;
 }
 
 bool SettingsPlan::stays_read_only(const Destination::Table& table) const {
