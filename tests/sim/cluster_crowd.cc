@@ -33,7 +33,7 @@ void Cluster::make_crowd() {
         const SteadyTable& asked = crowd_[town_->tables.size()];
         // A try before may have made it.
         const bool is_made =
-            answer.kind == OwnedAnswer::Kind::reply || answer.failure.error.detail.ends_with("already");
+            answer.kind == OwnedAnswer::Kind::reply || answer.failure.error.detail.ends_with("already exists");
         tables_[asked.name] = is_made ? TableFate::made : TableFate::doubtful;
         if (is_made) town_->tables.push_back(asked);
         later();

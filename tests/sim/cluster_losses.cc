@@ -90,7 +90,7 @@ bool Cluster::bury() {
         request.capacity = {{kit::text("n", place), static_cast<std::uint32_t>(2 + operator_.below(3))}};
     }
     send_ring_request(place, request, [this, place, request](const OwnedAnswer& answer) {
-        if (!request.dead.empty() && answer.failure.error.detail.starts_with("no member is called"))
+        if (!request.dead.empty() && answer.failure.error.detail.starts_with("the cluster has no node named"))
             is_buried_nameless_ = true;
         ring_planned(place, request, answer);
     });
@@ -101,7 +101,7 @@ bool Cluster::bury() {
 void Cluster::note_begun(const OwnedAnswer& answer) {
     const std::string& why = answer.failure.error.detail;
     began_another_ = began_another_ || answer.kind == OwnedAnswer::Kind::reply;
-    if (++refusals_ == refusals_most && why.find("not heard since") != std::string::npos)
+    if (++refusals_ == refusals_most && why.find("not been reachable since") != std::string::npos)
         complain("a plan is refused for good after a member is lost: " + why);
 }
 

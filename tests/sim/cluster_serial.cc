@@ -37,7 +37,7 @@ void Cluster::make_serial_table() {
     if (storm_.by_site.empty()) order.table.replication.replicas = serial_faults_.replicas;
     machine->administer({std::move(order)}, [this, later](const OwnedAnswer& answer) {
         // A try before may have made it.
-        if (answer.kind != OwnedAnswer::Kind::reply && !answer.failure.error.detail.ends_with("already"))
+        if (answer.kind != OwnedAnswer::Kind::reply && !answer.failure.error.detail.ends_with("already exists"))
             return later();
         serial_->live();
         if (counters_) counters_->live();

@@ -92,7 +92,8 @@ TEST_F(Rights, EachRequestNeedsItsOwn) {
         }
     }
     EXPECT_EQ(ask(user_of("reader"), put).value(),
-              "refused: 'reader' may not write to 'carts'. An administrator allows it: ashlar table grant carts reader "
+              "refused: 'reader' may not write to 'carts'. An administrator can grant access with: ashlar table grant "
+              "carts reader "
               "write");
 }
 
@@ -147,20 +148,22 @@ TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
 TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
     const port::User report = user_of("report");
     cluster_.at(2).node->guard().connected(cluster_.at(2).now, report);
-    EXPECT_TRUE(
-        alter({{"named-only", "true"}}).value().starts_with("refused: this might refuse report: uses are counted"));
+    EXPECT_TRUE(alter({{"named-only", "true"}})
+                    .value()
+                    .starts_with("refused: this might deny access to report: access is tracked"));
     const Answer granted = alter({{"readers", "+wbe"}});
     EXPECT_EQ(granted.confirmation->members, 3u);
     EXPECT_EQ(granted.confirmation->notes,
-              std::vector<std::string>{"granted, but no 'wbe' has connected lately. Known: report"});
+              std::vector<std::string>{"granted, but no user named 'wbe' has connected recently. Known users: report"});
     for (const std::uint32_t node : {2u, 3u, 3u}) EXPECT_TRUE(ask(report, port::Call::get, node).ok());
     const port::UnnamedUses found = administer(port::AskUnnamed{}).unnamed.value();
     ASSERT_EQ(found.uses.size(), 1u);
     EXPECT_EQ(kit::text(found.uses[0].user, " ", found.uses[0].table, " ", found.uses[0].times), "report carts 3");
-    EXPECT_EQ(logged(3, "'report' from 10.0.0.9 uses the right read to table carts"), 1u);
+    EXPECT_EQ(logged(3, "'report' from 10.0.0.9 used the read permission on table carts"), 1u);
     EXPECT_EQ(alter({{"named-only", "true"}}).value(),
-              "refused: this would refuse report (read carts, 0s ago). Grant it (ashlar table grant carts report "
-              "read), or add --anyway");
+              "refused: this would deny access to report (read carts, 0s ago). Grant the permission first (ashlar "
+              "table grant carts report "
+              "read), or add --force");
     EXPECT_TRUE(ask(report, port::Call::get).ok());
     ASSERT_TRUE(alter({{"readers", "+report,-wbe"}}).ok());
     EXPECT_TRUE(administer(port::AskUnnamed{}).unnamed->uses.empty());
@@ -174,13 +177,15 @@ TEST_F(Rights, WhoWouldBeRefusedIsNamedBeforeAnythingIs) {
 TEST_F(Rights, NothingIsClosedWithAnOpenNodeASilentOneOrWithoutOneself) {
     secure(3, false);
     EXPECT_TRUE(
-        alter({{"named-only", "true"}}, true).value().starts_with("refused: node 3 has security.mode off or both"));
+        alter({{"named-only", "true"}}, true).value().starts_with("refused: security.mode is off or both on node 3"));
     secure(3, true);
     const port::AlterCluster close{{{"named-only", "true"}}};
     EXPECT_EQ(administer(close, user_of("ann")).value(),
-              "refused: you (ann) would be no administrator: ashlar cluster grant ann admin, or add --anyway");
+              "refused: you (ann) would no longer be an administrator: first run `ashlar cluster grant ann admin`, or "
+              "add --force");
     cluster_.isolate(3);
-    EXPECT_TRUE(administer(close).value().starts_with("refused: node 3 did not say who would be refused"));
+    EXPECT_TRUE(
+        administer(close).value().starts_with("refused: node 3 did not report which clients would lose access"));
     const Answer closed = alter_cluster(close.settings, true);
     EXPECT_EQ(closed.confirmation.value().unconfirmed, std::vector<std::string>{"node 3"});
     cluster_.isolate(3, false);
@@ -214,7 +219,8 @@ TEST_F(Rights, ATableOfTheSameNameInheritsNothingAndAllKnowWhoDroppedTheFirst) {
     EXPECT_TRUE(ask(web, port::Call::get, 2).ok());
     ASSERT_TRUE(administer(port::DropTable{"carts"}, user_of("ann")).ok());
     EXPECT_EQ(administer(new_table("carts")).confirmation->notes,
-              std::vector<std::string>{"nobody may use 'carts' yet: ashlar table grant carts USER read,write"});
+              std::vector<std::string>{
+                  "no user has access to 'carts' yet. To grant it: ashlar table grant carts USER read,write"});
     cluster_.run(seconds(1));
     EXPECT_TRUE(is_refused(ask(web, port::Call::get, 2)));
     const ledger::NotedChange& drop = agreed(3).history.at(agreed(3).history.size() - 2);
@@ -228,8 +234,9 @@ TEST_F(Rights, ARevokedCertificateIsOutAndTheNextOneOfItsUserIsNot) {
     ASSERT_TRUE(alter_cluster({{"revoked", "+serial:ab12,+serial:CC:1000000000"}}).ok());
     EXPECT_EQ(agreed().settings.revoked, kit::Names{"serial:ab12"}) << "the other one has long ended";
     for (int again = 0; again < 2; ++again)
-        EXPECT_EQ(ask(stolen, port::Call::get, 2).value(),
-                  "refused: this certificate of 'web' was revoked: use the files of `ashlar keys renew web`");
+        EXPECT_EQ(
+            ask(stolen, port::Call::get, 2).value(),
+            "refused: this certificate of 'web' has been revoked: use the new files from `ashlar cert renew web`");
     EXPECT_TRUE(is_refused(administer(port::DropTable{"carts"}, stolen)));
     EXPECT_TRUE(ask(renewed, port::Call::get, 2).ok());
     cluster_.at(2).node->guard().set_own({true, {}, {"name:web"}});
@@ -239,8 +246,9 @@ TEST_F(Rights, ARevokedCertificateIsOutAndTheNextOneOfItsUserIsNot) {
 }
 
 TEST_F(Rights, MembersAreRevokedKnowinglyAndNeverMostOfThem) {
-    EXPECT_TRUE(
-        alter_cluster({{"revoked", "+serial:B2"}}).value().starts_with("refused: node 2 would leave the cluster"));
+    EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}})
+                    .value()
+                    .starts_with("refused: node 2 would be cut off from the cluster"));
     EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B2,+name:node 3"}}, true).ok());
     EXPECT_TRUE(alter_cluster({{"revoked", "+serial:B2"}}, true).ok());
     EXPECT_FALSE(alter_cluster({{"revoked", "+serial:B3"}}, true).ok()) << "one after the other";
@@ -277,7 +285,7 @@ TEST_F(Rights, AFloodOfRefusalsIsALineAMinute) {
     for (int i = 0; i < 500; ++i) ask(user_of(kit::text("user", i)), port::Call::get);
     EXPECT_EQ(logged(1, "may not read"), access::Audit::kinds_max);
     cluster_.run(seconds(61));
-    EXPECT_EQ(logged(1, "refused 'web' from 10.0.0.9: may not read 'carts' (499 more in a minute)"), 1u);
+    EXPECT_EQ(logged(1, "refused 'web' from 10.0.0.9: may not read 'carts' (499 more in the last minute)"), 1u);
     EXPECT_EQ(logged(1, "401 more refusals"), 1u);
     cluster_.run(seconds(61));
     EXPECT_EQ(cluster_.at(1).node->guard().audit().due(), port::never) << "nothing is left to do";
@@ -307,7 +315,7 @@ TEST_F(Rights, TheHistoryHasDifferencesAndNoEntryForAChangeWithoutEffect) {
     const std::vector<ledger::NotedChange> before = agreed().history;
     EXPECT_EQ(alter({{"readers", "+web"}}).confirmation.value().members, 3u);
     EXPECT_EQ(agreed().history, before);
-    EXPECT_EQ(logged(1, "with nothing to change: alter table 'carts': readers +web"), 1u);
+    EXPECT_EQ(logged(1, "(nothing to change): alter table 'carts': readers +web"), 1u);
 }
 
 TEST_F(Rights, EveryNodeLogsAllOfAChangeThatIsTooLongForTheHistory) {
@@ -342,8 +350,8 @@ TEST_F(Rights, AllMembersWarnOfOneThatAdmitsPlainConnectionsWhileItDoes) {
     cluster_.run(seconds(30));
     ASSERT_EQ(warned().size(), 1u);
     EXPECT_EQ(warned()[0].node, "node 3");
-    EXPECT_EQ(logged(1, "node 3 has security.mode both or off"), 1u);
-    EXPECT_EQ(logged(3, "this node has security.mode both or off"), 1u);
+    EXPECT_EQ(logged(1, "node 3 has security.mode set to both or off"), 1u);
+    EXPECT_EQ(logged(3, "this node has security.mode set to both or off"), 1u);
     secure(3, true);
     cluster_.run(seconds(2));
     EXPECT_TRUE(warned().empty());
@@ -354,7 +362,7 @@ TEST(QuotedName, CannotEndItsQuotesOrReorderTheLineAndReadsBack) {
     EXPECT_EQ(kit::quoted_name(name), "'a\\' from \\\\u202e\\u202e\\u009b\xc3\xa4'");
     EXPECT_EQ(kit::unquoted_name(access::user_words(user_of(name))), name);
     EXPECT_EQ(kit::unquoted_name("'CORP\\ann O'Neil' from 10.0.0.9"), "CORP\\ann O'Neil") << "of an earlier release";
-    EXPECT_EQ(kit::unquoted_name("somebody without a name from 10.0.0.9"), "");
+    EXPECT_EQ(kit::unquoted_name("an anonymous client from 10.0.0.9"), "");
 }
 
 class RightsBesideAnOlderNode : public Rights {

@@ -1,4 +1,5 @@
-// How many nodes a load needs: each scenario of docs/scaling.md, "Know how many nodes the traffic needs", under its name.
+// How many nodes a load needs: each scenario of docs/scaling.md, "Know how many nodes the traffic needs", under its
+// name.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -64,7 +65,7 @@ void expect(const Group& east, State state, const std::string& sentence) {
 TEST(CapacityAdvice, LoadRises) {
     Group east(4);
     east.pass(seconds(600));
-    expect(east, State::steady, "4 nodes are enough: 40 % busy, disks 10 % full");
+    expect(east, State::steady, "4 nodes are enough: 40% busy, disks 10% full");
     east.all_busy(710);
     east.pass(seconds(120));
     EXPECT_EQ(east.advice().state, State::rising) << east.advice().sentence;
@@ -72,11 +73,11 @@ TEST(CapacityAdvice, LoadRises) {
     east.pass(seconds(240));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
     EXPECT_EQ(east.advice().wanted, 5u);
-    EXPECT_NE(east.advice().sentence.find("needs 5 nodes, has 4: 71 % busy for "), std::string::npos);
-    EXPECT_NE(east.advice().sentence.find("A new node would have its data in about 10 min"), std::string::npos)
+    EXPECT_NE(east.advice().sentence.find("scale up from 4 to 5 nodes: 71% busy for "), std::string::npos);
+    EXPECT_NE(east.advice().sentence.find("A new node would receive its data in about 10 min"), std::string::npos)
         << east.advice().sentence;
     east.group.waiting = {"n5"};
-    EXPECT_NE(east.advice().sentence.find("n5 waits: ashlar cluster plan --join n5"), std::string::npos);
+    EXPECT_NE(east.advice().sentence.find("n5 is waiting to join: ashlar cluster plan --join n5"), std::string::npos);
 }
 
 /// Its data comes in 19 hours, and a tenth of that is to be waited for.
@@ -115,9 +116,9 @@ TEST(CapacityAdvice, AtNightAQuarterOfTheNodesMayGoAtOnce) {
     EXPECT_EQ(found.state, State::ample) << found.sentence;
     EXPECT_EQ(found.wanted, 6u);
     EXPECT_EQ(found.leave, "n8");
-    EXPECT_EQ(
-        found.sentence,
-        "east: 6 nodes would do, has 8: at most 10 % busy in 30 min. ashlar cluster plan --leave n8 moves 1000 MB");
+    EXPECT_EQ(found.sentence,
+              "east: scale down from 8 to 6 nodes: at most 10% busy in the last 30 min. To remove n8 and move 1000 MB: "
+              "ashlar cluster plan --leave n8");
 }
 
 TEST(CapacityAdvice, MachinesThatAutoscaleAskedForLeaveFirst) {
@@ -152,13 +153,13 @@ TEST(CapacityAdvice, OneHotKeyAddsNothing) {
     east.all_busy(200);
     east.at(2).busy_milli = 950;
     east.pass(seconds(7200));
+    expect(east, State::uneven,
+           "n2 is 95% busy while the other nodes average 20%: adding nodes would not help. To move partitions off it: "
+           "ashlar cluster plan balance");
+    east.at(2).hot_key = "'cart:7' in table orders";
     expect(
         east, State::uneven,
-        "n2 is 95 % busy, the others 20 %: more nodes would not help. ashlar cluster plan balance moves partitions off "
-        "it");
-    east.at(2).hot_key = "'cart:7' of table orders";
-    expect(east, State::uneven,
-           "n2 is 95 % busy with one key, 'cart:7' of table orders: no other node would serve it better");
+        "n2 is 95% busy because of one hot key, 'cart:7' in table orders: adding nodes or rebalancing would not help");
 }
 
 TEST(CapacityAdvice, ADeadNodeBlocksBothWays) {
@@ -167,7 +168,8 @@ TEST(CapacityAdvice, ADeadNodeBlocksBothWays) {
         east.all_busy(busy);
         east.pass(seconds(7200));
         east.at(3).is_down = true;
-        expect(east, State::blocked, "no advice: n3 is down. Start it, or give it up: ashlar cluster plan --dead n3");
+        expect(east, State::blocked,
+               "no advice: n3 is down. Start it, or force-remove it: ashlar cluster plan --dead n3");
     }
 }
 
@@ -176,7 +178,8 @@ TEST(CapacityAdvice, ARefusedNodeThatRunsIsNotGivenUp) {
     east.pass(seconds(7200));
     east.at(3).is_refused = true;
     expect(east, State::blocked,
-           "no advice: n3 runs, but is refused for its plugins or its protocol. `ashlar status` says how they differ");
+           "no advice: n3 is running with incompatible plugins or an incompatible protocol version; `ashlar status` "
+           "shows the mismatch");
     EXPECT_TRUE(east.advice().down.empty());
 }
 
@@ -186,10 +189,10 @@ TEST(CapacityAdvice, AMoveThatWaitsForADeadNodeNamesIt) {
     east.pass(seconds(60));
     east.at(3).is_down = true;
     expect(east, State::moving,
-           "no advice while partitions move, and n3 is down. Start it, or give it up: ashlar cluster plan --dead n3");
+           "no advice during rebalancing; n3 is down. Start it, or force-remove it: ashlar cluster plan --dead n3");
     EXPECT_EQ(east.advice().down, std::vector<std::string>{"n3"});
     east.at(1).is_down = east.at(2).is_down = true;
-    expect(east, State::moving, "no advice while partitions move, and only 2 of 5 nodes are heard");
+    expect(east, State::moving, "no advice during rebalancing; only 2 of 5 nodes are reachable");
     east.at(5).capacity = 0;
     EXPECT_EQ(east.advice().leaving, std::vector<std::string>{"n5"});
 }
@@ -198,7 +201,7 @@ TEST(CapacityAdvice, HalfOfTheNodesAreUnheard) {
     Group east(6);
     east.pass(seconds(600));
     for (const std::size_t node : {1u, 2u, 3u}) east.at(node).is_down = true;
-    expect(east, State::blocked, "no advice: only 3 of 6 nodes are heard");
+    expect(east, State::blocked, "no advice: only 3 of 6 nodes are reachable");
 }
 
 TEST(CapacityAdvice, WhatWasNeededBeforeAStepAsksForNoOther) {
@@ -234,7 +237,7 @@ TEST(CapacityAdvice, DisksFillUp) {
     const port::CapacityAdvice found = east.advice();
     EXPECT_EQ(found.state, State::lacking) << found.sentence;
     EXPECT_EQ(found.wanted, 5u);
-    EXPECT_NE(found.sentence.find("disks 75 % full"), std::string::npos) << found.sentence;
+    EXPECT_NE(found.sentence.find("disks 75% full"), std::string::npos) << found.sentence;
     // With one node less the rest would be fuller than 56 %.
     Group west(4, 50 * gigabyte);
     west.all_busy(100);
@@ -248,8 +251,8 @@ TEST(CapacityAdvice, ACoordinatorThatWaitsForReplicasIsNotBlamedAndAddsNoNode) {
     east.at(4).load_milli = 900;
     east.pass(seconds(600));
     expect(east, State::slow,
-           "requests are slow although the nodes that coordinate them are not busy: any replica's disk or the network "
-           "may be the cause, so run ashlar doctor on every node. More nodes would not help");
+           "requests are slow although their coordinators are not busy. The cause may be the network or the disk of "
+           "any replica, so run `ashlar doctor` on every node. Adding nodes would not help");
 }
 
 TEST(CapacityAdvice, LoadThatNoNodeRelievesAddsOneNodeOnly) {
@@ -266,10 +269,9 @@ TEST(CapacityAdvice, LoadThatNoNodeRelievesAddsOneNodeOnly) {
     east.all_busy(790);
     east.requests = 10'200;
     east.pass(seconds(900));
-    expect(
-        east, State::no_relief,
-        "the last new node did not help: nodes were 80 % busy with 10000 requests a second before, and are 79 % busy "
-        "with 10200 now. Look for a hot key or a table with a replica on every node");
+    expect(east, State::no_relief,
+           "adding the last node did not help: nodes were 80% busy at 10000 req/s before, and are 79% busy at 10200 "
+           "req/s now. Look for a hot key, or for a table with a replica on every node");
     // More requests than before are another matter.
     east.requests *= 2;
     east.pass(seconds(900));
@@ -281,7 +283,7 @@ TEST(CapacityAdvice, HalfOfTheNodesRunTheOlderVersion) {
     for (const std::size_t node : {1u, 2u, 3u}) east.at(node).busy_milli = 0;
     for (const std::size_t node : {4u, 5u, 6u}) east.at(node).busy_milli = 100;
     east.pass(seconds(7200));
-    expect(east, State::blocked, "no advice: n1 runs an older version, and does not say how busy it is");
+    expect(east, State::blocked, "no advice: n1 runs an older version that does not report its load");
 }
 
 TEST(CapacityAdvice, ANodeThatIsRefilledBlocksOnlyShrinking) {
@@ -289,7 +291,7 @@ TEST(CapacityAdvice, ANodeThatIsRefilledBlocksOnlyShrinking) {
     east.all_busy(50);
     east.pass(seconds(7200));
     east.at(2).is_refilled = true;
-    expect(east, State::blocked, "no advice: n2 is still being refilled");
+    expect(east, State::blocked, "no advice: n2 is still being rebuilt");
     east.all_busy(900);
     east.pass(seconds(1200));
     EXPECT_EQ(east.advice().state, State::lacking) << east.advice().sentence;
@@ -302,10 +304,10 @@ TEST(CapacityAdvice, NeedRisesWhileANodeLeaves) {
     east.at(5).capacity = 0;
     east.group.moves = true;
     east.pass(seconds(30));
-    expect(east, State::moving, "no advice while partitions move");
+    expect(east, State::moving, "no advice during rebalancing");
     east.all_busy(560);
     east.pass(seconds(900));
-    expect(east, State::moving, "needs 5 nodes, and n5 is leaving: ashlar cluster cancel brings it back");
+    expect(east, State::moving, "5 nodes are needed, but n5 is being removed. To keep it: ashlar cluster cancel");
 }
 
 TEST(CapacityAdvice, RequestsCountWhereTheyAreATarget) {
@@ -315,8 +317,7 @@ TEST(CapacityAdvice, RequestsCountWhereTheyAreATarget) {
     east.requests = 4500;
     east.pass(seconds(900));
     EXPECT_EQ(east.advice().wanted, 5u);
-    EXPECT_NE(east.advice().sentence.find("1500 requests a second for each node"), std::string::npos)
-        << east.advice().sentence;
+    EXPECT_NE(east.advice().sentence.find("1500 req/s per node"), std::string::npos) << east.advice().sentence;
 }
 
 /// Of many nodes a further one takes little off each.

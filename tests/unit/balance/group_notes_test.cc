@@ -50,10 +50,10 @@ TEST_F(GroupNoting, EachIsNamedOnceWithTheMostThatAnOwnerSays) {
     for (wire::RosterEntry& entry : entries) entry.hot_key = {TableId{1}, "ann/", true, 800, 500};
     const GroupNotes notes = group_notes(agreed, standings);
     ASSERT_EQ(notes.large.size(), 2u);
-    EXPECT_EQ(notes.largest, "group 'ann/' of table carts (120000 keys, 130 MB)");
-    EXPECT_TRUE(notes.large[1].starts_with("group 'b?b/' of table carts has 100000 keys, 1 MB")) << notes.large[1];
+    EXPECT_EQ(notes.largest, "key group 'ann/' in table carts (120000 keys, 130 MB)");
+    EXPECT_TRUE(notes.large[1].starts_with("key group 'b?b/' in table carts has 100000 keys, 1 MB")) << notes.large[1];
     ASSERT_EQ(notes.hot.size(), 1u);
-    EXPECT_TRUE(notes.hot[0].starts_with("group 'ann/' of table carts gets 40 % of the requests to n1, n2"));
+    EXPECT_TRUE(notes.hot[0].starts_with("key group 'ann/' in table carts receives 40% of the requests to n1, n2"));
 }
 
 TEST_F(GroupNoting, ASingleKeyIsNoGroupAndOneOfAClosedTableHasNoName) {
@@ -62,7 +62,7 @@ TEST_F(GroupNoting, ASingleKeyIsNoGroupAndOneOfAClosedTableHasNoName) {
     agreed.tables[0].named_only = true;
     const GroupNotes notes = group_notes(agreed, standings);
     EXPECT_TRUE(notes.hot.empty());
-    EXPECT_EQ(notes.largest, "a group of table carts (120000 keys, 0 MB)");
+    EXPECT_EQ(notes.largest, "a key group in table carts (120000 keys, 0 MB)");
 }
 
 }  // namespace

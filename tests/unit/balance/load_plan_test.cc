@@ -103,7 +103,7 @@ TEST_F(BalancingTest, RequestsAreEvenedOutOnce) {
 
 TEST_F(BalancingTest, FewRequestsTellNothing) {
     const ClaimLoads loads = claim_loads(owners_in(state_.ring), measured(state_.ring, 0));
-    EXPECT_NE(plan(loads).no_gain.find("0 requests a minute"), std::string::npos);
+    EXPECT_NE(plan(loads).no_gain.find("0 requests per minute"), std::string::npos);
 }
 
 TEST_F(BalancingTest, AFullDiskIsRelievedFirstAndStaysSo) {

@@ -96,7 +96,7 @@ TEST_F(LostMembers, TheOnlyCopiesAreGivenUpKnowingly) {
     build(4, 1);
     cluster_->lose({4});
     const std::string why = refusal(give_up("node 4"));
-    EXPECT_NE(why.find("25.0 % of table 'default'"), std::string::npos) << why;
+    EXPECT_NE(why.find("25.0% of table 'default'"), std::string::npos) << why;
     EXPECT_NE(why.find("--allow data-loss"), std::string::npos) << why;
     port::RingRequest allowed = give_up("node 4");
     allowed.allow = {"data-loss"};
@@ -157,7 +157,7 @@ TEST_F(LostMembers, ASecondNodeIsNoDangerAndItsLossIsSpokenOfBefore) {
     const Answer planned = ask(request);
     ASSERT_TRUE(planned.ring) << planned.value();
     ASSERT_EQ(planned.ring->warnings.size(), 1u);
-    EXPECT_NE(planned.ring->warnings[0].find("both must be up"), std::string::npos);
+    EXPECT_NE(planned.ring->warnings[0].find("both nodes must be up"), std::string::npos);
 }
 
 TEST_F(LostMembers, RefusalsCallNodesByTheirNames) {
@@ -165,7 +165,7 @@ TEST_F(LostMembers, RefusalsCallNodesByTheirNames) {
     port::RingRequest leave = plan();
     leave.leave = {"node 3"};
     begin(leave);
-    EXPECT_EQ(refusal(leave), "node 3 is leaving already: `ashlar cluster status` shows how far it is");
+    EXPECT_EQ(refusal(leave), "node 3 is already being removed: `ashlar cluster status` shows the progress");
     settle();
 }
 

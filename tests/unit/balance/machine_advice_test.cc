@@ -31,12 +31,12 @@ struct Machines {
 
 TEST(MachineAdvice, AsksForWholeMachines) {
     Machines three(3);
-    EXPECT_EQ(three.after_an_hour(500).sentence, "3 machines are enough: 50 % busy");
+    EXPECT_EQ(three.after_an_hour(500).sentence, "3 machines are enough: 50% busy");
     three.group.waiting = {"machine:m4"};
     const port::CapacityAdvice advice = three.after_an_hour(700);
     EXPECT_TRUE(advice.counts_machines);
     EXPECT_EQ(std::pair(advice.have, advice.wanted), std::pair(3u, 4u));
-    EXPECT_TRUE(advice.sentence.starts_with("needs 4 machines, has 3: 70 % busy")) << advice.sentence;
+    EXPECT_TRUE(advice.sentence.starts_with("scale up from 3 to 4 machines: 70% busy")) << advice.sentence;
     EXPECT_TRUE(advice.sentence.ends_with("ashlar cluster plan --join machine:m4")) << advice.sentence;
 }
 
@@ -46,13 +46,13 @@ TEST(MachineAdvice, ATargetOfRequestsIsStillThatOfOneNode) {
     EXPECT_EQ(three.after_an_hour(100, 12'000).wanted, 3u);
     const port::CapacityAdvice advice = three.after_an_hour(100, 18'000);
     EXPECT_EQ(advice.wanted, 5u);
-    EXPECT_NE(advice.sentence.find("1500 requests a second for each node"), std::string::npos) << advice.sentence;
+    EXPECT_NE(advice.sentence.find("1500 req/s per node"), std::string::npos) << advice.sentence;
 }
 
 TEST(MachineAdvice, LetsAWholeMachineGoAndKeepsAsManyAsReplicas) {
     const port::CapacityAdvice advice = Machines(4).after_an_hour(50);
     EXPECT_EQ(advice.leave, "machine:m4");
-    EXPECT_TRUE(advice.sentence.ends_with("--leave machine:m4 moves 4000 MB")) << advice.sentence;
+    EXPECT_TRUE(advice.sentence.ends_with("move 4000 MB: ashlar cluster plan --leave machine:m4")) << advice.sentence;
     EXPECT_EQ(Machines(3).after_an_hour(50).state, port::CapacityAdvice::State::steady);
 }
 

@@ -82,7 +82,7 @@ TEST_F(RacksTest, APlanThatCannotKeepThemApartIsRefusedWithTheNumbers) {
     const auto placed = [&tables](const Ring& ring) { return PlacedTables{ring, tables, next_of_any_rack}; };
     const auto refused = check_rack_spread(placed(three), placed(crowded), {});
     ASSERT_FALSE(refused);
-    for (const char* word : {"50.", "today 0.0 %", "--allow fewer-racks"})
+    for (const char* word : {"50.", "currently 0.0%", "--allow fewer-racks"})
         EXPECT_NE(refused.error().detail.find(word), std::string::npos) << refused.error().detail;
     EXPECT_TRUE(check_rack_spread(placed(three), placed(crowded), {"fewer-racks"}));
     EXPECT_TRUE(check_rack_spread(placed(crowded), placed(crowded), {})) << "no worse than today";

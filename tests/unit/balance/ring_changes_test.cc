@@ -215,7 +215,7 @@ TEST_F(RingChangesTest, APlanIsCommittedOnceAndOnlyWhileItHolds) {
     const std::uint64_t begun = begin(request);
     const Answer twice = ask(commit(begun));
     ASSERT_TRUE(twice.failure);
-    EXPECT_NE(twice.failure->error.detail.find("committed already"), std::string::npos) << twice.value();
+    EXPECT_NE(twice.failure->error.detail.find("already been committed"), std::string::npos) << twice.value();
     const Answer outdated = ask(commit(early.ring->plan));
     ASSERT_TRUE(outdated.failure);
     EXPECT_NE(outdated.failure->error.detail.find("has changed since"), std::string::npos) << outdated.value();

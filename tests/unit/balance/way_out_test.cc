@@ -280,7 +280,7 @@ TEST(WayOut, ACancelledMoveLeavesWhatOthersHaveAlteredMeanwhile) {
         ASSERT_TRUE(town.cancel());
         const auto again = town.cancel();
         ASSERT_FALSE(again);
-        EXPECT_NE(again.error().detail.find("cancelled already"), std::string::npos) << again.error().detail;
+        EXPECT_NE(again.error().detail.find("already been cancelled"), std::string::npos) << again.error().detail;
         town.run();
         EXPECT_FALSE(town.state().move.any());
         EXPECT_EQ(town.members(), before);

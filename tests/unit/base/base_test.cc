@@ -60,9 +60,9 @@ TEST(Repeats, SaysEachProblemOnceAndAgainWhenItChangesOrLasts) {
     EXPECT_EQ(repeats.say("n1", "is down", begin), "is down");
     for (int i = 0; i < 500; ++i) EXPECT_FALSE(repeats.say("n1", "is down", begin + milliseconds(i)));
     EXPECT_EQ(repeats.say("n2", "is down", begin), "is down") << "another topic";
-    EXPECT_EQ(repeats.say("n1", "is back", begin + seconds(1)), "is back (500 other times meanwhile)");
+    EXPECT_EQ(repeats.say("n1", "is back", begin + seconds(1)), "is back (500 related messages suppressed)");
     EXPECT_FALSE(repeats.say("n1", "is back", begin + seconds(59)));
-    EXPECT_EQ(repeats.say("n1", "is back", begin + seconds(61)), "is back (1 more times meanwhile)");
+    EXPECT_EQ(repeats.say("n1", "is back", begin + seconds(61)), "is back (1 repeat suppressed)");
     repeats.forget("n1");
     EXPECT_EQ(repeats.say("n1", "is back", begin + seconds(61)), "is back");
 }

@@ -76,7 +76,7 @@ TEST(Formation, MoreThanExpectedMakeNoneAndSayWhy) {
     all.pass(seconds(30));
     EXPECT_TRUE(all.truths.empty());
     for (auto& voter : all.seated) {
-        EXPECT_TRUE(logged(*voter, "cluster.initial_size is 3, but 4 nodes")) << voter->name;
+        EXPECT_TRUE(logged(*voter, "cluster.initial_size is 3, but 4 new nodes")) << voter->name;
         EXPECT_EQ(voter->state().vote.epoch.value, 0u) << "nobody is bound";
     }
     all.seated[1]->crash();
@@ -89,10 +89,12 @@ TEST(Formation, WhoExpectsAnotherNumberIsNamedOnBothSides) {
     for (auto& voter : all.seated) voter->start();
     all.pass(seconds(20));
     EXPECT_TRUE(all.truths.empty()) << "two of three who agree are not enough";
-    EXPECT_TRUE(logged(*all.seated[0], "expects 5 nodes, this node 3: set cluster.initial_size to the same number"));
-    EXPECT_TRUE(logged(*all.seated[2], "expects 3, this node 5: set cluster.initial_size to the same number"));
+    EXPECT_TRUE(
+        logged(*all.seated[0], "expects 5 nodes, but this node expects 3. Set cluster.initial_size to the same value"));
+    EXPECT_TRUE(
+        logged(*all.seated[2], "expects 3, but this node expects 5. Set cluster.initial_size to the same value"));
     for (auto& voter : all.seated) {
-        EXPECT_NE(voter->consensus->problem().find("set cluster.initial_size to the same number"), std::string::npos)
+        EXPECT_NE(voter->consensus->problem().find("Set cluster.initial_size to the same value"), std::string::npos)
             << voter->name;
         EXPECT_EQ(voter->state().vote.epoch.value, 0u) << "nobody is bound";
     }
@@ -112,8 +114,9 @@ TEST(Formation, NodesThatShareANameMakeNoRingUntilEachHasItsOwn) {
     all.pass(seconds(20));
     EXPECT_TRUE(all.truths.empty());
     for (auto& voter : all.seated) {
-        EXPECT_TRUE(logged(*voter, "2 nodes are called node1 (000000000000000a at ")) << voter->name;
-        EXPECT_NE(voter->consensus->problem().find("give each its own node.name"), std::string::npos) << voter->name;
+        EXPECT_TRUE(logged(*voter, "2 nodes are named node1 (000000000000000a at ")) << voter->name;
+        EXPECT_NE(voter->consensus->problem().find("Give each node a unique node.name"), std::string::npos)
+            << voter->name;
         EXPECT_EQ(voter->state().vote.epoch.value, 0u) << "nobody is bound";
     }
     all.seated[1]->crash();
@@ -147,7 +150,7 @@ TEST(Formation, ALateComerIsToldThatItIsNotInTheRing) {
     all.seated[3]->start();
     all.pass(seconds(20));
     EXPECT_EQ(all.seated[3]->agreed().epoch().value, 0u);
-    EXPECT_NE(all.seated[3]->consensus->problem().find("not among them"), std::string::npos);
+    EXPECT_NE(all.seated[3]->consensus->problem().find("not a member of the cluster"), std::string::npos);
 }
 
 TEST(Formation, TwoRingsOfOneNameTellEachOther) {
@@ -162,7 +165,7 @@ TEST(Formation, TwoRingsOfOneNameTellEachOther) {
     }
     all.pass(seconds(10));
     for (auto& voter : all.seated) {
-        EXPECT_NE(voter->consensus->problem().find("another ring"), std::string::npos) << voter->name;
+        EXPECT_NE(voter->consensus->problem().find("belongs to a different cluster"), std::string::npos) << voter->name;
         EXPECT_EQ(voter->agreed().ring.members.size(), 1u);
     }
 }
@@ -186,7 +189,7 @@ TEST(Formation, AFounderThatLostItsDiskIsNotReplacedInTheList) {
             EXPECT_EQ(made->ring.member(all.seated[3]->id), nullptr) << "seed " << seed;
         }
         if (all.truths.empty()) {
-            EXPECT_NE(all.seated[1]->consensus->problem().find("another list"), std::string::npos);
+            EXPECT_NE(all.seated[1]->consensus->problem().find("a different set of initial nodes"), std::string::npos);
         }
     }
     EXPECT_GT(bound_seen, 5u);

@@ -38,27 +38,27 @@ struct Outside : ::testing::Test {
 
 TEST_F(Outside, WhoComesBackEmptyIsToldToWait) {
     const std::string wait =
-        "it waits to replace b (0000000000000002) at b:4 once that node has been down for 30 s "
+        "it is waiting to replace b (0000000000000002) at b:4 once that node has been down for 30 s "
         "(cluster.replace_dead_node_after)";
     EXPECT_EQ(told(), wait);
     second_is = PeerState::alive;
     EXPECT_EQ(told(), wait) << "where the old one listened this one does: nobody has noticed yet";
     self.background_at = "c:4";
-    EXPECT_EQ(told(), wait + "; if that node is alive, give this one its own node.name");
+    EXPECT_EQ(told(), wait + "; if that node is still in use, give this node a different node.name");
     has_second = false;
-    EXPECT_TRUE(says("it waits to replace the member called b")) << "others may have noted its name";
+    EXPECT_TRUE(says("it is waiting to replace the node named b")) << "others may have noted its name";
 }
 
 TEST_F(Outside, WhoCannotTakeAPlaceIsToldWhatToChange) {
     EXPECT_TRUE(says("cluster.replace_dead_node_after is 0", Duration{0}));
-    EXPECT_TRUE(says("start it with its old data directory", Duration{0}));
+    EXPECT_TRUE(says("start it with its original data directory", Duration{0}));
     self.rack = "r2";
     EXPECT_TRUE(says("is in data centre dc1, rack r1"));
     self.rack = "r1";
     has_other = true;
-    EXPECT_TRUE(says("2 other nodes are called b"));
+    EXPECT_TRUE(says("2 other nodes are named b"));
     self.name = "c";
-    EXPECT_TRUE(says("`ashlar cluster plan --join c` takes it in"));
+    EXPECT_TRUE(says("add it with `ashlar cluster plan --join c`"));
     self.name = "b";
     held.ring.members.pop_back();
     EXPECT_TRUE(says("stop one of the two"));

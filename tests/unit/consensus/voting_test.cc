@@ -160,7 +160,7 @@ TEST(Voting, ABrokenTruthIsRefusedAndCounted) {
     other.origin = 5;
     give(other, Epoch{9});
     EXPECT_EQ(voter.agreed().epoch().value, 1u) << "another cluster of the same name";
-    EXPECT_NE(voter.consensus->problem().find("another ring"), std::string::npos);
+    EXPECT_NE(voter.consensus->problem().find("belongs to a different cluster"), std::string::npos);
     other.origin = voter.agreed().origin;
     give(other, Epoch{8});
     EXPECT_EQ(voter.agreed().epoch().value, 1u) << "not what was announced";
@@ -326,7 +326,7 @@ TEST(Voting, AWipedMemberTakesItsOldPlaceUnderItsNewId) {
         back.rules.replace_dead_node_after = seconds(10);
         back.start();
         ASSERT_TRUE(all.pass_until([&] { return !back.consensus->problem().empty(); }, seconds(8)));
-        EXPECT_NE(back.consensus->problem().find("waits to replace n12 (000000000000000c)"), std::string::npos)
+        EXPECT_NE(back.consensus->problem().find("is waiting to replace n12 (000000000000000c)"), std::string::npos)
             << back.consensus->problem();
         EXPECT_EQ(back.consensus->problem().find("stop it"), std::string::npos) << back.consensus->problem();
         all.pass(seconds(4));
@@ -358,7 +358,7 @@ TEST(Voting, WhoLeavesTheRingHasNoVoteAndWhoJoinsGetsOne) {
         << "who left is told";
     auto gone = outcome_of(all, *all.seated[1], add_table("y"), seconds(2));
     ASSERT_TRUE(gone && !*gone);
-    EXPECT_NE(gone->error().detail.find("not a member"), std::string::npos);
+    EXPECT_NE(gone->error().detail.find("not a cluster member"), std::string::npos);
 }
 
 }  // namespace

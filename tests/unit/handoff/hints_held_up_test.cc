@@ -97,11 +97,11 @@ TEST(HintsHeldUp, RecordsThatCannotBeReadAreTold) {
     cluster.at(1).engine->fail_reads = fail(Code::corrupt, "block checksum mismatch");
     cluster.bring_back(3);
     cluster.run(seconds(10));
-    EXPECT_NE(cluster.at(1).node->facts().problem.find("hints cannot be read"), std::string::npos)
+    EXPECT_NE(cluster.at(1).node->facts().problem.find("cannot read the stored hints"), std::string::npos)
         << cluster.at(1).node->facts().problem;
     const auto lines = cluster.at(1).host->log().lines();
     const auto told = std::count_if(lines.begin(), lines.end(), [](const auto& line) {
-        return line.second.find("hints cannot be read") != std::string::npos;
+        return line.second.find("cannot read the stored hints") != std::string::npos;
     });
     EXPECT_EQ(told, 1) << "once, not at each try";
     cluster.at(1).engine->fail_reads.reset();
@@ -132,7 +132,7 @@ TEST(HintsHeldUp, ABadBlockOfRecordsHoldsUpNoOthersAndIsGivenUpBehindThem) {
         EXPECT_EQ(arrived, 3) << ill.node->facts().problem;
         cluster.run(seconds(20));
         EXPECT_EQ(ill.engine->given_up.size(), 1u) << ill.node->facts().problem;
-        EXPECT_NE(ill.node->facts().problem.find("misses writes"), std::string::npos) << ill.node->facts().problem;
+        EXPECT_NE(ill.node->facts().problem.find("has missed writes"), std::string::npos) << ill.node->facts().problem;
         cluster.let_go();
         cluster.run(seconds(60));
         for (int i = 0; i < 5; ++i) EXPECT_EQ(held(cluster, 3, "key-" + std::to_string(i)), "value");
@@ -167,7 +167,7 @@ TEST(HintsHeldUp, RecordsInABadBlockAreToldWhereNoneIsCounted) {
     ill.restart();
     cluster.run(seconds(5));
     EXPECT_EQ(owed(cluster, 1, 3), 0u);
-    EXPECT_NE(ill.node->facts().problem.find("more may be pending than is counted"), std::string::npos)
+    EXPECT_NE(ill.node->facts().problem.find("the count of pending hints may be too low"), std::string::npos)
         << ill.node->facts().problem;
 }
 
@@ -180,7 +180,7 @@ TEST(HintsHeldUp, ABlockThatWaitsForPeopleIsToldBesideWhatPassesByItself) {
     cluster.at(1).engine->bad = {BadBlock{"file", 7, TokenRange{0, 5}, "flipped"}};
     cluster.run(seconds(3));
     const std::string problem = cluster.at(1).node->facts().problem;
-    EXPECT_NE(problem.find("misses writes"), std::string::npos) << problem;
+    EXPECT_NE(problem.find("has missed writes"), std::string::npos) << problem;
     EXPECT_NE(problem.find("cannot be repaired: it may contain hints"), std::string::npos) << problem;
 }
 

@@ -23,7 +23,7 @@ TEST(Clocks, OneThatIsFarOffIsNamedByAllUntilItIsRight) {
             << problem(cluster, node);
         EXPECT_EQ(cluster.at(node).lines_with("the clock of n3 (0000000000000003) is 89 s ahead").size(), 1u);
     }
-    EXPECT_NE(problem(cluster, 3).find("n4 (0000000000000004) is 90 s behind, so its own is likely wrong"),
+    EXPECT_NE(problem(cluster, 3).find("n4 (0000000000000004) is 90 s behind, so this node's clock is probably wrong"),
               std::string::npos)
         << problem(cluster, 3);
     cluster.clocks.clear();
@@ -34,7 +34,8 @@ TEST(Clocks, OneThatIsFarOffIsNamedByAllUntilItIsRight) {
             return true;
         },
         seconds(60)));
-    EXPECT_EQ(cluster.at(1).lines_with("the clocks of n3 (0000000000000003) and this node agree again").size(), 1u);
+    EXPECT_EQ(cluster.at(1).lines_with("the clocks of n3 (0000000000000003) and this node are in sync again").size(),
+              1u);
 }
 
 TEST(Clocks, OneWithinTheBoundIsNobodysMatter) {

@@ -19,20 +19,21 @@ TEST(CompatibilityCheck, NamesBothSidesOfEveryDifference) {
     ours.formats = {{kit::resolver_tag("crdt"), 1}};
     theirs.formats = {{kit::resolver_tag("crdt"), 2}};
     EXPECT_EQ(member::difference(ours, theirs, {"crdt"}),
-              "partitioner is equal_partitions 1.0.0 here and hash_ring 1.0.0 there; "
-              "the format of conflict_resolver crdt is 1 here and 2 there");
+              "partitioner is equal_partitions 1.0.0 on this node and hash_ring 1.0.0 on the other; "
+              "the format of conflict_resolver crdt is 1 on this node and 2 on the other");
     ours = GossipCluster::entry(1);
     theirs = GossipCluster::entry(2);
     theirs.protocol_min = wire::protocol_max + 1;
     theirs.protocol_max = wire::protocol_max + 2;
     EXPECT_EQ(member::difference(ours, theirs),
-              kit::text("protocol is ", int{wire::protocol_min}, " to ", int{wire::protocol_max}, " here and ",
+              kit::text("protocol is ", int{wire::protocol_min}, " to ", int{wire::protocol_max}, " on this node and ",
                         wire::protocol_max + 1, " to ", wire::protocol_max + 2,
-                        " there. Upgrade this node first, by at most two releases at a time"));
+                        " on the other. Upgrade this node first, by at most two releases at a time"));
     theirs.protocol_min = 1;
     theirs.protocol_max = 4;
     EXPECT_EQ(member::difference(ours, theirs),
-              kit::text("protocol is 6 to ", int{wire::protocol_max}, " here and 1 to 4 there. It runs a release ",
+              kit::text("protocol is 6 to ", int{wire::protocol_max},
+                        " on this node and 1 to 4 on the other. That node runs a release ",
                         "before 0.4.0: upgrade all such nodes to 0.6.0 first, and then to this release"));
     theirs.protocol_max = 6;
     EXPECT_EQ(member::difference(ours, theirs), "") << "0.4.0";
@@ -55,12 +56,13 @@ TEST(CompatibilityCheck, OnlyWhatATableUsesCountsAndItsFormat) {
         EXPECT_EQ(differ({"a"}), "") << "one more, which no table uses";
         ours.formats = {usual, {kit::resolver_tag("mine"), 2}};
         EXPECT_EQ(differ({"a"}), "") << "another format, which no table uses";
-        EXPECT_EQ(differ({"a", "mine"}), "the format of conflict_resolver mine is 2 here and 1 there");
+        EXPECT_EQ(differ({"a", "mine"}), "the format of conflict_resolver mine is 2 on this node and 1 on the other");
         ours.formats = theirs.formats;
         ours.parts = "partitioner equal_partitions 1.4.0; replicator simple 1.1.0; conflict_resolver mine 2.0.0";
         EXPECT_EQ(differ({"a", "mine"}), "") << "other versions of the same formats";
         ours.parts = "partitioner equal_partitions 2.0.0; replicator simple 1.0.0";
-        EXPECT_EQ(differ({}), "partitioner is equal_partitions 2.0.0 here and equal_partitions 1.0.0 there")
+        EXPECT_EQ(differ({}),
+                  "partitioner is equal_partitions 2.0.0 on this node and equal_partitions 1.0.0 on the other")
             << "every cluster uses its partitioner";
     }
 }
@@ -72,7 +74,7 @@ TEST(CompatibilityCheck, WhoLacksAResolverCannotMakeTheFirstRingButStaysAMember)
     EXPECT_FALSE(member::lacks_resolver(theirs, "mine"));
     theirs.formats = {{kit::resolver_tag("another"), 1}};
     EXPECT_EQ(member::difference(ours, theirs, {"mine"}),
-              "the format of conflict_resolver mine is 1 here and none there");
+              "the format of conflict_resolver mine is 1 on this node and none on the other");
     ours.epoch = theirs.epoch = Epoch{3};
     EXPECT_EQ(member::difference(ours, theirs, {"mine"}), "") << "it serves the other tables";
     EXPECT_TRUE(member::lacks_resolver(theirs, "mine"));
@@ -98,7 +100,8 @@ TEST(CompatibilityCheck, AnotherFormatOfTheReplicatorKeepsOutMembersToo) {
     wire::RosterEntry ours = GossipCluster::entry(1), theirs = GossipCluster::entry(2);
     ours.epoch = theirs.epoch = Epoch{3};
     theirs.parts = "partitioner equal_partitions 1.0.0; replicator simple 2.0.0";
-    EXPECT_EQ(member::difference(ours, theirs), "replicator is simple 1.0.0 here and simple 2.0.0 there");
+    EXPECT_EQ(member::difference(ours, theirs),
+              "replicator is simple 1.0.0 on this node and simple 2.0.0 on the other");
 }
 
 TEST(CompatibilityCheck, OtherSettingsKeepOutWhoIsInNoRingYet) {
@@ -108,8 +111,8 @@ TEST(CompatibilityCheck, OtherSettingsKeepOutWhoIsInNoRingYet) {
     theirs.settings = "partitioner.mine.cuts 1024; partitioner.mine.salt 7";
     EXPECT_EQ(member::difference(ours, theirs), "") << "members work together as before";
     theirs.epoch = Epoch{};
-    EXPECT_EQ(member::difference(ours, theirs), "partitioner.mine.cuts is 128 here and 1024 there");
-    EXPECT_EQ(member::difference(theirs, ours), "partitioner.mine.cuts is 1024 here and 128 there");
+    EXPECT_EQ(member::difference(ours, theirs), "partitioner.mine.cuts is 128 on this node and 1024 on the other");
+    EXPECT_EQ(member::difference(theirs, ours), "partitioner.mine.cuts is 1024 on this node and 128 on the other");
     theirs.settings.clear();
     EXPECT_EQ(member::difference(ours, theirs), "") << "an older version does not say";
 }
@@ -120,7 +123,8 @@ TEST(CompatibilityCheck, AnotherReplicatorKeepsOutWhoIsInNoRingYet) {
     theirs.parts = "partitioner equal_partitions 1.0.0; replicator datacentre_aware 1.0.0";
     EXPECT_EQ(member::difference(ours, theirs), "") << "one of them has not heard of the latest plan";
     theirs.epoch = Epoch{};
-    EXPECT_EQ(member::difference(ours, theirs), "replicator is simple 1.0.0 here and datacentre_aware 1.0.0 there");
+    EXPECT_EQ(member::difference(ours, theirs),
+              "replicator is simple 1.0.0 on this node and datacentre_aware 1.0.0 on the other");
     member::leave_out_replicator(ours);
     EXPECT_EQ(member::difference(ours, theirs), "") << "a plan has chosen it: who joins learns which one it is";
     EXPECT_EQ(member::difference(theirs, ours), "");
@@ -151,14 +155,16 @@ TEST(CompatibilityCheck, NodesWithOtherPluginsRefuseEachOtherInWords) {
         EXPECT_TRUE(cluster.at(node).lines_with("n4").size() <= 1);
         EXPECT_FALSE(cluster.at(4).knows(node));
     }
-    const auto here = cluster.at(1).lines_with("is refused");
+    const auto here = cluster.at(1).lines_with("is incompatible with cluster");
     ASSERT_EQ(here.size(), 1u);  // once, however often node 4 tried
-    EXPECT_NE(here[0].find("partitioner is equal_partitions 1.0.0 here and hash_ring 1.0.0 there"), std::string::npos);
+    EXPECT_NE(here[0].find("partitioner is equal_partitions 1.0.0 on this node and hash_ring 1.0.0 on the other"),
+              std::string::npos);
     EXPECT_NE(here[0].find("n4 (0000000000000004) at n4:7"), std::string::npos);
     EXPECT_GT(cluster.at(1).meter.value("member_entries_refused"), 1);
-    const auto there = cluster.at(4).lines_with("is refused");
+    const auto there = cluster.at(4).lines_with("is incompatible with cluster");
     ASSERT_EQ(there.size(), 1u);
-    EXPECT_NE(there[0].find("partitioner is hash_ring 1.0.0 here and equal_partitions 1.0.0 there"), std::string::npos);
+    EXPECT_NE(there[0].find("partitioner is hash_ring 1.0.0 on this node and equal_partitions 1.0.0 on the other"),
+              std::string::npos);
 }
 
 TEST(CompatibilityCheck, ARefusedMemberThatRunsIsToldFromADeadOne) {
@@ -176,7 +182,7 @@ TEST(CompatibilityCheck, ARefusedMemberThatRunsIsToldFromADeadOne) {
         const auto refused = cluster.at(node).members.refused();
         ASSERT_EQ(refused.size(), 1u);
         EXPECT_EQ(refused.begin()->second,
-                  "partitioner is equal_partitions 1.0.0 here and equal_partitions 2.0.0 there");
+                  "partitioner is equal_partitions 1.0.0 on this node and equal_partitions 2.0.0 on the other");
         EXPECT_TRUE(cluster.at(node).lines_with("is down").empty());
     }
     cluster.kill(3);

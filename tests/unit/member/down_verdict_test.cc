@@ -57,7 +57,7 @@ TEST_F(Verdict, ASecondObserverMakesItDown) {
     condemn(2, {Channel::gossip});
     of(4).entry.accuses = {NodeId{2}};
     EXPECT_EQ(of_two(), PeerState::down);
-    EXPECT_EQ(member::reasons(of(2)), "no answer by gossip; suspected by 0000000000000004");
+    EXPECT_EQ(member::reasons(of(2)), "no response to gossip; suspected by 0000000000000004");
 }
 
 TEST_F(Verdict, AnAccuserMustBeBelievedAndItsWordFresh) {
@@ -112,7 +112,7 @@ TEST_F(Verdict, ItsOwnWordThatItStopsIsASource) {
     EXPECT_EQ(of_two(), PeerState::suspect);
     condemn(2, {Channel::gossip});
     EXPECT_EQ(of_two(), PeerState::down);
-    EXPECT_EQ(member::reasons(of(2)), "no answer by gossip; it is stopping");
+    EXPECT_EQ(member::reasons(of(2)), "no response to gossip; it is stopping");
 }
 
 }  // namespace

@@ -189,7 +189,7 @@ TEST(Gossip, ASecondProcessWithOnesIdentityIsReported) {
     copy.background_at = "copy:7";
     cluster.inject(3, 2, 1, wire::GossipDelta{{copy}, {}});
     cluster.run(seconds(10));
-    const auto lines = cluster.at(3).lines_with("another process runs with the identity of this node");
+    const auto lines = cluster.at(3).lines_with("another process is running with the identity of this node");
     ASSERT_EQ(lines.size(), 1u);
     EXPECT_NE(lines[0].find("n3 (0000000000000003)"), std::string::npos);
     EXPECT_GT(cluster.at(3).meter.value("member_duplicate_names"), 0);

@@ -45,7 +45,7 @@ TEST_P(DeadNode, IsDownAtAllInTime) {
         ASSERT_TRUE(took) << "seed " << seed;
         EXPECT_LE(took->us, promised.us) << "seed " << seed;
         EXPECT_GT(took->us, seconds(8).us) << "seed " << seed;
-        EXPECT_EQ(cluster.at(1).lines_with("n2 (0000000000000002) is down, was suspect: no answer by gossip").size(),
+        EXPECT_EQ(cluster.at(1).lines_with("n2 (0000000000000002) is down (was suspect): no response to gossip").size(),
                   1u);
         EXPECT_EQ(cluster.at(1).meter.value("member_down"), 1);
     }

@@ -204,7 +204,7 @@ TEST_F(Birth, ALifeIsAboveEveryEarlierOneAndTheLastIsFollowedByNone) {
     for (int i = 0; i < 2; ++i) {
         auto begun = begin(wanted());
         ASSERT_FALSE(begun);
-        EXPECT_NE(begun.error().detail.find("another node"), std::string::npos);
+        EXPECT_NE(begun.error().detail.find("a new node ID"), std::string::npos);
         EXPECT_EQ(ledger_->state().life(), life) << "a refusal changes nothing";
     }
     stop_clean(ledger_->state().counter_lease);

@@ -110,7 +110,7 @@ TEST(IdentityCheck, ALaterStartThatOthersRememberMakesTheDiskAnOlderCopy) {
     ASSERT_TRUE(start.inquiry.over(start.now)) << "whoever was at this address is gone";
     auto past = start.inquiry.past();
     ASSERT_FALSE(past);
-    EXPECT_NE(past.error().detail.find("older copy"), std::string::npos);
+    EXPECT_NE(past.error().detail.find("outdated copy"), std::string::npos);
     EXPECT_NE(past.error().detail.find("1.5"), std::string::npos) << past.error().detail;
     EXPECT_NE(past.error().detail.find("1.4"), std::string::npos) << past.error().detail;
 }

@@ -184,7 +184,7 @@ TEST(NodeCluster, WhatCountedTowardsNothingMayBeDroppedAndIsMarkedForGood) {
     EXPECT_GE(account.missed_partitions, 1u);
     EXPECT_LE(account.missed_partitions, 3u);
     EXPECT_EQ(cluster.at(1).host->meter().value("hints_dropped"), 3);
-    EXPECT_NE(cluster.at(1).node->facts().problem.find("misses writes"), std::string::npos);
+    EXPECT_NE(cluster.at(1).node->facts().problem.find("has missed writes"), std::string::npos);
     cluster.at(1).restart();
     cluster.run(seconds(2));
     EXPECT_EQ(cluster.at(1).node->facts().hints[NodeId{3}].missed_partitions, account.missed_partitions);
@@ -203,7 +203,7 @@ TEST(NodeCluster, AStrictWriteDoesNotCountAStandIn) {
     ASSERT_FALSE(put.ok());
     EXPECT_EQ(put.failure->error.code, Code::unavailable);
     EXPECT_TRUE(put.failure->retry_safe) << "nothing was written";
-    EXPECT_NE(put.value().find("3 must answer, 2 of 3 can"), std::string::npos) << put.value();
+    EXPECT_NE(put.value().find("3 required, 2 of 3 available"), std::string::npos) << put.value();
     EXPECT_EQ(cluster.get(1, "key").value(), "(none)");
 }
 

@@ -84,7 +84,7 @@ TEST(NodeTables, ATableThatIsReadOnlyKeepsItsValues) {
     ASSERT_TRUE(stage.administer({port::AlterTable{"default", {{"read-only", "true"}}}}).table);
     stage.restart();
     EXPECT_EQ(stage.put("key", "after").value(),
-              "refused: table 'default' is read-only: ashlar table alter default --no-read-only");
+              "refused: table 'default' is read-only. To allow writes: ashlar table alter default --no-read-only");
     EXPECT_FALSE(stage.remove("key").ok());
     EXPECT_EQ(stage.get("key").value(), "before");
     ASSERT_TRUE(stage.administer({port::AlterTable{"default", {{"read-only", "false"}}}}).table);
@@ -422,7 +422,7 @@ TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
     stage.settle();
     auto healing = [&] { return stage.node->jobs().front().scrub.bad.at(0).healing; };
     EXPECT_EQ(healing(), node::Healing::kept);
-    EXPECT_NE(stage.node->facts().problem.find("ledger is damaged"), std::string::npos);
+    EXPECT_NE(stage.node->facts().problem.find("ledger (the node metadata file) is damaged"), std::string::npos);
     stage.disk.heal();
     stage.administer(request);
     stage.settle();

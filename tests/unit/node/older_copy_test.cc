@@ -44,7 +44,7 @@ TEST_F(OlderCopyTest, ALifeThatItsDiskNeverKnewOpensAGapUntilItWasCompared) {
     begin();
     EXPECT_TRUE(hear(2, {{self_, lost, 0}})) << "that is all the message says";
     EXPECT_FALSE(gaps_.complete(TableId{1}, TokenRange{}));
-    EXPECT_NE(copy_->problem().find("older copy"), std::string::npos);
+    EXPECT_NE(copy_->problem().find("outdated copy"), std::string::npos);
     EXPECT_NE(copy_->problem().find("1.5"), std::string::npos) << copy_->problem();
     const std::uint32_t times_marked = gaps_.times_marked();
     hear(3, {{self_, lost, 0}});

@@ -367,7 +367,7 @@ TEST(AntiEntropy, AMarkOfWhatOthersOwnGoesWhenTheyHaveHadTimeToCompareIt) {
     const Answer put = cluster.put(stranger, "key", Bytes(20, 'x'), one);
     ASSERT_TRUE(put.ok()) << put.value();
     cluster.run(seconds(1));
-    EXPECT_NE(cluster.at(stranger).node->facts().problem.find("misses writes"), std::string::npos);
+    EXPECT_NE(cluster.at(stranger).node->facts().problem.find("has missed writes"), std::string::npos);
     for (std::uint32_t owner : owners) cluster.bring_back(owner);
     cluster.run(seconds(5));
     EXPECT_EQ(cluster.at(stranger).node->facts().hints.size(), 0u);
@@ -435,7 +435,7 @@ TEST(AntiEntropy, AReplicaThatAnswersNothingHoldsUpNobodyElse) {
         plant(cluster, 2, key_of(i), entry_of(cluster.at(2), "value", 2, 100 + static_cast<std::uint64_t>(i)));
     cluster.run(seconds(20));
     EXPECT_TRUE(held(cluster, 1) == held(cluster, 2));
-    EXPECT_NE(cluster.at(1).node->facts().problem.find("not proven equal"), std::string::npos);
+    EXPECT_NE(cluster.at(1).node->facts().problem.find("not been verified in sync"), std::string::npos);
     cluster.isolate(3, false);
     cluster.run(seconds(60));
     expect_equal(cluster, 50);

@@ -61,7 +61,7 @@ TEST(ExchangeOrders, ACancelledOrderTellsWhatItLeft) {
 TEST(ExchangeOrders, AnOrderOfATableThatIsDroppedSaysSo) {
     TestCluster cluster(3);
     const node::AdminJob job = ended_by(cluster, port::DropTable{"extra"});
-    EXPECT_NE(job.repair.problem.find("the table was dropped"), std::string::npos) << job.repair.problem;
+    EXPECT_NE(job.repair.problem.find("the table has been dropped"), std::string::npos) << job.repair.problem;
 }
 
 /// Many partitions are compared together, and counted each for itself.

@@ -98,7 +98,7 @@ TEST(TwoDatacentres, EachSideCutOffServesLocalLevelsAndTheyConverge) {
 TEST(TwoDatacentres, ARefusalNamesTheOneThatLacksAnswers) {
     TestCluster cluster(two_sides);
     cluster.lose({5, 6});
-    const std::string west = "too few replicas of the key are alive: 2 must answer in dc2, 1 of 3 can";
+    const std::string west = "too few replicas of the key are up: 2 required in dc2, 1 of 3 available";
     for (auto [node, level] : {std::pair{1u, each_quorum}, std::pair{4u, each_quorum}, std::pair{4u, local_quorum}}) {
         Answer put = cluster.put(node, "key", "value", level);
         ASSERT_FALSE(put.ok());
@@ -115,7 +115,7 @@ TEST(TwoDatacentres, WhoIsWaitedForInVainIsNamedToo) {
     Answer put = cluster.put(1, "key", "value", each_quorum);
     ASSERT_FALSE(put.ok());
     EXPECT_EQ(put.failure->error.code, Code::timed_out);
-    EXPECT_NE(put.value().find("1 of 2 needed replicas in dc2 had answered"), std::string::npos) << put.value();
+    EXPECT_NE(put.value().find("1 of 2 required replicas in dc2 had responded"), std::string::npos) << put.value();
 }
 
 TEST(TwoDatacentres, ASlowNeighbourIsCoveredByAnother) {

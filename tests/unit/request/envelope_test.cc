@@ -68,7 +68,7 @@ TEST(ClientContext, OfAnotherKeyTableOrResolverOrDamagedIsRefused) {
         EXPECT_FALSE(open_context(wrapped, ContextOf{TableId{3}, 78, "cup"}));
         auto other = open_context(wrapped, ContextOf{TableId{3}, 77, "mug"});
         EXPECT_EQ(other.has_value(), !names_key) << "the older form is taken unchecked";
-        EXPECT_EQ(!other && other.error().detail.find("of another key") != std::string::npos, names_key);
+        EXPECT_EQ(!other && other.error().detail.find("belongs to a different key") != std::string::npos, names_key);
         for (std::size_t i = 0; i < wrapped.size(); ++i) {
             Bytes bad = wrapped;
             bad[i] = static_cast<char>(bad[i] ^ 1);

@@ -91,7 +91,7 @@ TEST(Retries, OfWhatIsNotHeldAnyMoreIsNotAnsweredAsIfItWere) {
     Answer again = cluster.call(1, put);
     ASSERT_FALSE(again.ok());
     EXPECT_EQ(again.failure->error.code, Code::unavailable);
-    EXPECT_NE(again.value().find("not stored here any more"), std::string::npos) << again.value();
+    EXPECT_NE(again.value().find("no longer stores it"), std::string::npos) << again.value();
     EXPECT_FALSE(again.failure->retry_safe);
     EXPECT_EQ(cluster.get(1, "key", all).value(), "(none)") << "and nothing was sent to the others";
     EXPECT_TRUE(cluster.call(2, put).ok()) << "another node knows nothing of it, and makes it";

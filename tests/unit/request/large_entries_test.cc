@@ -44,7 +44,7 @@ TEST(LargeEntries, TakeNoMoreSiblingsThanTravel) {
     Answer refused = cluster.put(2, "key", Bytes(4 * mib - 3, 'b'), all);
     ASSERT_FALSE(refused.ok());
     EXPECT_EQ(refused.failure->error.code, Code::invalid_request);
-    EXPECT_NE(refused.value().find("travel between nodes"), std::string::npos) << refused.value();
+    EXPECT_NE(refused.value().find("be sent between nodes"), std::string::npos) << refused.value();
     Answer got = cluster.get(3, "key", all);
     ASSERT_TRUE(got.ok()) << got.value();
     ASSERT_EQ(got.item.values.size(), 1u);

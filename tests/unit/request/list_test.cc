@@ -165,7 +165,7 @@ TEST(Grouping, NeedsOneByteAndMembersThatKnowIt) {
         cluster.run(seconds(2));
         return cluster.at(1).take(made).value().value();
     };
-    EXPECT_NE(refusal("::").find("group-by is one byte"), std::string::npos);
+    EXPECT_NE(refusal("::").find("group-by must be a single byte"), std::string::npos);
     EXPECT_NE(refusal("/").find("node 3"), std::string::npos) << refusal("/");
 }
 

@@ -154,10 +154,11 @@ TEST(Reading, ARefusalSaysWhatIsWrongWithThoseThatLack) {
     const std::uint32_t here = 1;
     cluster.lose({2});
     Answer get = cluster.get(here, "key");
-    EXPECT_EQ(get.value(), "refused: too few replicas of the key hold all of the range: 2 must answer, 1 of 3 can");
+    EXPECT_EQ(get.value(),
+              "refused: too few replicas of the key have complete data for its range: 2 required, 1 of 3 available");
     cluster.lose({back});
     get = cluster.get(here, "key");
-    EXPECT_EQ(get.value(), "refused: too few replicas of the key are alive: 2 must answer, 1 of 3 can");
+    EXPECT_EQ(get.value(), "refused: too few replicas of the key are up: 2 required, 1 of 3 available");
 }
 
 TEST(Reading, ARefusalForABrokenLinkSaysHowManyCanAnswer) {
@@ -168,7 +169,7 @@ TEST(Reading, ARefusalForABrokenLinkSaysHowManyCanAnswer) {
     for (std::uint32_t other : {2u, 3u}) cluster.cut(1, other);
     auto get = cluster.at(1).take(ticket);
     ASSERT_TRUE(get);
-    EXPECT_EQ(get->value(), "refused: the connection to a replica of the key was lost: 2 must answer, 1 of 3 can");
+    EXPECT_EQ(get->value(), "refused: the connection to a replica of the key was lost: 2 required, 1 of 3 available");
 }
 
 /// The connections of node 1 break while it serves the request. No node is known to be down.
@@ -199,7 +200,8 @@ TEST(Reading, StandInsAnswerAsSoonAsTheyTakeWrites) {
     // A stand-in without the entry proves nothing about the key.
     for (const char* key : {"old", "unknown"}) {
         Answer other = with_broken_links(cluster, TestNode::order_of(port::Call::get, key), {2, 3});
-        EXPECT_EQ(other.value(), "refused: the connection to a replica of the key was lost: 2 must answer, 1 of 3 can")
+        EXPECT_EQ(other.value(),
+                  "refused: the connection to a replica of the key was lost: 2 required, 1 of 3 available")
             << key;
     }
 }
@@ -227,7 +229,7 @@ TEST(Reading, NobodyStandsInWhereTheTableWasDropped) {
     cluster.run(seconds(1));
     auto get = cluster.at(1).take(ticket);
     ASSERT_TRUE(get);
-    EXPECT_EQ(get->value(), "refused: the table was dropped meanwhile");
+    EXPECT_EQ(get->value(), "refused: the table has been dropped");
 }
 
 TEST(Reading, NoMoreStandInsAreAskedThanThereAreOwners) {

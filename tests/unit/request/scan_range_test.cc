@@ -175,8 +175,8 @@ TEST(Scanning, APageEndsBeforeWhatNobodyCanGive) {
         EXPECT_EQ(pages[1].failure->achieved.needed, 2u);
         EXPECT_EQ(pages[1].failure->achieved.answered, silent ? 1u : 0u);
         EXPECT_EQ(pages[1].value(), silent
-                                        ? "refused: the deadline passed when 1 of 2 needed replicas had answered"
-                                        : "refused: too few replicas of the key are alive: 2 must answer, 1 of 3 can");
+                                        ? "refused: the request timed out after 1 of 2 required replicas had responded"
+                                        : "refused: too few replicas of the key are up: 2 required, 1 of 3 available");
     }
 }
 

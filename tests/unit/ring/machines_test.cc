@@ -146,7 +146,7 @@ TEST(Machines, APlanThatLeavesFewerThanReplicasIsRefusedUnlessAllowed) {
     const Placed two{planned(on_machines({2, 2}), next_nodes, &three.ring)};
     const auto refused = balance::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {});
     ASSERT_FALSE(refused);
-    EXPECT_NE(refused.error().detail.find("its 3 replicas on 2 machines (today 3)"), std::string::npos);
+    EXPECT_NE(refused.error().detail.find("its 3 replicas on only 2 machines (currently 3)"), std::string::npos);
     EXPECT_TRUE(balance::check_machine_spread(three.with(next_nodes), two.with(next_nodes), {"few-machines"}));
     EXPECT_TRUE(balance::check_machine_spread(two.with(next_nodes), two.with(next_nodes), {})) << "no worse";
     EXPECT_EQ(balance::survival(two.with(next_nodes), "dc1").machines, 0u);

@@ -144,7 +144,7 @@ TEST(SerialTable, WithoutAMajorityItSaysSoAndWritesNothing) {
     const Answer put = cluster.put(4, "seat", "ann");
     ASSERT_TRUE(put.failure);
     EXPECT_EQ(put.failure->error.code, Code::unavailable);
-    EXPECT_EQ(put.failure->error.detail, "a serial table needs a majority of the key's owners: of 3, 2 cannot answer");
+    EXPECT_EQ(put.failure->error.detail, "a serial table needs a majority of the key's 3 replicas: 2 unavailable");
     EXPECT_FALSE(put.failure->may_have_landed);
     EXPECT_EQ(seat_at(cluster, 1), "");
     EXPECT_EQ(cluster.at(4).node->refused().tables, std::vector<std::string>{"default"});
@@ -279,7 +279,7 @@ TEST(SerialTable, ARestoreKeepsATokenThatIsAheadOfTheClock) {
 
 TEST(SerialTable, ItsLevelIsAMajorityAndItsWritesAreSynced) {
     TestCluster cluster(serial_cast());
-    EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of all owners"), std::string::npos);
+    EXPECT_NE(cluster.get(1, "seat", one).value().find("needs a majority of the replicas"), std::string::npos);
     port::Request unsynced = TestNode::put_request("seat", "ann");
     unsynced.sync = Sync::never;
     EXPECT_NE(cluster.call(1, unsynced).value().find("every write is synced"), std::string::npos);

@@ -385,7 +385,8 @@ TEST(Healing, ATableWithOneReplicaIsInTheWayOnlyIfItHasEntriesHere) {
         const std::string problem = ill.node->facts().problem;
         EXPECT_EQ(ill.engine->given_up.size(), is_used ? 0u : 1u) << problem;
         EXPECT_TRUE(ill.ledger->state().gaps.empty());
-        EXPECT_EQ(problem.find("no other node owns table scratch") != std::string::npos, is_used) << problem;
+        EXPECT_EQ(problem.find("no other node has a replica of table scratch") != std::string::npos, is_used)
+            << problem;
     }
 }
 
@@ -418,7 +419,7 @@ TEST(Healing, WhatPeopleMustDecideIsSaidBesideWhatHealsByItself) {
     cluster.at(1).engine->worn = {BadBlock{"log-7", 0, TokenRange{}, "no room", true}};
     cluster.run(seconds(3));
     const std::string problem = cluster.at(1).node->facts().problem;
-    EXPECT_NE(problem.find("misses writes"), std::string::npos) << problem;
+    EXPECT_NE(problem.find("has missed writes"), std::string::npos) << problem;
     EXPECT_NE(problem.find("cannot be rewritten"), std::string::npos) << problem;
 }
 
@@ -434,7 +435,7 @@ TEST(Healing, MarksOfDroppedHintsOutliveABlockInWhichTheyStood) {
     EXPECT_EQ(ill.engine->given_up.size(), 1u) << ill.node->facts().problem;
     ill.restart();
     cluster.run(seconds(3));
-    EXPECT_NE(ill.node->facts().problem.find("misses writes"), std::string::npos) << ill.node->facts().problem;
+    EXPECT_NE(ill.node->facts().problem.find("has missed writes"), std::string::npos) << ill.node->facts().problem;
 }
 
 }  // namespace
