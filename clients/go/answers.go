@@ -21,8 +21,9 @@ type found struct {
 	page     []byte
 	wins     bool   // the latest write, in this table
 	serial   bool   // this table
+	outcome  int32  // of an increment
 	written  int64  // put_if in a serial table: when, in microseconds since 1970
-	sum      *int64 // of a counter, where the node tells it
+	sum      *int64 // of a counter, where the node tells it; the value of an increment
 }
 
 // failure is a StoreError.
@@ -78,14 +79,15 @@ func (r *reader) items(read func() found) (all []found) {
 }
 
 // layout tells at which numbers a response has its fields; 0: nowhere.
-type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written int }
+type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome int }
 
 var layouts = map[string]layout{
 	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins, serial: getResponseSerial},
 	"put":       {context: putResponseContext, epoch: putResponseAchieved, sum: putResponseSum},
 	"remove":    {context: removeResponseContext, epoch: removeResponseAchieved, yes: removeResponseFound},
 	"put_if":    {yes: putIfResponseStored, context: putIfResponseContext, epoch: putIfResponseAchieved, written: putIfResponseWrittenUs},
-	"settle":    {yes: settleResponseStored},
+	"settle":    {yes: settleResponseStored, sum: settleResponseValue},
+	"increment": {outcome: incrementResponseOutcome, sum: incrementResponseValue, epoch: incrementResponseAchieved},
 	"multi_get": {items: multiGetResponseItems},
 	"multi_put": {items: multiPutResponseItems},
 	"scan":      {items: scanResponseEntries, page: scanResponsePage, epoch: scanResponseAchieved},
@@ -123,6 +125,8 @@ func (r *reader) response(call string) (f found) {
 		case at.sum:
 			sum := r.i64()
 			f.sum = &sum
+		case at.outcome:
+			f.outcome = int32(r.i32())
 		default:
 			r.skip()
 		}
@@ -243,7 +247,7 @@ func answer(frame []byte, number int32, good func(r *reader)) (*failure, error) 
 		case head == 0x80010002 && id == 1 && r.kind == typeStruct:
 			bad = r.storeError()
 		case head == 0x80010003 && id == 1 && r.kind == typeString:
-			bad = &failure{code: CodeUnsupported, detail: "it does not know this call: " + r.text(), safe: true}
+			bad = &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + r.text(), safe: true}
 		default:
 			r.skip()
 		}

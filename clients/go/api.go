@@ -3,30 +3,34 @@
 package ashlar
 
 const (
-	apiVersion          = 7
-	errorInvalidRequest = 1
-	errorUnavailable    = 2
-	errorTimedOut       = 3
-	errorOverloaded     = 4
-	errorNotAuthorized  = 5
-	errorNoSpace        = 6
-	errorIo             = 7
-	errorCorrupt        = 8
-	errorConflict       = 9
-	errorUnsupported    = 10
-	errorNotFound       = 11
-	errorClosed         = 12
-	levelCount          = 1
-	levelOne            = 2
-	levelTwo            = 3
-	levelThree          = 4
-	levelQuorum         = 5
-	levelAll            = 6
-	levelLocalOne       = 7
-	levelLocalQuorum    = 8
-	levelEachQuorum     = 9
-	levelAny            = 10
-	statusOk            = 1
+	apiVersion           = 8
+	errorInvalidRequest  = 1
+	errorUnavailable     = 2
+	errorTimedOut        = 3
+	errorOverloaded      = 4
+	errorNotAuthorized   = 5
+	errorNoSpace         = 6
+	errorIo              = 7
+	errorCorrupt         = 8
+	errorConflict        = 9
+	errorUnsupported     = 10
+	errorNotFound        = 11
+	errorClosed          = 12
+	incrementApplied     = 1
+	incrementOutOfBounds = 2
+	incrementOverflow    = 3
+	incrementNotANumber  = 4
+	levelCount           = 1
+	levelOne             = 2
+	levelTwo             = 3
+	levelThree           = 4
+	levelQuorum          = 5
+	levelAll             = 6
+	levelLocalOne        = 7
+	levelLocalQuorum     = 8
+	levelEachQuorum      = 9
+	levelAny             = 10
+	statusOk             = 1
 
 	achievedEpoch = 7
 
@@ -62,6 +66,16 @@ const (
 	helloResponseEpoch         = 6
 	helloResponseBatchMax      = 8
 	helloResponseFrameBytesMax = 11
+
+	incrementRequestAmount  = 3
+	incrementRequestMin     = 4
+	incrementRequestMax     = 5
+	incrementRequestTtlS    = 6
+	incrementRequestOptions = 8
+
+	incrementResponseOutcome  = 2
+	incrementResponseValue    = 3
+	incrementResponseAchieved = 4
 
 	multiGetItemStatus       = 1
 	multiGetItemKey          = 2
@@ -181,6 +195,7 @@ const (
 	settleRequestOptions   = 4
 
 	settleResponseStored = 2
+	settleResponseValue  = 6
 
 	storeErrorErrorCode     = 1
 	storeErrorDetail        = 2

@@ -120,13 +120,18 @@ func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) 
 func Settle(ctx context.Context, unknown error) (made bool, err error) {
 	var known *Error
 	if !errors.As(unknown, &known) || known.settle == nil {
-		return false, &Error{Code: CodeUnsupported, kind: ErrRejected, why: "only the write of one key in a serial table can be settled: read the key to know"}
+		return false, cannotSettle()
 	}
-	return known.settle(ctx)
+	out, err := known.settle(ctx)
+	return out.yes, err
 }
 
-func (c *caller) settler(write *request) func(context.Context) (bool, error) {
-	return func(ctx context.Context) (bool, error) {
+func cannotSettle() error {
+	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "only the write of one key in a serial table can be settled: read the key to know"}
+}
+
+func (c *caller) settler(write *request) func(context.Context) (found, error) {
+	return func(ctx context.Context) (found, error) {
 		var out found
 		l, err := c.limit(ctx)
 		if err == nil {
@@ -136,6 +141,6 @@ func (c *caller) settler(write *request) func(context.Context) (bool, error) {
 		if known, is := err.(*Error); is {
 			known.kind, known.why, known.settle = ErrOutcomeUnknown, "it cannot be settled: "+known.why, c.settler(write)
 		}
-		return out.yes, err
+		return out, err
 	}
 }

@@ -15,6 +15,13 @@ var (
 	ErrNotAuthorized = errors.New("not authorized")
 	// ErrKeyTaken: the key of a Create has a value, or somebody else holds a lock. It is ErrRejected, too.
 	ErrKeyTaken = errors.New("the key is taken")
+	// ErrOutOfBounds means that the result of an Increment would be below Min or above Max, so nothing changed. Error.Value is the key's
+	// current value. It also matches ErrRejected, as do the next two.
+	ErrOutOfBounds = errors.New("out of bounds")
+	// ErrOverflow means that the result of an Increment would not fit into an int64, so nothing changed.
+	ErrOverflow = errors.New("overflow")
+	// ErrNotANumber means that the key of an Increment holds something other than a 64-bit decimal integer, so nothing changed.
+	ErrNotANumber = errors.New("not a number")
 	// ErrLockLost: a lock has ended before it was released. Somebody else may have held it meanwhile.
 	ErrLockLost = errors.New("the lock was lost")
 	// ErrUnavailable: nothing was written; it may succeed later.
@@ -59,11 +66,13 @@ type Error struct {
 	Tries []Try
 	// Failed has the keys of GetMany and PutMany that failed, and why.
 	Failed map[string]error
+	// Value is the key's current value if the error is ErrOutOfBounds.
+	Value int64
 
 	kind   error // one of those above
 	why    string
-	cause  error                               // context.Canceled or context.DeadlineExceeded
-	settle func(context.Context) (bool, error) // of the write of one key in a serial table
+	cause  error                                // context.Canceled or context.DeadlineExceeded
+	settle func(context.Context) (found, error) // of the write of one key in a serial table
 }
 
 func (e *Error) Error() string {
@@ -91,7 +100,8 @@ func (e *Error) Error() string {
 
 // Is tells what the error means: see ErrRejected and the others.
 func (e *Error) Is(target error) bool {
-	return target == e.kind || target == ErrRejected && e.kind == ErrKeyTaken ||
+	isRejection := e.kind == ErrKeyTaken || e.kind == ErrOutOfBounds || e.kind == ErrOverflow || e.kind == ErrNotANumber
+	return target == e.kind || target == ErrRejected && isRejection ||
 		target == ErrNotAuthorized && e.kind == ErrRejected && e.Code == CodeNotAuthorized
 }
 

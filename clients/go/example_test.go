@@ -207,6 +207,24 @@ func ExampleTable_Create() {
 	// false <nil>
 }
 
+func ExampleTable_Increment() {
+	ctx := context.Background()
+	store, _ := ashlar.Open("memory://increment")
+	store.CreateTable(ctx, "stock", ashlar.NewTable{Resolver: "serial"})
+	stock := ashlar.JSON[int64](store.Table("stock"))
+	check(stock.Put(ctx, "cup", 5))
+
+	fmt.Println(stock.Increment(ctx, "cup", -3, ashlar.Min(0)))
+	_, err := stock.Increment(ctx, "cup", -3, ashlar.Min(0))
+	var refused *ashlar.Error
+	if errors.Is(err, ashlar.ErrOutOfBounds) && errors.As(err, &refused) {
+		fmt.Println("only", refused.Value, "left")
+	}
+	// Output:
+	// 2 <nil>
+	// only 2 left
+}
+
 func ExampleTable_Lock() {
 	ctx := context.Background()
 	store, _ := ashlar.Open("memory://lock")

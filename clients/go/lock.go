@@ -52,7 +52,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 	k := &Lock{table: t.bare(), key: key, holder: fmt.Sprintf(`"%x"`, name), ttl: time.Duration(seconds) * time.Second,
 		lost: make(chan struct{}), over: make(chan struct{})}
 	end := time.Now().Add(wait)
-	var unknown func(context.Context) (bool, error) // settles the last attempt that may have been applied
+	var unknown func(context.Context) (found, error) // settles the last attempt that may have been applied
 	defer func() {
 		if lock == nil && unknown != nil {
 			go k.abandon(unknown)
@@ -85,8 +85,8 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 }
 
 // abandon frees a lock that was taken for a caller who has given up. If that fails, the lock ends with its TTL.
-func (k *Lock) abandon(settle func(context.Context) (bool, error)) {
-	if taken, _ := settle(context.Background()); !taken {
+func (k *Lock) abandon(settle func(context.Context) (found, error)) {
+	if taken, _ := settle(context.Background()); !taken.yes {
 		return
 	}
 	_ = k.within(context.Background(), callMax, func(l *limit) error {

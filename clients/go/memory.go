@@ -258,6 +258,8 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 			out.context, err = m.write(t, cell, out.context, memoryVersion{version: version{value: value, expires: end}})
 			out.written = m.written
 		}
+	case "increment":
+		return m.increment(t, cell, wanted)
 	case "remove":
 		context, _ := wanted[removeRequestContext].([]byte)
 		if t.resolver == serial && context != nil && !t.isUnchanged(cell, context) {

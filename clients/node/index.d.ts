@@ -30,6 +30,17 @@ export interface WriteOptions extends CallOptions {
   ttl?: number | undefined
 }
 
+export interface IncrementOptions extends CallOptions {
+  /** An inclusive lower bound on the result. */
+  min?: number | bigint | undefined
+  /** An inclusive upper bound on the result. */
+  max?: number | bigint | undefined
+  /** The TTL in milliseconds if this call creates the key; 0 means no expiry. Defaults to the table's TTL. An existing key keeps its expiry. */
+  ttlMs?: number | undefined
+  /** The same in seconds. */
+  ttl?: number | undefined
+}
+
 export interface GetOptions extends CallOptions {
   /** Milliseconds that what is found shall live at least, from now on; in whole seconds. */
   touchMs?: number | undefined
@@ -128,6 +139,14 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
   removeMany(keys: Iterable<Key>, options?: CallOptions): Promise<number>
   /** In a serial table: stores it where nothing is. Of any number of clients one succeeds, and the others get `KeyTaken`. */
   create(key: Key, value: In, options?: WriteOptions): Promise<StoreEntry<T>>
+  /**
+   * Atomically adds `by` (default 1) to the integer under a key of a serial table, and returns the new value. A missing key counts as 0.
+   * Throws `OutOfBounds` if the result would be outside `min` and `max`, and `Overflow` if it would not be a safe integer; nothing
+   * changes then. The value is stored as decimal text, so `get` can read it with `values: 'text'` or `'json'`.
+   */
+  increment(key: Key, by?: number, options?: IncrementOptions): Promise<number>
+  /** With a bigint as the amount, the result is a bigint and can use all 64 bits. */
+  increment(key: Key, by: bigint, options?: IncrementOptions): Promise<bigint>
   /** In a serial table. `KeyTaken` if somebody else still holds it after `waitMs`. */
   lock(key: Key, options: LockOptions): Promise<Lock>
 }
@@ -314,6 +333,18 @@ export class NotAuthorized extends Rejected {
 /** The key of a `create` has a value, or somebody else holds a lock. */
 export class KeyTaken extends Rejected {}
 
+/** The result of an increment would be below `min` or above `max`, so nothing changed. */
+export class OutOfBounds extends Rejected {
+  /** The key's current value, of the same type as the amount. */
+  readonly value: number | bigint
+}
+
+/** The result of an increment would not fit into 64 bits, or into a safe integer if the amount is a number. Nothing changed. */
+export class Overflow extends Rejected {}
+
+/** The key of an increment holds something other than a 64-bit decimal integer, so nothing changed. */
+export class NotANumber extends Rejected {}
+
 /** A lock has ended before it was released: somebody else may have held it meanwhile. */
 export class LockLost extends AshlarError {}
 
@@ -322,6 +353,8 @@ export class Unavailable extends AshlarError {}
 
 /** The write may be there, or come yet: read the key, or put it again. */
 export class OutcomeUnknown extends AshlarError {
+  /** The result of an increment, once `settle` has returned true. */
+  readonly value?: number | bigint | undefined
   /**
    * For the write of one key in a serial table. True: it was made. False: it was not, and never will be. Where that cannot be found
    * out, it throws another `OutcomeUnknown`.

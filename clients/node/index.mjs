@@ -2,5 +2,7 @@
 import './lib/bundled.mjs'
 import ashlar from './index.js'
 
-export const { AshlarError, CODES, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable, connect } = ashlar
+export const {
+  AshlarError, CODES, KeyTaken, LockLost, NotANumber, NotAuthorized, OutcomeUnknown, OutOfBounds, Overflow, Rejected, SiblingsError, Unavailable, connect
+} = ashlar
 export default ashlar

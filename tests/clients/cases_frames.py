@@ -13,7 +13,8 @@ from trial import Trial, case, expect
 
 ALL = json.loads((pathlib.Path(__file__).parent / "frames.json").read_text())
 BEFORE = [one for one in ALL if one["call"] in ("hello", "ring")]
-SAMPLES = [one for one in ALL if one not in BEFORE]
+INCREMENTS = [one for one in ALL if one["call"] == "increment"]
+SAMPLES = [one for one in ALL if one not in BEFORE + INCREMENTS]
 
 
 def comparable(arrival: Arrival) -> str:
@@ -51,3 +52,13 @@ def frames_as_written(t: Trial) -> None:
     for sample in BEFORE:
         sent = comparable(t.calls(sample["call"])[-1])
         expect(sent == sample["request"], f"{sample['call']} is written as\n    {sent} and not\n    {sample['request']}")
+
+
+@case(trace="00-trace-01")
+def increment_frames_as_written(t: Trial) -> None:
+    for sample in INCREMENTS:
+        t.nodes[0].does(get=[answer(serial=True)], increment=[as_written(bytes.fromhex(sample["answer"]))])
+        said = t.ask(**sample["do"])
+        sent = comparable(t.calls("increment")[-1])
+        expect(sent == sample["request"], f"{sample['do']} is written as\n    {sent} and not\n    {sample['request']}")
+        expect(said == sample["says"], f"{sample['do']} gives {said} and not {sample['says']}")

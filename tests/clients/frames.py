@@ -43,6 +43,7 @@ UNUSED = {
     "RequestOptions.repeated": "sent with a repeat: the case repeat-is-answered-as-the-first-try",
     "PutIfRequest.only_serial": "sent to serial tables alone: the case create-has-one-winner",
     **{"SettleRequest." + name: "sent after a lost answer: the case unknown-outcome-is-settled" for name in ("table", "key", "request_id", "options")},
+    "IncrementRequest.only_existing": "sent by the Python library's cache backends alone: tests/process/cases_caches.py",
     "ExistsRequest.table": "get says whether there is a value",
     "ExistsRequest.key": "as above",
     "ExistsRequest.options": "as above",
@@ -90,12 +91,16 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "scan", "prefix": "cu", "from_key": "cub", "to_key": "cut", "reverse": True, "limit": 5}, "scan",
      t.ScanRequest("t", limit=5, prefix=b"cu", reverse=True, options=options(), from_key=b"cub", to_key=b"cut"), [["cup", "tea"]]),
     ({"do": "get", "key": "cup", "touch_s": 60}, "get", t.GetRequest("t", b"cup", options(), touch_s=60), ...),
+    # The case increment-frames-as-written has these, since they need a serial table.
+    ({"do": "increment", "key": "cup", "by": "1"}, "increment", t.IncrementRequest("t", b"cup", 1, options=options(True)), "7"),
+    ({"do": "increment", "key": "cup", "by": "-2", "min": "0", "max": str(2**63 - 1), "ttl_s": 60}, "increment",
+     t.IncrementRequest("t", b"cup", -2, min=0, max=2**63 - 1, ttl_s=60, options=options(True)), "7"),
     # What comes before a call: the suite puts `client` in the place of the library's name, and has a newer ring asked for.
     ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
 ]
 # What the fields of an answer hold, by their names; the others get a value of their type. All are set, so those to come as well.
-ANSWERS: dict[str, Any] = {"status": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
+ANSWERS: dict[str, Any] = {"status": 1, "outcome": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
                            "written_us": 1_700_000_000_000_000, "error_code": None, "detail": None, "retry_safe": None, "retry_after_ms": None,
                            "may_have_landed": None, "page": None, "stored": True, "found": True, "group_by": b"/", "serial": False,
                            # The suite puts the node's own port there.
@@ -107,7 +112,7 @@ def specs(struct: Any) -> list[Any]:
 
 
 def filled(kind: int, name: str, more: Any) -> Any:
-    if name in ANSWERS:
+    if name in ANSWERS and (name, kind) != ("value", TType.I64):
         return ANSWERS[name]
     if kind == TType.STRUCT:
         made = more[0]()

@@ -20,6 +20,7 @@ import cases_connections  # noqa: F401
 import cases_frames  # noqa: F401
 import cases_groups  # noqa: F401
 import cases_hooks  # noqa: F401
+import cases_increment  # noqa: F401
 import cases_locks  # noqa: F401
 import cases_manners  # noqa: F401
 import cases_repeats  # noqa: F401

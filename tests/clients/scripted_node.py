@@ -141,6 +141,7 @@ class Node:
                                                          for item in request["items"]]},
             "create_table": lambda: {"status": 1, "table": {"name": request["name"], "id": 7, "replicas": 3, "per_datacentre": [], "ttl_s": 0}},
             "settle": lambda: {"status": 1, "stored": True, "context": context, "achieved": achieved},
+            "increment": lambda: {"status": 1, "outcome": contract.CONSTANTS["INCREMENT_APPLIED"], "value": 42, "achieved": achieved},
             "set_table": lambda: answers["create_table"](),
             "scan": lambda: {"status": 1, "entries": [{"key": "cup", **found}], "achieved": achieved},
         }

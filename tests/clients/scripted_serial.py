@@ -10,6 +10,7 @@ from __future__ import annotations
 import threading
 from typing import Any, NamedTuple
 
+from contract import CONSTANTS
 from scripted_node import Arrival, Node, Step, answer, error, in_turn, value
 
 
@@ -28,9 +29,10 @@ class Serial:
         self.values: dict[bytes, Held] = {}
         self.answers: dict[tuple[bytes, bytes], Step] = {}  # by key and request id
         self.made: set[tuple[bytes, bytes]] = set()
+        self.sums: dict[tuple[bytes, bytes], int] = {}  # the results of the increments among them
         self.time = 1_900_000_000_000_000
         usual: list[Step] = [self.serves]
-        self.fates(get=usual, put=usual, put_if=usual, remove=usual, settle=usual)
+        self.fates(get=usual, put=usual, put_if=usual, remove=usual, settle=usual, increment=usual)
 
     def fates(self, **script: list[Step]) -> None:
         shared = {call: [in_turn(*steps)] for call, steps in script.items()}
@@ -51,12 +53,14 @@ class Serial:
                 return answer(serial=True, values=[value(there.data, written_us=there.written)] if there else [], context=there.context if there else b"")
             write = asked["key"], asked.get("request_id") or asked["options"]["request_id"]
             if arrival.call == "settle":
-                return answer(stored=write in self.made)
+                return answer(stored=write in self.made, value=self.sums.get(write))
             if write not in self.answers:
                 self.answers[write] = self.change(arrival.call, asked, there, write)
             return self.answers[write]
 
     def change(self, call: str, asked: dict[str, Any], there: Held | None, write: tuple[bytes, bytes]) -> Step:
+        if call == "increment":
+            return self.increment(asked, there, write)
         expected = asked.get("expected") if call == "put_if" else asked.get("context") or None
         if expected is not None and expected != (there.context if there else b""):
             return answer(stored=False) if call == "put_if" else error("CONFLICT")
@@ -65,6 +69,20 @@ class Serial:
             return answer(found=self.values.pop(asked["key"], None) is not None)
         new = self.store(asked["key"], asked["value"])
         return answer(context=new.context, written_us=new.written) if call == "put_if" else answer(context=new.context)
+
+    def increment(self, asked: dict[str, Any], there: Held | None, write: tuple[bytes, bytes]) -> Step:
+        if there and not there.data.lstrip(b"-").isdigit():
+            return answer(outcome=CONSTANTS["INCREMENT_NOT_A_NUMBER"], value=0)
+        before = int(there.data) if there else 0
+        after = before + asked["amount"]
+        if not -2**63 <= after < 2**63:
+            return answer(outcome=CONSTANTS["INCREMENT_OVERFLOW"], value=before)
+        if not asked.get("min", after) <= after <= asked.get("max", after):
+            return answer(outcome=CONSTANTS["INCREMENT_OUT_OF_BOUNDS"], value=before)
+        self.made.add(write)
+        self.sums[write] = after
+        self.store(asked["key"], b"%d" % after)
+        return answer(value=after)
 
     # The steps.
 

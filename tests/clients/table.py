@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs all cases with every library and writes who passes what into docs/clients.md.
+"""Runs all cases with every library and prints a Markdown table of the results.
 
     tests/clients/table.py [BUILD_DIRECTORY]      (default: build; its meson tests name the libraries)
 """
@@ -16,8 +16,6 @@ import run as suite
 from trial import run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = ROOT / "docs/clients.md"
-BEGIN, END = "<!-- made by tests/clients/table.py -->\n", "<!-- end -->\n"
 
 
 def libraries(build: pathlib.Path) -> Iterator[tuple[str, list[str]]]:
@@ -58,8 +56,7 @@ def main() -> None:
     lines += [f"| {theme} | " + " | ".join(cells) + " |" for theme, cells in rows.items()]
     if notes:
         lines += ["", *(f"- {', '.join(who)} {why}" for why, who in notes.items())]
-    before, rest = PAGE.read_text().split(BEGIN)
-    PAGE.write_text(before + BEGIN + "\n" + "\n".join(lines) + "\n\n" + END + rest.split(END)[1])
+    print("\n".join(lines))
 
 
 main()

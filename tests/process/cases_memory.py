@@ -52,7 +52,15 @@ CASES = {
         do("remove", entry=True), GET, do("save", value="eve"), do("remove", entry=True), do("remove"), GET, do("put", value="tea"), do("save", value="x"),
         do("put_many", items=[["a", "milk"]]), GET, do("get", touch_s=60), do("remove"), do("update", add="new"), GET,
         do("lock", "b", ttl_s=100), do("lock", "b", ttl_s=100, wait_ms=0), do("release"), do("lock", "b", ttl_s=100), do("remove", "b"), do("release"))],
-    "not serial": [do("create", value="ann"), do("lock", ttl_s=100), GET],
+    "increments": [{**one, "table": "seats"} for one in (
+        do("increment", max="0"), GET, do("increment", by="5", ttl_s=100), GET, do("increment", by="-7", ttl_s=900), GET, do("increment", by="0"),
+        do("increment", by="-1", min="-2"), do("increment", by="1", min="0"), do("increment", by="12", min="10", max="10"), do("increment", max="10"),
+        do("increment", by="-1", max="5"), do("increment", min="2", max="1"), do("save", value="1"), GET, do("save", value="1"), do("increment"),
+        do("remove"), do("increment", by="0"), GET, do("increment", consistency="one"), do("increment", ""), do("increment", "k" * 20_000))],
+    "what an increment takes for a number": [{**one, "table": "seats"} for value in (
+        "0", "-1", "", "-", "-0", "+1", "01", " 1", "1\n", "1.0", "1e3", "1_0", "tea", str(2**63 - 2), str(2**63 - 1), str(2**63), str(-2**63), str(-2**63 - 1), "9" * 30)
+        for one in (do("put", value=value), do("increment"), do("increment", by=str(-2**63), min="-5"), GET)],
+    "not serial": [do("increment"), do("increment", table="hits"), do("increment", table="none"), do("create", value="ann"), do("lock", ttl_s=100), GET],
     "no such table": [do("get", table="none"), do("put", value="x", table="none"), do("get_many", keys=["a"], table="none"),
                       do("put_many", items=[["a", "x"]], table="none"), do("scan", prefix="", table="none"), do("remove", table="none"),
                       do("operate", table="none", type="counter", steps=[["increment", 1]])],
@@ -96,6 +104,9 @@ def random_case(chance, table):
         ttl = chance.choice(({}, {}, {"ttl_s": 0}, {"ttl_s": 3000}, {"ttl_s": 9000}))
         plain = [do("get", key), do("get", key), do("put", key, value=value, **ttl), do("save", key, value=value, **ttl), do("save", key, value=value, **ttl),
                  do("save_if_unchanged", key, value=value, **ttl), do("save_if_unchanged", key, value=value, **ttl), do("remove", key), do("remove", key, entry=True)]
+        if table == "seats" and chance.random() < 0.4:
+            bounds = chance.choice(({}, {"min": "0"}, {"max": "3"}, {"min": "-2", "max": "2"}))
+            return chance.choice([do("put", key, value="1", **ttl), *[do("increment", key, by=str(chance.randint(-3, 3)), **bounds, **ttl)] * 3])
         if table != "hits":
             return chance.choice([*plain, do("update", key, add="+", **ttl), do("get", key, touch_s=4000), do("create", key, value=value, **ttl),
                                   do("put_many", items=[["a", value], ["b", "many"]], **ttl), do("remove_many", keys=["a", "b"]), do("count", prefix="")])

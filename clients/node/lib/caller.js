@@ -42,6 +42,7 @@ const GLANCE_MS = 100 // for a connection to an address that never answered, onc
  * @property {boolean} [overwrites] whatever is there: a repeat could replace what others wrote since the first try
  * @property {Buffer} [id] by which nodes know the write again, if it is part of one with other calls
  * @property {boolean} [repeated] an earlier call with that id may have made a part of it
+ * @property {(value: bigint) => number | bigint} [settled] converts the result that `settle` reports for an increment
  * @property {boolean} [operation] on a value that merges: only the node that may have taken it knows it again
  */
 
@@ -135,7 +136,7 @@ class Caller {
   async call(request, limit) {
     const { write = false, operation = false } = request
     let id = write ? request.id ?? newId() : undefined
-    const settles = () => id && request.key && this.tables.serial.has(request.table) ? settler(this, request.table, request.key, id) : undefined
+    const settles = () => id && request.key && this.tables.serial.has(request.table) ? settler(this, request.table, request.key, id, request.settled) : undefined
     const traceparent = this.options.trace && this.#traceparent()
     /** @type {Try[]} */
     const tries = []

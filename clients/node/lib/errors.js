@@ -53,6 +53,25 @@ class NotAuthorized extends Rejected {
 class KeyTaken extends Rejected {}
 
 /**
+ * Defines `value` as not enumerable, so that a log of the error shows no stored data.
+ * @param {Error} error
+ */
+const hideValue = error => Object.defineProperty(error, 'value', { enumerable: false })
+
+class OutOfBounds extends Rejected {
+  /** @param {string} message @param {number | bigint} value */
+  constructor(message, value) {
+    super(message, CODES.CONFLICT)
+    this.value = value
+    hideValue(this)
+  }
+}
+
+class Overflow extends Rejected {}
+
+class NotANumber extends Rejected {}
+
+/**
  * For a code that stands.
  * @param {number} code
  */
@@ -60,21 +79,26 @@ const rejectionOf = code => code === CODES.NOT_AUTHORIZED ? NotAuthorized : Reje
 
 class Unavailable extends AshlarError {}
 
-/** @typedef {(options?: { timeout?: number, signal?: AbortSignal }) => Promise<boolean>} Settle */
+/** @typedef {(options?: { timeout?: number, signal?: AbortSignal }) => Promise<{ applied: boolean, value?: number | bigint }>} Settle */
 
 class OutcomeUnknown extends AshlarError {
   #settle
+  /** @type {number | bigint | undefined} the result of an increment, once settle() has returned true */
+  value
 
   /** @param {string} message @param {number} code @param {Try[]} [tries] @param {Settle} [settle] */
   constructor(message, code, tries, settle) {
     super(message, code, tries)
     this.#settle = settle
+    hideValue(this)
   }
 
   /** @param {Parameters<Settle>[0]} [options] */
   async settle(options) {
     if (!this.#settle) throw new Rejected('only the write of one key in a serial table can be settled: read the key to know', CODES.UNSUPPORTED)
-    return this.#settle(options)
+    const { applied, value } = await this.#settle(options)
+    this.value = value
+    return applied
   }
 }
 
@@ -96,4 +120,7 @@ class SiblingsError extends AshlarError {
  */
 const isCrowded = (code, message) => code === CODES.INVALID_REQUEST && message.includes(' siblings')
 
-module.exports = { isCrowded, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, LockLost, Unavailable, OutcomeUnknown, SiblingsError, rejectionOf }
+module.exports = {
+  isCrowded, CODES, AshlarError, Rejected, NotAuthorized, KeyTaken, OutOfBounds, Overflow, NotANumber, LockLost, Unavailable, OutcomeUnknown,
+  SiblingsError, rejectionOf
+}

@@ -19,9 +19,10 @@ function newId() {
  * @param {string} table
  * @param {Buffer} key
  * @param {Buffer} id
+ * @param {(value: bigint) => number | bigint} [settled] converts the result of an increment
  * @returns {import('./errors.js').Settle}
  */
-function settler(caller, table, key, id) {
+function settler(caller, table, key, id, settled) {
   return async function settle(options) {
     check(options, 'settle')
     try {
@@ -37,7 +38,8 @@ function settler(caller, table, key, id) {
           request(api.SettleRequest.options)
         }
       }, limit))
-      return Boolean(good[api.SettleResponse.stored])
+      const value = good[api.SettleResponse.value]
+      return { applied: Boolean(good[api.SettleResponse.stored]), value: value === undefined ? undefined : settled?.(value) }
     } catch (why) {
       if (!(why instanceof AshlarError)) throw why
       throw new OutcomeUnknown(`the write may be there, and cannot be settled: ${why.message}`, why.code, why.tries, settle)

@@ -233,6 +233,27 @@ class Place {
     return { [api.PutIfResponse.stored]: same, [api.PutIfResponse.context]: context, [api.PutIfResponse.written_us]: written }
   }
 
+  /**
+   * The library sends this to serial tables only.
+   * @param {Fields} wanted
+   * @returns {Fields}
+   */
+  increment(wanted) {
+    const response = (/** @type {number} */ outcome, value = 0n) => ({ [api.IncrementResponse.outcome]: outcome, [api.IncrementResponse.value]: value })
+    const fits = (/** @type {bigint} */ number) => BigInt.asIntN(64, number) === number
+    const table = this.entry(wanted)
+    const expires = table.end(wanted[api.IncrementRequest.ttl_s], undefined)
+    const [held] = table.cell(wanted[KEY]).alive()
+    const digits = held?.value?.toString('latin1') ?? '0'
+    if (!/^(0|-?[1-9]\d{0,18})$/.test(digits) || !fits(BigInt(digits))) return response(api.INCREMENT_NOT_A_NUMBER)
+    const value = BigInt(digits)
+    const sum = value + BigInt(wanted[api.IncrementRequest.amount])
+    if (!fits(sum)) return response(api.INCREMENT_OVERFLOW, value)
+    if (sum < (wanted[api.IncrementRequest.min] ?? sum) || sum > (wanted[api.IncrementRequest.max] ?? sum)) return response(api.INCREMENT_OUT_OF_BOUNDS, value)
+    this.write(table, wanted[KEY], Buffer.from(String(sum)), NOTHING, held ? held.expires : expires)
+    return response(api.INCREMENT_APPLIED, sum)
+  }
+
   /** @param {Fields} wanted @returns {Fields} */
   remove(wanted) {
     const table = this.entry(wanted)

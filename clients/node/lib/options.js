@@ -21,6 +21,7 @@ const OPTIONS = {
   table: ['values', 'merge', 'timeout', 'consistency'],
   read: OF_A_CALL,
   write: [...OF_A_CALL, 'ttl', 'ttlMs'],
+  increment: [...OF_A_CALL, 'ttl', 'ttlMs', 'min', 'max'],
   get: [...OF_A_CALL, 'touchMs'],
   range: OF_A_RANGE,
   scan: [...OF_A_RANGE, 'reverse', 'limit'],

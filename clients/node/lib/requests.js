@@ -121,7 +121,7 @@ class Requests {
    * @param {Partial<import('./caller.js').Request> & Pick<import('./caller.js').Request, 'fields' | 'achieved'>} more
    */
   call(call, key, options, limit, more) {
-    const { fields, achieved, write, overwrites, operation, size = 0 } = more // by name: spreading them is slow
+    const { fields, achieved, write, overwrites, operation, settled, size = 0 } = more // by name: spreading them is slow
     return this.caller.call({
       call,
       table: this.name,
@@ -131,6 +131,7 @@ class Requests {
       write,
       overwrites,
       operation,
+      settled,
       size: this.nameBytes.length + key.length + size,
       fields: (writer, request, hello) => {
         writer.bytes(api.GetRequest.table, this.nameBytes) // as in every request for one key

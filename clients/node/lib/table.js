@@ -6,6 +6,7 @@ const { Contender } = require('./contention.js')
 const { CODES, isCrowded, KeyTaken, Rejected } = require('./errors.js')
 const { encoded, Entry, inside, settled } = require('./entry.js')
 const { OF_THE_TABLE } = require('./expiry.js')
+const { Increment } = require('./increment.js')
 const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
@@ -117,6 +118,14 @@ class Table {
       if (await this.#requests.replaceIfUnchanged(entry, data, options, limit, true)) return entry
       throw new KeyTaken('the key has a value, and nothing was written', CODES.CONFLICT)
     })
+  }
+
+  /** @param {string | Uint8Array} key @param {number | bigint} [by] @param {import('./increment.js').IncrementOptions} [given] */
+  async increment(key, by = 1, given) {
+    check(given, 'increment')
+    const bytes = keyBytes(key)
+    const increment = new Increment(by, inSeconds(given))
+    return this.#requests.within('increment', 'increment', increment.options, limit => increment.apply(this.#requests, bytes, limit))
   }
 
   /** @param {string | Uint8Array} key @param {import('./lock.js').LockOptions} options */

@@ -248,7 +248,7 @@ function read(data) {
  * @returns {Refusal}
  */
 function refusalOf({ bad, refused }) {
-  if (!bad) return { code: api.ERROR_UNSUPPORTED, why: `it does not know this call: ${refused}`, landed: false, afterMs: 0 }
+  if (!bad) return { code: api.ERROR_UNSUPPORTED, why: `the node runs an older release that does not support this call: ${refused}`, landed: false, afterMs: 0 }
   return {
     code: bad[api.StoreError.error_code],
     why: String(bad[api.StoreError.detail]),

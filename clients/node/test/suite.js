@@ -3,11 +3,11 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { createInterface } from 'node:readline'
-import { connect, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable } from '../index.js'
+import { connect, KeyTaken, LockLost, NotANumber, NotAuthorized, OutcomeUnknown, OutOfBounds, Overflow, Rejected, SiblingsError, Unavailable } from '../index.js'
 
 const ERRORS = new Map([
   [Rejected, 'rejected'], [Unavailable, 'unavailable'], [OutcomeUnknown, 'outcome_unknown'], [SiblingsError, 'siblings'],
-  [KeyTaken, 'key_taken'], [LockLost, 'lock_lost']
+  [KeyTaken, 'key_taken'], [LockLost, 'lock_lost'], [OutOfBounds, 'out_of_bounds'], [Overflow, 'overflow'], [NotANumber, 'not_a_number']
 ])
 const kindOf = why => [...ERRORS].find(([kind]) => why instanceof kind && why.name === kind.name)?.[1] ?? 'unexpected'
 class Own extends Error {}
@@ -98,7 +98,9 @@ const work = {
   async create(c, table, options) {
     entries.set(c.key, await table.create(bytes(c.key), value(c.value), options))
   },
-  settle: (c, table, options) => unknown.settle(options),
+  settle: async (c, table, options) => await unknown.settle(options) && (unknown.value === undefined || String(unknown.value)),
+  increment: async ({ key, by = '1', min, max }, table, options) =>
+    String(await table.increment(bytes(key), BigInt(by), { ...options, min: min && BigInt(min), max: max && BigInt(max) })),
   async lock(c, table, options) {
     const lock = await table.lock(bytes(c.key), { ...options, waitMs: c.wait_ms })
     locks.set(c.name, lock)
@@ -194,6 +196,7 @@ async function answer(c) {
       detail: error === 'unexpected' ? why.stack : String(error === 'cancelled' ? why.cause?.message : why.message),
       code: why.code ?? 0,
       ...why instanceof NotAuthorized && { not_authorized: true },
+      ...why instanceof OutOfBounds && { value: String(why.value) },
       ...why.entry && { values: why.entry.siblings.map(text) },
       ...why.failed && { failed: why.failed.map(one => text(one.keyBytes)) }
     }

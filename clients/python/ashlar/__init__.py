@@ -13,7 +13,7 @@ from ._locks import Lock
 from ._rules import Call, Event
 from ._version import VERSION as __version__
 from .blocking import Counter, Map, Register, Set, Store, Table, connect
-from .errors import AshlarError, KeyTaken, LockLost, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
+from .errors import AshlarError, KeyTaken, LockLost, NotANumber, NotAuthorized, OutcomeUnknown, OutOfBounds, Overflow, Rejected, SiblingsError, Unavailable
 
-__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "KeyTaken", "Lock", "LockLost", "Map", "NotAuthorized", "OutcomeUnknown", "Page",
-           "Register", "Rejected", "Set", "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]
+__all__ = ["AshlarError", "Call", "Counter", "Entry", "Event", "KeyTaken", "Lock", "LockLost", "Map", "NotANumber", "NotAuthorized", "OutOfBounds",
+           "OutcomeUnknown", "Overflow", "Page", "Register", "Rejected", "Set", "SiblingsError", "Store", "Table", "Unavailable", "__version__", "connect"]

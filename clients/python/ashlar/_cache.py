@@ -12,14 +12,17 @@ import zlib
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, TypeVar, cast
 
 from ._entry import EXPIRES, Entry
+from ._increment import Missing, increment, is_int64
 from ._nodes import log
 from .blocking import Store, Table
-from .errors import INVALID_REQUEST, AshlarError, OutcomeUnknown, Rejected, Unavailable
+from .errors import INVALID_REQUEST, UNSUPPORTED, AshlarError, NotANumber, OutcomeUnknown, Overflow, Rejected, Unavailable
 
 Life = Optional[float]
 PROTOCOL = 5            # of pickle, not the highest: programs with a newer Python share the table with older ones
 COMPRESSED_FROM = 1024  # bytes. An entry has 10 KiB by default, which few pages fit into as they are
 CUSTOM = b"\0"          # precedes the output of a serializer other than pickle
+DECIMAL = frozenset(b"-0123456789")  # the first byte of a counter. No pickle and no output of zlib.compress begins with one of these
+UNSUPPORTED_FOR = 60.0  # seconds until a table that has refused an atomic increment is asked again
 TOUCHES = 5             # tries while others write the key
 HURRIED_TIMEOUT = 0.1   # seconds for each call of a cache that carries on during an outage
 HURRIED_FOR = 10.0      # seconds until a call gets the full timeout again
@@ -59,11 +62,12 @@ def in_outage(result: Callable[..., Any]) -> Callable[[Method], Method]:
 class Cache:
     """All its keys begin with `prefix`: `clear` leaves the others of the table alone."""
 
-    def __init__(self, store: Store, table: str, prefix: str, ignore_unavailable: bool = False) -> None:
+    def __init__(self, store: Store, table: str, prefix: str, ignore_unavailable: bool = False, atomic_incr: bool = True) -> None:
         self.name, self.prefix, self.ignore_unavailable = table, prefix, ignore_unavailable
         self.patient, self.hurried = store.table(table, merge="latest"), store.table(table, merge="latest", timeout=HURRIED_TIMEOUT)
         self.serializer: Any = None  # an object with dumps() and loads() that replaces pickle
         self.hurried_until = 0.0
+        self.atomic_from = 0.0 if atomic_incr else float("inf")  # until then, increments read and write the value
         self.quiet_until: Dict[str, float] = {}
 
     @property
@@ -82,6 +86,8 @@ class Cache:
     def unpacked(self, data: bytes) -> Any:
         """A value from another serializer reads as None. In particular, a cache that is configured to avoid pickle never unpickles."""
         if not data.startswith((pickle.PROTO, CUSTOM)):
+            if data and data[0] in DECIMAL:
+                return int(data)
             data = zlib.decompress(data)
         if data.startswith(CUSTOM) != bool(self.serializer):
             return None
@@ -171,9 +177,50 @@ class Cache:
         return False
 
     @in_outage(lambda *_: None)
-    def increase(self, key: str, amount: int) -> Optional[int]:
-        """Gives the sum, which lives as long as the number did; None: there is none. Of two at the same moment one may be lost, except in
-        a serial table."""
+    def increase(self, key: str, amount: int, new_ttl: Optional[float] = None) -> Optional[int]:
+        """Returns the sum, which keeps the number's expiry, or None if the key is missing. With `new_ttl` (0 for no expiry), an atomic
+        increment creates a missing key instead. One of two concurrent calls may be lost, except in a serial table."""
+        if is_int64(amount) and time.monotonic() >= self.atomic_from:
+            try:
+                return self.increase_atomically(self.prefix + key, amount, new_ttl)
+            except Missing:
+                return None
+            except (NotANumber, Overflow):
+                pass  # Python can still add to a float, or to an integer of any size.
+            except Rejected as why:
+                if why.code != UNSUPPORTED:
+                    raise
+                self.atomic_from = time.monotonic() + UNSUPPORTED_FOR
+        return self.increase_by_update(key, amount)
+
+    def increase_atomically(self, key: str, amount: int, new_ttl: Optional[float]) -> int:
+        def send() -> int:
+            calls = self.table._calls
+            return self.table._run(increment(calls, key, amount, None, None, new_ttl, calls.limits(None, None), only_existing=new_ttl is None))
+        try:
+            return send()
+        except NotANumber:
+            if not self.make_counter(key):
+                raise
+        return send()
+
+    def make_counter(self, key: str) -> bool:
+        """Rewrites a serialized integer as decimal text, and returns False if the key holds any other value.
+
+        This is left to the first increment because older libraries cannot read the decimal form: a value that is only set stays readable."""
+        entry = self.table.get(key)
+        data = entry.value_or(b"")
+        if not data or data[0] in DECIMAL:
+            return True
+        number = self.unpacked(data)
+        if type(number) is not int or not is_int64(number):
+            return False
+        entry.value = b"%d" % number
+        with contextlib.suppress(OutcomeUnknown):  # The number stays the same, so it does not matter whose rewrite is applied, or when.
+            self.table.save_if_unchanged(entry)
+        return True
+
+    def increase_by_update(self, key: str, amount: int) -> Optional[int]:
         def change(data: Optional[bytes]) -> bytes:
             if data is None:
                 raise NoNumber

@@ -121,22 +121,24 @@ class Calls(Generic[V]):
     def send(self, request: Try, key: bytes, limits: Limits) -> Steps[Fields]:
         """The write of one key."""
         if self.serial:
-            request.settle = lambda timeout: self.core.run(self.settle(key, request.rid, self.limits(timeout, None)))
+            request.settle = lambda error, timeout: self.core.run(self.settle(key, request.rid, self.limits(timeout, None), error))
         try:
             return (yield from self.core.call(request, key, limits))
         except OutcomeUnknown as why:
             why._settle = request.settle
             raise
 
-    def settle(self, key: bytes, rid: bytes, limits: Limits) -> Steps[bool]:
-        """Whether the write with this id was made."""
+    def settle(self, key: bytes, rid: bytes, limits: Limits, error: Optional[OutcomeUnknown] = None) -> Steps[bool]:
+        """Whether the write with this id was made. The result of an increment is stored in `error`."""
         before = self._name + text(api.SETTLE_REQUEST_KEY, key) + text(api.SETTLE_REQUEST_REQUEST_ID, rid[-16:])
         try:
             good = yield from self.core.call(Try(b"settle", self.table, before, api.SETTLE_REQUEST_OPTIONS), key, limits)
         except AshlarError as why:
             unknown = OutcomeUnknown(f"the write may be there, and cannot be settled: {why.args[0]}", why.code, why.tries)
-            unknown._settle = lambda timeout: self.core.run(self.settle(key, rid, self.limits(timeout, None)))
+            unknown._settle = lambda again, timeout: self.core.run(self.settle(key, rid, self.limits(timeout, None), again))
             raise unknown from None
+        if error:
+            error.value = good.get(api.SETTLE_RESPONSE_VALUE)
         return bool(good.get(api.SETTLE_RESPONSE_STORED))
 
     def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:

@@ -141,7 +141,7 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
     if end != len(data):
         raise BadFrame("a damaged answer")
     if data[3] == 3:  # Thrift's own exception: the node does not know the call
-        return None, failure(api.ERROR_UNSUPPORTED, result.get(1, b"") + b": the node is older than this call", True)
+        return None, failure(api.ERROR_UNSUPPORTED, b"the node runs an older release that does not support this call: " + result.get(1, b""), True)
     good, bad = result.get(0), result.get(1)
     if not isinstance(good if bad is None else bad, dict):
         raise BadFrame("an answer without a result")

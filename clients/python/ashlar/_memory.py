@@ -15,6 +15,7 @@ from . import _api as api, _codec as codec
 from ._batches import MULTI_GET, MULTI_PUT, Batch
 from ._calls import SPARE, TABLE
 from ._codec import Fields
+from ._increment import INT64
 from ._memory_cell import Cell, Version, saw_nothing
 from ._memory_merging import Refused, changed, kind_of, shown, steps_of
 from ._values import MARK
@@ -32,7 +33,7 @@ TABLES_MAX = 1024
 TTL_MAX = 1000 * 366 * 86400
 
 OPTIONS = {"get": api.GET_REQUEST_OPTIONS, "put": api.PUT_REQUEST_OPTIONS, "put_if": api.PUT_IF_REQUEST_OPTIONS, "remove": api.REMOVE_REQUEST_OPTIONS,
-           "multi_get": MULTI_GET.options, "multi_put": MULTI_PUT.options}
+           "multi_get": MULTI_GET.options, "multi_put": MULTI_PUT.options, "increment": api.INCREMENT_REQUEST_OPTIONS}
 
 
 def each(work: Callable[[Any], Fields], item: Any, at: Batch) -> Fields:
@@ -211,6 +212,27 @@ class Place:
             return {api.PUT_IF_RESPONSE_STORED: False, api.PUT_IF_RESPONSE_CONTEXT: cell.context()}
         return {api.PUT_IF_RESPONSE_STORED: True, api.PUT_IF_RESPONSE_CONTEXT: self.write(table, key, value, cell.context(), end),
                 api.PUT_IF_RESPONSE_WRITTEN_US: self.written if table.resolver == "serial" else None}
+
+    def increment(self, wanted: Fields) -> Fields:
+        """The library sends this to serial tables only."""
+        def response(outcome: int, value: int = 0) -> Fields:
+            return {api.INCREMENT_RESPONSE_OUTCOME: outcome, api.INCREMENT_RESPONSE_VALUE: value}
+        table, key = self.entry(wanted, api.INCREMENT_REQUEST_KEY)
+        end = self.end(table, wanted.get(api.INCREMENT_REQUEST_TTL_S), None)
+        held = table.cell(key).alive()
+        if not held and wanted.get(api.INCREMENT_REQUEST_ONLY_EXISTING):
+            return response(api.INCREMENT_MISSING)
+        digits = held[0].value or b"" if held else b"0"
+        if not re.fullmatch(rb"0|-?[1-9][0-9]{0,18}", digits) or int(digits) not in INT64:
+            return response(api.INCREMENT_NOT_A_NUMBER)
+        value = int(digits)
+        total = value + wanted[api.INCREMENT_REQUEST_AMOUNT]
+        if total not in INT64:
+            return response(api.INCREMENT_OVERFLOW, value)
+        if not wanted.get(api.INCREMENT_REQUEST_MIN, total) <= total <= wanted.get(api.INCREMENT_REQUEST_MAX, total):
+            return response(api.INCREMENT_OUT_OF_BOUNDS, value)
+        self.write(table, key, b"%d" % total, b"", held[0].expires if held else end)
+        return response(api.INCREMENT_APPLIED, total)
 
     def remove(self, wanted: Fields) -> Fields:
         table, key = self.entry(wanted, api.REMOVE_REQUEST_KEY)

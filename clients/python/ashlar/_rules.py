@@ -33,7 +33,8 @@ TOUCH_SINCE = 7       # the first API version with touches
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
 REPEATED = codec.flag(api.REQUEST_OPTIONS_REPEATED, True)
 ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEVED, b"put_if": api.PUT_IF_RESPONSE_ACHIEVED,
-            b"put": api.PUT_RESPONSE_ACHIEVED, b"remove": api.REMOVE_RESPONSE_ACHIEVED}  # the field of the answer that has the ring's epoch
+            b"put": api.PUT_RESPONSE_ACHIEVED, b"remove": api.REMOVE_RESPONSE_ACHIEVED,
+            b"increment": api.INCREMENT_RESPONSE_ACHIEVED}  # the field of the answer that has the ring's epoch
 
 
 class Event(NamedTuple):
@@ -102,7 +103,7 @@ class Try:
         self.kind, self.rid, self.after, self.trace = kind, rid, after, b""
         self.landed = ""  # the first node where a write may have been made without an answer that says so
         self.repeated = False  # an earlier call with its id may have made a part of it
-        self.settle: Optional[Callable[[Optional[float]], Any]] = None  # of the write of one key in a serial table
+        self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None  # of the write of one key in a serial table
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
         self.opening = NEVER  # seconds that it waits for a connection at most
 

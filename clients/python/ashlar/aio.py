@@ -5,7 +5,7 @@ import asyncio
 import contextlib
 from typing import Any, AsyncIterator, Callable, Generic, Iterable, List, Literal, Mapping, Optional, Tuple, TypeVar, Union, overload
 
-from . import _admin, _batches, _connect, _lists
+from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
 from ._calls import Calls
 from ._connect import Nodes, Tls
@@ -150,6 +150,14 @@ class Table(Generic[V]):
     async def create(self, key: Key, value: V, *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
         """In a serial table: stores it where nothing is. Of any number of clients one succeeds, and the others get KeyTaken."""
         return await self._run(self._calls.create(key, value, ttl, timeout, consistency))
+
+    async def increment(self, key: Key, by: int = 1, *, min: Optional[int] = None, max: Optional[int] = None, ttl: Optional[Ttl] = None,
+                        timeout: Seconds = None, consistency: Level = None) -> int:
+        """Atomically adds `by` to the integer under a key of a serial table, and returns the new value. A missing key counts as 0.
+
+        Raises OutOfBounds and changes nothing if the result would be below `min` or above `max`. `ttl` applies only if this call
+        creates the key. The value is stored as decimal text, so get() can read it with values="text" or values=json."""
+        return await self._run(_increment.increment(self._calls, key, by, min, max, ttl, self._calls.limits(timeout, consistency)))
 
     def lock(self, key: Key, ttl: Ttl, *, wait: Optional[Ttl] = None, timeout: Seconds = None) -> Locking:
         """In a serial table: `async with table.lock("invoice-7", ttl=30) as lock:`. It is renewed until it is released, and free `ttl` seconds

@@ -1,6 +1,6 @@
-"""The cache of Django in an Ashlar table: CACHES = {"default": {"BACKEND": "ashlar.django_cache.Cache"}}.
+"""A Django cache backend that uses an Ashlar table: CACHES = {"default": {"BACKEND": "ashlar.django_cache.Cache"}}.
 
-LOCATION may name the nodes, OPTIONS the `table` ("cache" by default), `ignore_unavailable`, and whatever else `ashlar.connect` takes.
+LOCATION lists the nodes. OPTIONS takes `table` ("cache" by default), `ignore_unavailable`, `atomic_incr` and the options of `ashlar.connect`.
 """
 # Django has no types, and need not be there to check these.
 # mypy: no-warn-unused-ignores
@@ -24,8 +24,9 @@ OPENED: Shared[_cache.Cache] = Shared()
 
 
 def opened(nodes: Nodes, options: Dict[str, Any]) -> _cache.Cache:
-    rest = {name: value for name, value in options.items() if name not in ("table", "ignore_unavailable", *OF_DJANGO)}
-    return _cache.Cache(connect(nodes, **rest), options.get("table", "cache"), "django:", options.get("ignore_unavailable", False))
+    rest = {name: value for name, value in options.items() if name not in ("table", "ignore_unavailable", "atomic_incr", *OF_DJANGO)}
+    return _cache.Cache(connect(nodes, **rest), options.get("table", "cache"), "django:", options.get("ignore_unavailable", False),
+                        options.get("atomic_incr", True))
 
 
 class Cache(BaseCache):  # type: ignore

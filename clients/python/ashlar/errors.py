@@ -57,6 +57,20 @@ class KeyTaken(Rejected):
     """The key of a `create` has a value, or somebody else holds a lock."""
 
 
+class OutOfBounds(Rejected):
+    """The result of an increment would be below `min` or above `max`, so nothing changed. `value` is the key's current value."""
+
+    value = 0
+
+
+class Overflow(Rejected):
+    """The result of an increment would not fit into a signed 64-bit integer, so nothing changed."""
+
+
+class NotANumber(Rejected):
+    """The key of an increment holds something other than a 64-bit decimal integer, so nothing changed."""
+
+
 def rejection(why: str, code: int, tries: Sequence[Tuple[str, str]] = ()) -> Rejected:
     """For a node's code that stands."""
     return (NotAuthorized if code == NOT_AUTHORIZED else Rejected)(why, code, tries)
@@ -69,7 +83,8 @@ class Unavailable(AshlarError):
 class OutcomeUnknown(AshlarError):
     """The write may be there, or come yet: read the key, or put it again. In a serial table settle() tells."""
 
-    _settle: Optional[Callable[[Optional[float]], Any]] = None
+    value: Optional[int] = None  # the result of an increment, once settle() has returned True
+    _settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
 
     def settle(self, *, timeout: Optional[float] = None) -> Any:
         """True: the write was made. False: it was not, and never will be. With asyncio, await it.
@@ -77,7 +92,7 @@ class OutcomeUnknown(AshlarError):
         Where that cannot be found out, the error is another OutcomeUnknown."""
         if not self._settle:
             raise Rejected("only the write of one key in a serial table can be settled: read the key to know", UNSUPPORTED)
-        return self._settle(timeout)
+        return self._settle(self, timeout)
 
     def __reduce__(self) -> Any:
         """Queues of tasks pickle errors. The store stays in its process."""

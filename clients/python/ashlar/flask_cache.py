@@ -1,6 +1,6 @@
-"""The cache of Flask-Caching in an Ashlar table: CACHE_TYPE = "ashlar.flask_cache.Cache".
+"""A Flask-Caching backend that uses an Ashlar table: CACHE_TYPE = "ashlar.flask_cache.Cache".
 
-CACHE_OPTIONS may name the `table` ("cache" by default), the `nodes`, `ignore_unavailable`, and whatever else `ashlar.connect` takes.
+CACHE_OPTIONS takes `table` ("cache" by default), `nodes`, `ignore_unavailable`, `atomic_incr` and the options of `ashlar.connect`.
 The class also works wherever a cache of cachelib is expected.
 """
 # Flask-Caching need not be there to check these.
@@ -23,10 +23,10 @@ PREFIX = "flask_cache_"  # as Flask-Caching has it
 
 class Cache(BaseCache):  # type: ignore
     def __init__(self, nodes: Nodes = None, table: str = "cache", default_timeout: int = 300, key_prefix: str = PREFIX, *,
-                 ignore_unavailable: bool = False, ignore_delete_many_errors: bool = False, **options: Any) -> None:
+                 ignore_unavailable: bool = False, ignore_delete_many_errors: bool = False, atomic_incr: bool = True, **options: Any) -> None:
         super().__init__(default_timeout=default_timeout)  # type: ignore
         self.ignore_delete_many_errors = ignore_delete_many_errors
-        self._cache = _cache.Cache(connect(nodes, **options), table, key_prefix, ignore_unavailable)
+        self._cache = _cache.Cache(connect(nodes, **options), table, key_prefix, ignore_unavailable, atomic_incr)
 
     @property
     def serializer(self) -> Any:
@@ -69,9 +69,10 @@ class Cache(BaseCache):  # type: ignore
         return self._cache.add(key, value, self._life(timeout))
 
     def inc(self, key: str, delta: int = 1) -> Optional[int]:
-        """From 0 where nothing is."""
+        """A missing key counts as 0, and is created with the default timeout."""
+        life = self._life(None)
         for _ in range(_cache.TOUCHES):  # of several that find nothing, one adds it
-            total = self._cache.increase(key, delta)
+            total = self._cache.increase(key, delta, None if _cache.is_over(life) else life or 0)
             if total is not None:
                 return total
             if self.add(key, delta):

@@ -76,6 +76,16 @@ def lock_of(c):
     return {"key": key_of(c), "ttl": c["ttl_s"], **({"wait": c["wait_ms"] / 1000} if "wait_ms" in c else {})}
 
 
+def increment_of(c):
+    """Its numbers travel as text, which no JSON parser rounds."""
+    return {name: int(c[name]) for name in ("by", "min", "max") if name in c}
+
+
+def settled(made):
+    """Of an increment that was applied, the result."""
+    return str(unknown[0].value) if made and unknown[0].value is not None else made
+
+
 def pair(entry):
     return [entry.key_bytes.decode("latin-1"), said(entry.value)]
 
@@ -133,7 +143,8 @@ def field_changed(fields, verb, argument, path):
 
 
 def error_answer(failure):
-    names = {ashlar.KeyTaken: "key_taken", ashlar.LockLost: "lock_lost", ashlar.Rejected: "rejected", ashlar.Unavailable: "unavailable",
+    names = {ashlar.OutOfBounds: "out_of_bounds", ashlar.Overflow: "overflow", ashlar.NotANumber: "not_a_number",
+             ashlar.KeyTaken: "key_taken", ashlar.LockLost: "lock_lost", ashlar.Rejected: "rejected", ashlar.Unavailable: "unavailable",
              ashlar.OutcomeUnknown: "outcome_unknown", ashlar.SiblingsError: "siblings", Own: "own"}
     if isinstance(failure, ashlar.OutcomeUnknown):
         unknown[:] = [failure]
@@ -141,6 +152,8 @@ def error_answer(failure):
     out = {"error": name, "detail": str(failure), "code": getattr(failure, "code", 0)}
     if isinstance(failure, ashlar.NotAuthorized):
         out["not_authorized"] = True
+    if isinstance(failure, ashlar.OutOfBounds):
+        out["value"] = str(failure.value)
     if isinstance(failure, ashlar.SiblingsError):
         out["values"] = [said(one) for one in failure.values]
     if getattr(failure, "failed", None):

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, changed, field_changed  # noqa: E402
-from common import cancelled_answer, lock_of, unknown  # noqa: E402
+from common import cancelled_answer, increment_of, lock_of, settled, unknown  # noqa: E402
 
 kept = {}
 locks = {}
@@ -64,7 +64,9 @@ def do(c):
         kept[key] = table.create(key, raw(store.made, c["value"]), **ttl, **how)
         return None
     if what == "settle":
-        return unknown[0].settle(**how)
+        return settled(unknown[0].settle(**how))
+    if what == "increment":
+        return str(table.increment(key, **increment_of(c), **ttl, **how))
     if what == "lock":
         lock = locks[c.get("name")] = table.lock(**lock_of(c), **how)
         return lock.token

@@ -9,7 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 import ashlar.aio  # noqa: E402
 from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, said, changed, field_changed  # noqa: E402
-from common import cancelled_answer, lock_of, unknown  # noqa: E402
+from common import cancelled_answer, increment_of, lock_of, settled, unknown  # noqa: E402
 
 kept = {}
 locks = {}
@@ -58,7 +58,9 @@ async def do(c):
         kept[key] = await table.create(key, raw(store.made, c["value"]), **ttl, **how)
         return None
     if what == "settle":
-        return await unknown[0].settle(**how)
+        return settled(await unknown[0].settle(**how))
+    if what == "increment":
+        return str(await table.increment(key, **increment_of(c), **ttl, **how))
     if what == "lock":
         lock = locks[c.get("name")] = await table.lock(**lock_of(c), **how)
         return lock.token

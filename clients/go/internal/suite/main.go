@@ -21,7 +21,7 @@ import (
 type command struct {
 	Do, Key, Type, Merge, Values, Datacentre, Add, Prefix, Trace string
 	Then, TLS, Name, Resolver, Admin                             string
-	Hooks                                                        string
+	Hooks, By, Min, Max                                          string
 	GivenUp                                                      bool `json:"given_up"`
 	After                                                        string
 	FromKey                                                      string `json:"from_key"`
@@ -277,6 +277,8 @@ func work(ctx context.Context, c command) (any, error) {
 		return list(ctx, t, c)
 	case "create", "settle", "lock", "held", "lost", "release", "fenced":
 		return serial(ctx, t, c, ttl)
+	case "increment":
+		return increment(ctx, t, c, ttl)
 	case "operate":
 		return operate(ctx, t, key, c)
 	case "merged":
@@ -355,6 +357,7 @@ func told(out any, err error) answer {
 		err  error
 		name string
 	}{{errOwn, "own"}, {context.Canceled, "cancelled"}, {ashlar.ErrKeyTaken, "key_taken"}, {ashlar.ErrLockLost, "lock_lost"},
+		{ashlar.ErrOutOfBounds, "out_of_bounds"}, {ashlar.ErrOverflow, "overflow"}, {ashlar.ErrNotANumber, "not_a_number"},
 		{ashlar.ErrRejected, "rejected"}, {ashlar.ErrUnavailable, "unavailable"},
 		{ashlar.ErrOutcomeUnknown, "outcome_unknown"}, {ashlar.ErrSiblings, "siblings"}} {
 		if errors.Is(err, one.err) {
@@ -372,6 +375,9 @@ func told(out any, err error) answer {
 	var known *ashlar.Error
 	if errors.As(err, &known) {
 		result["code"] = known.Code
+		if errors.Is(err, ashlar.ErrOutOfBounds) && errors.Is(err, ashlar.ErrRejected) {
+			result["value"] = fmt.Sprint(known.Value)
+		}
 		var failed []string
 		for key := range known.Failed {
 			failed = append(failed, textOf(key))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"time"
 
 	ashlar "example.org/ashlar/clients/go"
@@ -13,11 +14,12 @@ import (
 var (
 	locks   = map[string]*ashlar.Lock{}
 	unknown error // of the last write whose outcome is
+	counted bool  // the program has made an increment, so `settle` asks for a result
 )
 
 func serial(ctx context.Context, t *ashlar.Table[string], c command, ttl []ashlar.TTL) (any, error) {
 	mutex.Lock()
-	lock, last := locks[c.Name], unknown
+	lock, last, isIncrement := locks[c.Name], unknown, counted
 	mutex.Unlock()
 	switch c.Do {
 	case "create":
@@ -29,7 +31,14 @@ func serial(ctx context.Context, t *ashlar.Table[string], c command, ttl []ashla
 		}
 		return nil, err
 	case "settle":
-		return ashlar.Settle(ctx, last)
+		if !isIncrement {
+			return ashlar.Settle(ctx, last)
+		}
+		value, applied, err := ashlar.SettleIncrement(ctx, last)
+		if !applied {
+			return false, err
+		}
+		return fmt.Sprint(value), err
 	case "held":
 		return lock.Held(), nil
 	case "lost":
@@ -52,6 +61,30 @@ func serial(ctx context.Context, t *ashlar.Table[string], c command, ttl []ashla
 	defer mutex.Unlock()
 	locks[c.Name] = lock
 	return lock.Token, nil
+}
+
+func increment(ctx context.Context, t *ashlar.Table[string], c command, ttl []ashlar.TTL) (any, error) {
+	mutex.Lock()
+	counted = true
+	mutex.Unlock()
+	by, err := strconv.ParseInt(c.By, 10, 64)
+	if c.By == "" {
+		by = 1
+	} else if err != nil {
+		return nil, errTyped
+	}
+	var options []ashlar.IncrementOption
+	if bound, err := strconv.ParseInt(c.Min, 10, 64); err == nil {
+		options = append(options, ashlar.Min(bound))
+	}
+	if bound, err := strconv.ParseInt(c.Max, 10, 64); err == nil {
+		options = append(options, ashlar.Max(bound))
+	}
+	for _, one := range ttl {
+		options = append(options, one)
+	}
+	value, err := t.Increment(ctx, bytesOf(c.Key), by, options...)
+	return fmt.Sprint(value), err
 }
 
 func fenced(ctx context.Context, lock *ashlar.Lock, port int) (any, error) {

@@ -1,0 +1,144 @@
+package ashlar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// Min is an inclusive lower bound on the result of an Increment.
+type Min int64
+
+// Max is an inclusive upper bound on the result of an Increment.
+type Max int64
+
+// An IncrementOption is a Min, a Max or a TTL.
+type IncrementOption interface{ addTo(*incrementArgs) }
+
+func (m Min) addTo(to *incrementArgs) { to.min = append(to.min, m) }
+func (m Max) addTo(to *incrementArgs) { to.max = append(to.max, m) }
+func (t TTL) addTo(to *incrementArgs) { to.ttl = append(to.ttl, t) }
+
+// incrementArgs holds the arguments of an Increment. After incrementOf, each slice has at most one element.
+type incrementArgs struct {
+	by   int64
+	min  []Min
+	max  []Max
+	ttl  []TTL
+	life span
+}
+
+func incrementOf(by int64, options []IncrementOption) (in incrementArgs, err error) {
+	in.by = by
+	for _, option := range options {
+		if option != nil {
+			option.addTo(&in)
+		}
+	}
+	if len(in.min) > 1 || len(in.max) > 1 {
+		return in, rejected("Increment takes at most one Min and one Max")
+	}
+	if len(in.min) > 0 && len(in.max) > 0 && int64(in.min[0]) > int64(in.max[0]) {
+		return in, rejected("Min (%d) must not be greater than Max (%d)", in.min[0], in.max[0])
+	}
+	in.life, err = lifeOf(ofTheTable, in.ttl)
+	return in, err
+}
+
+func (in *incrementArgs) write(w *writer) {
+	w.i64(incrementRequestAmount, in.by)
+	for _, bound := range in.min {
+		w.i64(incrementRequestMin, int64(bound))
+	}
+	for _, bound := range in.max {
+		w.i64(incrementRequestMax, int64(bound))
+	}
+	in.life.ttl(w, incrementRequestTtlS)
+}
+
+func (in *incrementArgs) result(out found) (int64, error) {
+	const notApplied = "the increment was not applied, because "
+	var value int64
+	if out.sum != nil {
+		value = *out.sum
+	}
+	switch out.outcome {
+	case incrementApplied:
+		return value, nil
+	case incrementOutOfBounds:
+		return 0, &Error{Code: CodeConflict, Value: value, kind: ErrOutOfBounds, why: notApplied + "the result would be " + in.crossed(value)}
+	case incrementOverflow:
+		return 0, &Error{Code: CodeInvalidRequest, kind: ErrOverflow, why: notApplied + "the result would not fit into an int64"}
+	case incrementNotANumber:
+		return 0, &Error{Code: CodeInvalidRequest, kind: ErrNotANumber, why: notApplied + "the key's value is not a 64-bit decimal integer"}
+	}
+	return 0, rejected("the increment was not applied, for a reason that this library does not know (outcome %d)", out.outcome)
+}
+
+// crossed names the bound that refused the increment of the current value.
+func (in *incrementArgs) crossed(current int64) string {
+	if len(in.min) > 0 && current+in.by < int64(in.min[0]) {
+		return fmt.Sprintf("below the minimum of %d", in.min[0])
+	} else if len(in.max) > 0 {
+		return fmt.Sprintf("above the maximum of %d", in.max[0])
+	}
+	return "out of bounds"
+}
+
+// Increment atomically adds by, which may be negative, to the integer under a key of a serial table, and returns the new value. A
+// missing key counts as 0. Concurrent increments never conflict, and a retry counts once.
+//
+// If the result would be outside Min or Max, nothing changes and the error is ErrOutOfBounds. A TTL applies only if this call creates
+// the key. The value is stored as decimal text, so a Text or JSON[int64] table can read it.
+//
+//	used, err := limits.Increment(ctx, "ann", 1, ashlar.Max(100), ashlar.TTL(time.Minute))
+func (t *Table[T]) Increment(ctx context.Context, key string, by int64, options ...IncrementOption) (value int64, err error) {
+	defer t.caller.begin(&ctx, "Increment", t.name).end(&err)
+	in, err := incrementOf(by, options)
+	if err != nil {
+		return 0, err
+	}
+	l, err := t.caller.limit(ctx)
+	if err == nil {
+		err = t.onlySerial(l, "Increment", key)
+	}
+	if err != nil {
+		return 0, err
+	}
+	q := t.request("increment", key, incrementRequestOptions, in.write)
+	q.write = true
+	out, _, err := t.caller.send(l, q)
+	if unknown, is := err.(*Error); is && unknown.settle != nil && unknown.Code == CodeUnsupported {
+		return settleUnsupported(l, unknown)
+	} else if err != nil {
+		return 0, err
+	}
+	return in.result(out)
+}
+
+// settleUnsupported resolves an increment of which one attempt was lost and the next one met an older node. Older nodes can settle.
+func settleUnsupported(l *limit, unknown *Error) (int64, error) {
+	ctx, stop := context.WithDeadline(l.ctx, l.end)
+	defer stop()
+	value, applied, err := SettleIncrement(ctx, unknown)
+	if err == nil && !applied {
+		err = &Error{Code: CodeUnsupported, Tries: unknown.Tries, kind: ErrRejected, why: "the increment was not applied, because a node does not support it"}
+	}
+	return value, err
+}
+
+// SettleIncrement is Settle for an ErrOutcomeUnknown from Increment. If the increment was applied, it also returns its result. If the
+// node confirms the increment but does not report the result, applied is true and err is the original error.
+func SettleIncrement(ctx context.Context, unknown error) (value int64, applied bool, err error) {
+	var known *Error
+	if !errors.As(unknown, &known) || known.settle == nil {
+		return 0, false, cannotSettle()
+	}
+	out, err := known.settle(ctx)
+	if err != nil || !out.yes {
+		return 0, false, err
+	} else if out.sum == nil {
+		return 0, true, unknown
+	}
+	return *out.sum, true, nil
+}

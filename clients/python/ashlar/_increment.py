@@ -1,0 +1,73 @@
+"""The atomic increment of serial tables, as steps for blocking programs and for asyncio alike."""
+from __future__ import annotations
+
+from typing import Any, Optional
+
+from . import _api as api
+from ._calls import Calls
+from ._codec import Fields, flag, i64, text
+from ._entry import Ttl, ttl_seconds
+from ._rules import WRITE, Limits, Steps, Try, new_id
+from ._values import Key, key_bytes
+from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, NotANumber, OutcomeUnknown, OutOfBounds, Overflow, Rejected
+
+INT64 = range(-2**63, 2**63)
+
+
+class Missing(Rejected):
+    """The key of an increment with `only_existing` does not exist. Only the cache backends ask for that."""
+
+
+def is_int64(number: object) -> bool:
+    return isinstance(number, int) and not isinstance(number, bool) and INT64.start <= number < INT64.stop
+
+
+def integer(field: int, name: str, number: int) -> bytes:
+    if not is_int64(number):
+        raise Rejected(f"{name} must be an integer from -2**63 to 2**63 - 1, not {number!r}", INVALID_REQUEST)
+    return i64(field, number)
+
+
+def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Optional[int], ttl: Optional[Ttl], limits: Limits,
+              only_existing: bool = False) -> Steps[int]:
+    raw = key_bytes(key)
+    fields = b"".join((
+        calls._name, text(api.INCREMENT_REQUEST_KEY, raw), integer(api.INCREMENT_REQUEST_AMOUNT, "by", by),
+        b"" if low is None else integer(api.INCREMENT_REQUEST_MIN, "min", low),
+        b"" if high is None else integer(api.INCREMENT_REQUEST_MAX, "max", high),
+        b"" if ttl is None else i64(api.INCREMENT_REQUEST_TTL_S, ttl_seconds(ttl)),
+        flag(api.INCREMENT_REQUEST_ONLY_EXISTING, True) if only_existing else b""))
+    if low is not None and high is not None and low > high:
+        raise Rejected(f"min ({low}) must not be greater than max ({high})", INVALID_REQUEST)
+    yield from calls.only_serial("increment", raw, limits)
+    request = Try(b"increment", calls.table, fields, api.INCREMENT_REQUEST_OPTIONS, WRITE, new_id())
+    try:
+        return result((yield from calls.send(request, raw, limits)), by, low, high)
+    except OutcomeUnknown as unknown:
+        if unknown.code != UNSUPPORTED:
+            raise
+        # One attempt was lost, and the next one met an older node. Older nodes can settle, which tells whether the first one counted.
+        if not (yield from calls.settle(raw, request.rid, limits, unknown)):
+            raise Rejected("the increment was not applied, because a node does not support it", UNSUPPORTED, unknown.tries) from None
+        if unknown.value is None:
+            raise
+        return unknown.value
+
+
+def result(response: Fields, by: int, low: Optional[int], high: Optional[int]) -> int:
+    outcome = response.get(api.INCREMENT_RESPONSE_OUTCOME)
+    value: int = response.get(api.INCREMENT_RESPONSE_VALUE, 0)
+    if outcome == api.INCREMENT_APPLIED:
+        return value
+    if outcome == api.INCREMENT_OUT_OF_BOUNDS:
+        bound = f"below the minimum of {low}" if low is not None and value + by < low else f"above the maximum of {high}"
+        error = OutOfBounds(f"the increment was not applied, because the result would be {bound}", CONFLICT)
+        error.value = value
+        raise error
+    if outcome == api.INCREMENT_OVERFLOW:
+        raise Overflow("the increment was not applied, because the result would not fit into a signed 64-bit integer", INVALID_REQUEST)
+    if outcome == api.INCREMENT_NOT_A_NUMBER:
+        raise NotANumber("the increment was not applied, because the key's value is not a 64-bit decimal integer", INVALID_REQUEST)
+    if outcome == api.INCREMENT_MISSING:
+        raise Missing("the increment was not applied, because the key does not exist", NOT_FOUND)
+    raise Rejected(f"the increment was not applied, for a reason that this library does not know (outcome {outcome})", INVALID_REQUEST)
