@@ -1,7 +1,7 @@
-"""TLS with Thrift's own library in each language, by the lines of docs/client_author.md as they are written there.
+"""The programs in docs/examples, which connect over TLS with Thrift's own library in each language.
 
-The programs in languages/ stand around them. Each puts a value twice with `overwrite`, and prints all values that it reads.
-`tools/setup languages` installs what they need.
+Each puts a value with `overwrite` and prints all values that it reads back. docs/client_author.md gives the generator's options.
+`tools/setup languages` installs what the programs need.
 """
 
 import glob
@@ -15,7 +15,7 @@ import unittest
 from client import *  # noqa: F403
 from harness import ASHLAR, BUILD, PATIENCE_S, ROOT, Workspace, clean_environment
 
-PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "languages")
+PROGRAMS = os.path.join(ROOT, "docs/examples")
 CONTRACT = os.path.join(ROOT, "interfaces", "thrift", "ashlar.thrift")
 CPP = os.path.join(BUILD, "interfaces", "thrift")
 JARS = ":".join("/usr/share/java/%s.jar" % name for name in ("thrift", "slf4j-api", "slf4j-nop"))
@@ -50,7 +50,7 @@ class Languages(unittest.TestCase):
 
     @classmethod
     def keys(cls, folder, *words):
-        subprocess.run([ASHLAR, "keys", *words, "--dir", cls.workspace.file(folder)], check=True, capture_output=True)
+        subprocess.run([ASHLAR, "cert", *words, "--dir", cls.workspace.file(folder)], check=True, capture_output=True)
 
     @classmethod
     def node(cls, folder, name, address):
@@ -63,25 +63,15 @@ class Languages(unittest.TestCase):
         node.tls.load_cert_chain(*(cls.workspace.file("%s/client-app/client.%s" % (folder, end)) for end in ("crt", "key")))
         return node
 
-    def manual(self, fence):
-        """The lines of the manual's section on TLS for a language."""
-        with open(os.path.join(ROOT, "docs", "client_author.md"), encoding="utf-8") as text:
-            section = text.read().split("\n## TLS\n")[1].split("\n## ")[0]
-        lines, = re.findall("```%s\n(.*?)```" % fence, section, re.DOTALL)
-        return lines
-
-    def generator(self, language):
+    def generator(self, language, program):
         """What the manual's table of languages says for `thrift --gen`."""
         with open(os.path.join(ROOT, "docs", "client_author.md"), encoding="utf-8") as text:
-            return re.search(r"^\| %s \| `([^`]+)` \|" % re.escape(language), text.read(), re.MULTILINE).group(1)
+            return re.search(r"^\| %s \| `([^`]+)` \|" % re.escape("[%s](examples/%s)" % (language, program)), text.read(), re.MULTILINE).group(1)
 
-    def build(self, fence, program, compile_it, lines, environment):
-        """Writes the program around these lines into a folder of its own beside the keys, and compiles it there."""
-        folder = self.workspace.file(fence)
-        with open(os.path.join(PROGRAMS, program), encoding="utf-8") as text:
-            before, indent, after = re.split("^([ \t]*)(?://|#) the lines of the manual\n", text.read(), flags=re.MULTILINE)
+    def build(self, folder, program, compile_it, source, environment):
+        """Writes the program into the directory that has the generated code, and compiles it there."""
         with open(os.path.join(folder, program), "w", encoding="utf-8") as out:
-            out.write(before + re.sub("^(?=.)", indent, lines, flags=re.MULTILINE) + after)
+            out.write(source)
         if compile_it:
             self.run_in(folder, *compile_it, expected=0, **environment)
 
@@ -92,40 +82,43 @@ class Languages(unittest.TestCase):
             self.assertEqual(done.returncode, expected, (command, done.stdout[-1000:], done.stderr[-3000:]))
         return done
 
-    def check(self, language, fence, program, run, compile_it=None, needs=(), **environment):
+    def check(self, language, name, program, run, compile_it=None, needs=(), **environment):
         """`needs`: commands and files; `run` and `compile_it` are commands in a folder with the generated code."""
         missing = [need for need in needs if not (glob.glob(need) if "/" in need else shutil.which(need))]
         if missing:
             self.skipTest("%s: no %s here; tools/setup languages installs all" % (language, ", ".join(missing)))
-        folder = self.workspace.file(fence)
+        folder = self.workspace.file(name)
         os.makedirs(folder)
         os.symlink("../keys/client-app", os.path.join(folder, "client-app"))
-        self.run_in(folder, "thrift", "--gen", self.generator(language), "-out", ".", CONTRACT, expected=0)
+        self.run_in(folder, "thrift", "--gen", self.generator(language, program), "-out", ".", CONTRACT, expected=0)
 
-        def start(daemon, host, word):
-            return self.run_in(folder, *self.command, *run, host, str(daemon.client_port), word, **environment)
+        def start(daemon, host, value="tea"):
+            return self.run_in(folder, *self.command, *run, host, str(daemon.client_port), name, value, **environment)
 
-        lines = self.manual(fence)
-        self.build(fence, program, compile_it, lines, environment)
-        for host in self.right_hosts:
+        with open(os.path.join(PROGRAMS, program), encoding="utf-8") as text:
+            source = text.read()
+        self.build(folder, program, compile_it, source, environment)
+        # At least twice, so that a put without `overwrite` would show a sibling.
+        for number, host in enumerate(["127.0.0.1", *self.right_hosts]):
+            value = "%04d " % number * 20000  # several TLS records
             before = self.asked(self.right)
-            done = start(self.right, host, fence + host)
-            self.assertEqual((done.returncode, done.stdout), (0, (fence + host) * 20000 + "\n"), (host, done.stderr[-3000:]))
+            done = start(self.right, host, value)
+            self.assertEqual((done.returncode, done.stdout), (0, value + "\n"), (host, done.stderr[-3000:]))
             self.assertGreater(self.asked(self.right), before)
         for daemon, host in self.wrong:
             before = self.asked(daemon)
-            done = start(daemon, host, fence)
+            done = start(daemon, host)
             self.assertNotEqual(done.returncode, 0, host)
             self.assertEqual(done.stdout, "", host)
             # Some say in TLS that they go: at most 31 bytes.
             self.assertLess(self.asked(daemon), before + 32, "a request was sent to a node that is not the right one")
 
-        without = re.sub(r".*(client-app/client\.(crt|key)|setKeyStore).*\n", "", lines).replace("{own}", "{}")
-        self.assertNotEqual(without, lines)
-        self.build(fence, program, compile_it, without, environment)
-        done = start(self.right, "127.0.0.1", fence)
+        without = re.sub(r".*(client-app/client\.(crt|key)|setKeyStore).*\n", "", source)
+        self.assertNotEqual(without, source)
+        self.build(folder, program, compile_it, without, environment)
+        done = start(self.right, "127.0.0.1")
         self.assertEqual(done.returncode, 0, done.stderr[-3000:])
-        self.assertRegex(done.stdout, "^refused: %d .*no certificate was shown.*ashlar keys client" % constants.ERROR_NOT_AUTHORIZED)
+        self.assertRegex(done.stdout, "^rejected: %d .*no certificate was shown.*ashlar cert client" % constants.ERROR_NOT_AUTHORIZED)
 
     def asked(self, daemon):
         """How many bytes a node has received from clients, without their handshakes."""

@@ -1,56 +1,122 @@
-"""What the manual tells people to type does what it says, and the settings that it names exist."""
+"""The examples of the README and the application developer's pages do what they show, and every page names real commands and settings."""
 
 import glob
-import json
 import os
 import re
+import secrets
+import signal
 import subprocess
 import textwrap
+import time
 import unittest
 
-from cases_playground import Playing
-from harness import (ASHLAR, ASHLARD, PATIENCE_S, ROOT, SANITIZER, SLOWEST_ANSWER, Workspace, clean_environment, command_again,
-                     manual_section, plugin_directory, wait_until)
+import manual
+from harness import ASHLAR, ASHLARD, PATIENCE_S, ROOT, SANITIZER, Workspace, clean_environment, plugin_directory, wait_until
 
 README = os.path.join(ROOT, "README.md")
 PAGES = [README, *sorted(glob.glob(os.path.join(ROOT, "docs", "*.md")) + glob.glob(os.path.join(ROOT, "docs", "internals", "*.md")))]
+OTHER_TEXTS = [os.path.join(ROOT, "CONTRIBUTING.md"), *glob.glob(os.path.join(ROOT, "clients", "*", "README.md")),
+               *glob.glob(os.path.join(ROOT, "packaging", "**", "*.md"), recursive=True),
+               *glob.glob(os.path.join(ROOT, "interfaces", "**", "*.md"), recursive=True)]
+
+release_only = unittest.skipIf(SANITIZER != "none", "what the manual says is judged by the release build")
 
 
-@unittest.skipIf(SANITIZER != "none", "what the manual says is judged by the release build")
-class Readme(unittest.TestCase):
-    def test_the_first_put_and_get_by_the_command_and_from_python(self):
-        with open(README, encoding="utf-8") as text:
-            section = text.read().split("## A first put and get")[1].split("\n## ")[0]
-        commands = re.findall(r"^    (ashlar .*)$", section, re.MULTILINE)
-        self.assertGreaterEqual(len(commands), 3)
-        kept = re.search(r"^    build/clients/cli/ashlar playground --keep (\S+)$", section, re.MULTILINE).group(1)
-        self.assertIn("    . %s/env\n" % kept, section)
-        program = re.search("```python\n(.*?)```", section, re.DOTALL).group(1)
-        printed = re.findall(r"^print\(.*\)  # (.*)$", program, re.MULTILINE)
-        self.assertEqual(len(printed), 1)
-        workspace = Workspace()
-        self.addCleanup(workspace.close)
-        program = program.replace("connect(", "connect(timeout=30, ")  # the usual 2 s may be too short on a busy machine
-        # In a loop, as whoever tries it out does: more often than a key may have siblings.
-        file = workspace.file("first.py", "for _ in range(120):\n" + re.sub("^", "    ", program, flags=re.MULTILINE))
-        directory = workspace.file("playground")
-        with Playing(workspace, "--json", "--keep", directory) as playing:
-            playing.document()
-            environment = directory + "/env"
+@release_only
+class Tutorials(unittest.TestCase):
+    """Each begins with a new playground, as its reader does."""
 
-            def run(command):
-                return command_again(lambda: subprocess.run(
-                    ["sh", "-ec", '. "$0"; ' + command, environment, file], capture_output=True, text=True, timeout=2 * PATIENCE_S,
-                    env=clean_environment(PYTHONPATH=os.path.join(ROOT, "clients", "python"), ASHLAR_TIMEOUT=SLOWEST_ANSWER)))
+    def setUp(self):
+        self.workspace = Workspace()
+        self.addCleanup(self.workspace.close)
 
-            done = run("\n".join(commands))
-            self.assertEqual((done.returncode, done.stderr), (0, ""))
-            self.assertIn("good morning", done.stdout)
-            done = run('/usr/bin/python3 "$1"')
-            self.assertEqual((done.returncode, done.stderr, done.stdout.splitlines()), (0, "", printed * 120))
+    def follow(self, terminal, text, **actions):
+        kept = re.search(r"ashlar playground --keep (\S+)", text)[1]
+        self.assertIn(". %s/env\n" % kept, text)
+        return terminal.follow(text, replace={kept: terminal.kept}, actions={r"\. ": terminal.run, **actions})
+
+    def test_the_readme(self):
+        with manual.Playground(self.workspace) as terminal:
+            self.assertGreaterEqual(self.follow(terminal, manual.page(README, "A first put and get")), 3)
+
+    def test_getting_started(self):
+        text = manual.page("docs/getting_started.md")
+        with manual.Playground(self.workspace) as terminal:
+            def restart(command):
+                terminal.run(command)
+                wait_until("n3 to be up", lambda: re.search(r" n3 +alive ", terminal.run("ashlar status")[1]))
+
+            ran = self.follow(terminal, text, kill=lambda _: os.kill(terminal.nodes["n3"]["process"], signal.SIGKILL), ashlard=restart)
+            self.assertGreaterEqual(ran, 10)
+            # Readers run the first program again and again: more often than a key may have siblings.
+            program, = (block.text for block in manual.blocks(text) if block.language == "python")
+            terminal.sample("python", "for _ in range(120):\n" + textwrap.indent(re.sub("  # .*", "", program), "    "))
+
+    def test_a_playground_takes_the_plugins_that_getting_started_chooses(self):
+        options = re.search(r"ashlar playground (--set .*)", manual.page("docs/getting_started.md", "Choose the plugins"))[1].split()
+        with manual.Playground(self.workspace, *options) as terminal:
+            for setting, value in (option.split("=") for option in options[1::2]):
+                terminal.check("ashlar config show " + setting, "...\n%s %s ...\n" % (setting, value))
 
 
-@unittest.skipIf(SANITIZER != "none", "what the manual says is judged by the release build")
+@release_only
+class Pages(unittest.TestCase):
+    """These pages use different tables, so they share a playground."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.terminal = cls.enterClassContext(manual.Playground(cls.enterClassContext(Workspace())))
+
+    def follow(self, name, at_least, replace=None):
+        self.assertGreaterEqual(self.terminal.follow(manual.page(name), replace), at_least)
+
+    def test_consistency(self):
+        self.follow("docs/consistency.md", 3)
+
+    def test_data_model(self):
+        self.follow("docs/data_model.md", 16)
+
+    def test_clients(self):
+        self.follow("docs/clients.md", 1)
+
+    def test_crdt(self):
+        self.follow("docs/crdt.md", 7)
+
+    def test_linearizable_tables(self):
+        # The page settles a write whose ID the reader has from an error message. Here it is the page's first write.
+        shown = re.search(r"--request-id (\w+)", manual.page("docs/linearizable_tables.md"))[1]
+        fresh = "%012x%s%s" % (time.time_ns() // 10**6, b"ms".hex(), secrets.token_hex(8))
+        self.follow("docs/linearizable_tables.md", 9, {shown: fresh, "12A ann --if-absent": "12A ann --if-absent --request-id " + fresh})
+
+
+@release_only
+class CommandLines(unittest.TestCase):
+    def test_every_command_and_option_that_a_page_names_exists(self):
+        count = 0
+        for name in PAGES + OTHER_TEXTS:
+            with self.subTest(os.path.relpath(name, os.path.dirname(README))):
+                self.assertEqual(manual.unknown_names(manual.page(name)), [])
+                count += len(list(manual.command_lines(manual.page(name))))
+        self.assertGreater(count, 150)
+
+    def test_mistakes_are_found(self):
+        text = "Run `ashlar table make x`.\n\n    $ sudo ashlar get x --levle all\n    ashlar --admin n1 status --json | ashlar keys init\n"
+        self.assertEqual([miss.split()[0] for miss in manual.unknown_names(text)], ["--levle", "keys", "make"])
+
+
+class Comparison(unittest.TestCase):
+    def test_what_may_differ(self):
+        self.assertTrue(manual.matches("n1  10.0.0.1:7311  756265080c7aef40  5 s\n", "n1 127.0.0.1:15708 e0c86bcf0ea67faa 915 ms\n"))
+        self.assertTrue(manual.matches("first\n...\nlast: ...\n", "first\nsecond\n\nthird\nlast: anything\n"))
+
+    def test_what_may_not(self):
+        self.assertFalse(manual.matches("n1 alive\n", "n2 alive\n"))
+        self.assertFalse(manual.matches("first\n", "first\nsecond\n"))
+        self.assertFalse(manual.matches("...\nthird\n...\n", "first\nsecond\n"))
+        self.assertFalse(manual.matches("3\n", "4\n", exact_numbers=True))
+
+
+@release_only
 class Configurations(unittest.TestCase):
     def ashlard(self, *words):
         return subprocess.run([ASHLARD, "--plugins", plugin_directory(), *words], capture_output=True, text=True, timeout=PATIENCE_S,
@@ -79,9 +145,9 @@ class Configurations(unittest.TestCase):
         names = dict(re.findall(r"(cluster|node):\n +name: ([\w-]+)", example))
         folder, node = self.workspace.file("keys-of-" + names.get("cluster", "ashlar")), names.get("node", "any")
         if not os.path.exists(folder):
-            subprocess.run([ASHLAR, "keys", "init", "--cluster", names.get("cluster", "ashlar"), "--dir", folder], check=True, capture_output=True)
+            subprocess.run([ASHLAR, "cert", "init", "--cluster", names.get("cluster", "ashlar"), "--dir", folder], check=True, capture_output=True)
         if not os.path.exists(folder + "/node-%s.pem" % node):
-            subprocess.run([ASHLAR, "keys", "node", node, "--dir", folder], check=True, capture_output=True)
+            subprocess.run([ASHLAR, "cert", "node", node, "--dir", folder], check=True, capture_output=True)
         return folder + "/node-%s.pem" % node
 
     def test_every_setting_that_a_page_names_exists(self):
@@ -93,58 +159,3 @@ class Configurations(unittest.TestCase):
                 named = set(re.findall(r"`([a-z_]+\.[a-z0-9_.]+)[`:]", text.read()))
             unknown = {name for name in named if name.split(".")[0] in sections} - settings
             self.assertEqual(unknown, set(), page)
-
-    def test_the_table_of_table_settings_has_the_options_of_the_command(self):
-        said = subprocess.run([ASHLAR, "table", "create", "--help"], capture_output=True, text=True, check=True).stdout
-        options = re.findall(r"^  (--[a-z-]+)", said, re.MULTILINE)
-        self.assertIn("--replicas", options)
-        with open(os.path.join(ROOT, "docs", "operations.md"), encoding="utf-8") as text:
-            section = text.read().split("## Change a table")[1].split("\n## ")[0]
-        self.assertEqual(re.findall(r"^\| `(--[a-z-]+)` \|", section, re.MULTILINE), options)
-
-
-@unittest.skipIf(SANITIZER != "none", "what the manual says is judged by the release build")
-class FromOneToThree(unittest.TestCase):
-    def test_a_node_that_was_alone_gets_two_others(self):
-        workspace = Workspace()
-        self.addCleanup(workspace.close)
-        section = manual_section("install", "From one node to three")
-        first, other = (textwrap.dedent(example).replace("10.0.0.", "127.0.0.") for example in re.findall(r"```yaml\n(.*?)```", section, re.DOTALL))
-        third = re.sub(r"127\.0\.0\.2|\bn2\b", lambda found: {"n2": "n3"}.get(found.group(), "127.0.0.3"), other)
-
-        keys = workspace.file("keys")
-
-        def start(name, configuration, node=None):
-            configuration = configuration.replace("/etc/ashlar/node.pem", "%s/node-%s.pem" % (keys, node or name))
-            log = workspace.file(name + ".log")
-            with open(log, "wb") as out:
-                process = subprocess.Popen([ASHLARD, "--plugins", plugin_directory(), "--config", workspace.file(name + ".yaml", configuration)],
-                                           stdout=out, stderr=out, env=clean_environment(ASHLAR_NODE_DATA_DIRECTORY=workspace.file(name)))
-            self.addCleanup(process.wait)
-            self.addCleanup(process.kill)
-            wait_until(name + " to serve or end", lambda: b"ready: " in open(log, "rb").read() or process.poll() is not None)
-            return process
-
-        def ashlar(*words, at="127.0.0.1"):
-            done = command_again(lambda: subprocess.run(
-                [ASHLAR, *words], capture_output=True, text=True, timeout=PATIENCE_S,
-                env=clean_environment(ASHLAR_ADMIN=at + ":7312", ASHLAR_ENDPOINTS=at + ":7311", ASHLAR_TIMEOUT=SLOWEST_ANSWER, **secure)))
-            self.assertEqual(done.returncode, 0, (words, done.stdout, done.stderr))
-            return done.stdout
-
-        secure = {}
-        alone = start("n1", "{}\n")
-        ashlar("put", "greeting", "good morning")
-        own_name = json.loads(ashlar("status", "--json"))["name"]
-        alone.terminate()
-        self.assertEqual(alone.wait(), 0)
-        for command in re.findall(r"^ +ashlar (keys .*)$", section, re.MULTILINE):
-            ashlar(*command.replace("shop-1", own_name).replace("10.0.0.", "127.0.0.").split(), "--dir", keys)
-        secure["ASHLAR_KEYS"] = keys + "/client-admin"
-        for name, configuration, node in (("n1", first, own_name), ("n2", other, "n2"), ("n3", third, "n3")):
-            start(name, configuration, node)
-        plan = re.search(r"^ *\$ sudo ashlar (cluster plan .*)$", section, re.MULTILINE).group(1).split()
-        wait_until("both to wait", lambda: ashlar("cluster", "status").count("waits to be taken in") == 2)
-        ashlar(*re.search(r"^begin with: ashlar (.*)$", ashlar(*plan), re.MULTILINE).group(1).split())
-        wait_until("the end of the move", lambda: "nothing moves" in ashlar("cluster", "status"))
-        self.assertEqual(ashlar("get", "greeting", "--level", "all", at="127.0.0.3"), "good morning")
