@@ -136,22 +136,22 @@ class Looking(Browsed):
     def test_the_verdict_comes_first_and_a_dead_node_is_found_by_a_click(self):
         browser = self.browser
         browser.open(self.site)
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         browser.until("Any 1 node")
         self.cluster.kill(1)
         browser.until("n2 is down", ".warnings")
-        browser.until("to look at", "h1")
+        browser.until("Available, with ", "h1")
         browser.until("No further node")
         browser.wait("document.title.startsWith('!')")
         browser.click(".warnings a")
         browser.until("n2 down", "h1")
-        browser.until("No node that is up gets an answer from it")
+        browser.until("No live node can reach this node")
         browser.until("sudo systemctl start ashlard")
 
     def test_all_of_it_by_keys(self):
         browser = self.browser
         browser.open(self.site)
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         browser.press("gn")
         browser.until("Nodes", "h1")
         browser.press("/")
@@ -162,7 +162,7 @@ class Looking(Browsed):
         browser.wait("document.querySelectorAll('tbody tr').length === 3")
         browser.wait("document.querySelector('input[type=search]').value === ''")
         browser.press("go")
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         browser.run("document.querySelector('.ring').focus()")
         browser.press([RIGHT])
         browser.until("n1", ".ring .middle")
@@ -181,7 +181,7 @@ class Looking(Browsed):
         browser.open(self.site + "#/tables")
         browser.until(name, "tbody")
         browser.run("location.hash = 'ticket=%s'" % self.ticket())  # as pasted into the address of an open page
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         self.assertNotIn("ticket", browser.run("return location.href"))
         browser.open(self.site + "#/keys?table=" + name)
         browser.until("Look up")
@@ -193,7 +193,7 @@ class Looking(Browsed):
         self.assertNotIn("7", browser.run("return decodeURIComponent(location.hash)"), "keys stay out of addresses")
         self.assertEqual(self.cli("remove", markup, "-t", name).returncode, 0)
         browser.click("form button")
-        browser.until("It was removed", ".lead")
+        browser.until("The key was removed", ".lead")
 
     def test_a_group_is_listed_counted_and_removed(self):
         create(self.cluster, "carts", "--group-by", "/")
@@ -209,9 +209,9 @@ class Looking(Browsed):
             browser.run(button + ".click()")
         browser.open(self.site)
         browser.run("location.hash = 'ticket=%s'" % self.ticket())
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         browser.open(self.site + "#/keys?table=carts")
-        browser.until("List a group")
+        browser.until("List keys")
         browser.type("input[name=prefix]", "ann/" + ENTER)
         browser.wait("document.querySelectorAll('#list tbody tr').length === 50")
         click("Show more")
@@ -221,19 +221,19 @@ class Looking(Browsed):
         click("Count")
         browser.until("70 keys.", "#list")
         click("Remove all")
-        click("Remove 70 keys for good")
+        click("Permanently remove 70 keys")
         browser.until("Removed 70 keys.", "#list")
         self.assertEqual(listed(self.cli, "carts"), ["bob/1"])
 
     def test_old_figures_say_so_and_come_back(self):
         browser = self.browser
         browser.open(self.site)
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         self.cluster.pause(0)
-        browser.until("No answer from n1", "#lost")
-        browser.until("Not known since", "h1")
+        browser.until("No response from n1", "#lost")
+        browser.until("Status unknown since", "h1")
         self.cluster.resume(0)
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
 
     def test_charts_draw_a_history_that_has_just_begun(self):
         browser = self.browser
@@ -267,11 +267,11 @@ class Looking(Browsed):
                             browser.shot(os.path.join(SHOTS, "%s-%d-%s.png" % (page.replace("/", "-"), width, "dark" if is_dark else "light")))
         browser.size(1280, 900)
         browser.dark(False)
-        for page, heading in (("constructor", "All is well"), ("nodes/%zz", "%zz"), ("nodes/%3Ci%3E", "<i>"),
+        for page, heading in (("constructor", "The cluster is healthy"), ("nodes/%zz", "%zz"), ("nodes/%3Ci%3E", "<i>"),
                               ("nodes?sort=toString&limit=-1", "Nodes"), ("playground", "Playground")):
             browser.open(self.site + "#/" + page)
             browser.until(heading, "h1")
-        browser.until("belongs to a real cluster")
+        browser.until("is not part of a playground")
         browser.wait("!document.body.classList.contains('old')")  # all else is as new as ever
 
     def drawn(self, page, answers, item="", state=None):
@@ -301,13 +301,13 @@ class Looking(Browsed):
 
         dead = node(state="down", accused_by=["n2"], accused_by_count=1)
         self.assertNotIn("Only n2", dead)
-        self.assertIn("It does not answer n1 and n2.", dead)
-        self.assertIn("No node that is up gets an answer from it", node(state="down", accused_by=["n2", "n4", "n5"], accused_by_count=3))
-        self.assertIn("It does not answer n2. No other node says so", node(state="alive", accused_by=["n2"], accused_by_count=1))
-        self.assertNotIn("Who cannot reach it", node(state="alive", accused_by=[], accused_by_count=0))
+        self.assertIn("This node is not responding to n1 and n2.", dead)
+        self.assertIn("No live node can reach this node", node(state="down", accused_by=["n2", "n4", "n5"], accused_by_count=3))
+        self.assertIn("This node is not responding to n2. No other node reports this", node(state="alive", accused_by=["n2"], accused_by_count=1))
+        self.assertNotIn("Reachability", node(state="alive", accused_by=[], accused_by_count=0))
 
         tables = self.api("tables")[1]
-        for never, says in ((0, "All replicas were proven equal within 60 s"), (7, "The replicas of 1 table have not all been compared")):
+        for never, says in ((0, "All replicas were verified in sync in the last 60 s"), (7, "The replicas of 1 table have not all been compared")):
             tables["rows"] = [[{"never_proven": never, "convergence_age_ms": 5000}.get(name, value)
                                for name, value in zip(tables["columns"], tables["rows"][0])]]
             with self.subTest(never=never):
@@ -317,7 +317,7 @@ class Looking(Browsed):
 
         ring = self.api("ring")[1]
         text = self.drawn("overview", {"overview": {**overview, "never_proven": 7, "partitions": 9}, "ring": ring})
-        self.assertIn("Survives the loss ofAny 1 node", text)
+        self.assertIn("Tolerates the loss ofAny 1 node", text)
         self.assertIn("Not all yet2 of 9 partitions", text)
         advice = [{"datacentre": "", "state": "blocked", "text": "n3 is down. Start it"}]
         move = {"plan": "7", "partitions": 9, "partitions_moving": 2, "partitions_joint": 0, "paused": False, "waits_for": "n3 is down",
@@ -331,7 +331,7 @@ class Looking(Browsed):
         members = [{"name": "n1", "state": "alive"}, {"name": "n2", "state": "down"}]
         text = self.drawn("changes", {"overview": overview, "change": {"waiting": ["n4"], "advice": [], "members": members}},
                           state={"plan": plan, "planned": {"action": "join", "node": "n4"}})
-        self.assertIn("n2 is lost already", text)
+        self.assertIn("n2 is already down", text)
 
     def test_three_siblings_are_three(self):
         browser = self.browser
@@ -340,12 +340,12 @@ class Looking(Browsed):
                 store.put(PutRequest(table="default", key=b"three", value=value))
         browser.open(self.site)
         browser.run("location.hash = 'ticket=%s'" % self.ticket())
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         browser.open(self.site + "#/keys?table=default")
         browser.until("Look up")
         browser.type("input[name=key]", "three" + ENTER)
         browser.until("3 siblings")
-        browser.until("Ashlar keeps all 3 rather than lose one")
+        browser.until("Ashlar keeps all 3 so that no write is lost")
 
     def test_names_that_are_markup_are_shown_as_text(self):
         browser = self.browser
@@ -385,11 +385,11 @@ class Changing(Browsed):
         self.addCleanup(newcomer.kill)
         newcomer.launch()
         browser.open(self.site + "#ticket=" + self.ticket())
-        browser.until("All is well", "h1")
+        browser.until("The cluster is healthy", "h1")
         browser.open(self.site + "#/changes")
-        browser.until("n4 waits to join")
+        browser.until("n4 is waiting to join")
         browser.click("form button.main")
-        browser.until("Clients are served meanwhile")
+        browser.until("The cluster stays available")
         # An order that gets no answer says so, and can be given again.
         browser.run("""
             const ask = window.fetch;
@@ -399,7 +399,7 @@ class Changing(Browsed):
               return new Promise((_, lost) => setTimeout(() => lost(new TypeError('Failed to fetch')), 1000));
             }""")
         browser.click(".begin button.main")
-        browser.until("Beginning", ".outcome")
+        browser.until("Starting", ".outcome")
         browser.until("Failed: the node cannot be reached", ".outcome")
         browser.click(".begin button.main")
         browser.until("n4 ", ".outcome")
@@ -427,8 +427,8 @@ class Visiting(unittest.TestCase):
     def test_it_grows_and_shrinks_with_its_load(self):
         _, browser, _ = self.visit("--waiting", "1", "--scale", "auto")
         # Until a load is chosen it rises and falls by itself.
-        browser.until("3 nodes answer", "h1", 4 * PATIENCE_S)
-        for load, nodes, why in (("max", "4 nodes answer", "takes in n4"), ("min", "3 nodes answer", "n4 leaves")):
+        browser.until("3 nodes serving", "h1", 4 * PATIENCE_S)
+        for load, nodes, why in (("max", "4 nodes serving", "takes in n4"), ("min", "3 nodes serving", "n4 leaves")):
             browser.run("const load = document.querySelector('#load'); load.value = load.%s; load.oninput({target: load})" % load)
             # Only the last lines stay: this one comes first.
             browser.until(why, ".log", 4 * PATIENCE_S)
@@ -437,7 +437,7 @@ class Visiting(unittest.TestCase):
 
     def test_a_node_is_killed_by_a_click_and_no_write_is_lost(self):
         playing, browser, link = self.visit("--waiting", "0")
-        browser.until("3 nodes answer", "h1")
+        browser.until("3 nodes serving", "h1")
         browser.wait("Number(document.querySelector('.facts b').innerText.replaceAll(',', '')) > 100")
         for width in (390, 320):
             browser.size(width, 800, True)
@@ -456,7 +456,7 @@ class Visiting(unittest.TestCase):
         # Before the page has heard of the first click.
         browser.run("for (let i = 0; i < 2; ++i) document.querySelector('#stone-n2').dispatchEvent(new MouseEvent('click', {detail: 1}))")
         browser.until("n2 is dead. The others answer")
-        browser.until("2 nodes answer", "h1")
+        browser.until("2 nodes serving", "h1")
         browser.until("Start n2", ".orders")
         if SHOTS:
             browser.size(1100, 760)
@@ -465,7 +465,7 @@ class Visiting(unittest.TestCase):
         browser.until("0 writes", ".facts")
         browser.click(".orders button:last-child")
         browser.until("n2 is back")
-        browser.until("3 nodes answer", "h1")
+        browser.until("3 nodes serving", "h1")
         browser.open(link.replace("playground", "keys"))
         browser.until("Look up")
         self.assertEqual([line for line in browser.errors() if "status of 503" not in line], [])

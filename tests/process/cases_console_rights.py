@@ -1,4 +1,4 @@
-"""The console of a cluster with users: the page Rights in a browser, and what a ticket may do."""
+"""The console of a cluster with users: the page Permissions in a browser, and what a ticket may do."""
 
 import contextlib
 import http.client
@@ -83,43 +83,44 @@ class InABrowser(WithTickets):
         browser = self.browser
         browser.open(site)
         browser.press("gr")
-        browser.until("Nothing is closed")
+        browser.until("Nothing is restricted")
         browser.until("ashlar cluster grant auditor admin", "#users")
-        browser.until("from the first grant on", "#unnamed")
+        browser.until("once the first permission has been granted", "#unnamed")
 
-        for line in ("cluster grant admin admin", "cluster grant auditor status", "table create carts --requests-a-second 20000 --no-blind-puts",
-                     "table grant carts shop read,write", "table grant carts '<i>%s' read" % LONG, "table alter carts --named-only",
-                     "keys revoke thief"):
+        for line in ("cluster grant admin admin", "cluster grant auditor status", "table create carts --rate-limit 20000 --no-blind-puts",
+                     "table grant carts shop read,write", "table grant carts '<i>%s' read" % LONG, "table alter carts --restricted",
+                     "cert revoke thief"):
             self.does("admin", line)
         self.run_as("report", "get k")
         browser.until("report", "#unnamed")
-        browser.until("1 of 2 tables is closed. The cluster is open", ".lead")
+        browser.until("1 of 2 tables is restricted. The cluster is not restricted", ".lead")
         self.assertEqual(self.rows("users"), [["<i>" + LONG, "–", "carts", "–"], ["admin", "admin", "–", "–"],
                                               ["auditor", "status", "–", "–"], ["shop", "–", "carts", "carts"]])
-        self.assertEqual(self.rows("closed"), [["carts", "closed", "20,000", "<i>%s, shop" % LONG, "shop"]])
+        self.assertEqual(self.rows("closed"), [["carts", "restricted", "20,000", "<i>%s, shop" % LONG, "shop"]])
         self.assertRegex(browser.text("#revoked"), r"Serial number [0-9A-F]+$")
-        self.assertRegex(browser.text("#history li"), r"(?s)UTC.*revoke.*'admin' from 127.0.0.1, at node1", "the newest first")
+        self.assertRegex(browser.text("#history li"), r"(?s)UTC.*revoke.*'admin' from 127.0.0.1, on node1", "the newest first")
         self.assertIn(["report", "read default", "1 time"], [row[:3] for row in self.rows("unnamed")])
         self.fits(site, "rights", "read default")
-        self.fits(site, "tables", "no-blind-puts\nnamed-only\n2 readers\nrequests-a-second 20000\n1 writer")
+        self.fits(site, "tables", "no-blind-puts\nrestricted\n2 readers\nrate-limit 20000\n1 writer")
 
         browser.click("main a[href='#/rights']")
         browser.until("report", "#unnamed")
         for command in browser.run("return [...document.querySelectorAll('#unnamed code')].map(code => code.textContent)"):
             self.does("admin", command.removeprefix("ashlar "))
-        self.does("admin", "cluster alter --named-only --tables-named-only")
+        self.does("admin", "cluster alter --restricted --tables-restricted")
         browser.open(site + "#/rights")
-        browser.until("The cluster is closed: status, backups and changes need a grant. All tables are closed, new ones too.", ".lead")
-        browser.until("Nobody, since", "#unnamed")
+        browser.until("The cluster is restricted: status, backups and changes require a grant. All tables are restricted, including new ones.",
+                      ".lead")
+        browser.until("None since", "#unnamed")
         self.assertEqual([line for line in browser.errors() if "status of 429" not in line], [])
 
     def test_a_tab_with_a_revoked_ticket_says_why_its_figures_are_old(self):
         self.one_node("ann")
         site = self.browse("admin")
         self.browser.open(site + "#ticket=" + self.ticket_of("ann"))
-        self.does("admin", "keys revoke ann")
-        self.browser.until("this certificate of 'ann' was revoked", "#lost")
-        self.browser.until("Refused by node1", "#lost")
+        self.does("admin", "cert revoke ann")
+        self.browser.until("this certificate of 'ann' has been revoked", "#lost")
+        self.browser.until("Rejected by node1", "#lost")
 
 
 class Tickets(WithTickets):
@@ -139,7 +140,7 @@ class Tickets(WithTickets):
     def test_have_the_rights_of_their_user_at_each_use_and_die_with_a_revocation(self):
         self.one_node("auditor", "ann")
         for line in ("cluster grant admin admin", "cluster grant auditor status", "cluster grant ann status", "put cup tea",
-                     "cluster alter --named-only --tables-named-only"):
+                     "cluster alter --restricted --tables-restricted"):
             self.does("admin", line)
         ticket = self.ticket_of("ann")
         uses = {"overview": None, "rights": None, "unnamed": None, "key": {"table": "default", "key": "cup"}, "change": {"action": "pause"}}
@@ -155,8 +156,8 @@ class Tickets(WithTickets):
         self.assertEqual(json.loads(self.api("rights", None)[1])["you"], "auditor")
         for line, wanted in (("table grant default ann read", looking | {"key"}), ("cluster grant ann operate", set(uses)),
                              ("table revoke default ann read", looking | {"change"}), ("cluster revoke ann status,operate", set()),
-                             ("cluster grant ann admin", set(uses)), ("keys revoke ann", set())):
+                             ("cluster grant ann admin", set(uses)), ("cert revoke ann", set())):
             self.does("admin", line)
             self.assertEqual(allowed(), wanted, line)
-        self.assertIn("was revoked", self.api("overview", ticket)[1])
+        self.assertIn("has been revoked", self.api("overview", ticket)[1])
         self.assertEqual(self.api("overview", None)[0], 200)

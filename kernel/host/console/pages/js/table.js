@@ -2,6 +2,11 @@
 import {h} from './dom.js';
 import {count} from './words.js';
 
+/** @type {(label: string, ...kids: Kid[]) => Item} */
+export const cell = (label, ...kids) => h('td', {'data-label': label}, kids);
+/** @type {typeof cell} */
+export const numberCell = (label, ...kids) => h('td', {'data-label': label, class: 'number'}, kids);
+
 /** @type {(head: Item, body: Kid[], caption?: string) => Item} */
 export const table = (head, body, caption) =>
   h(
@@ -58,3 +63,6 @@ export const further = (shown, total, view) =>
     `${count(shown)} of ${count(total)}. `,
     h('button', {type: 'button', onclick: () => view.set({limit: String(shown + 100)})}, 'Show 100 more'),
   );
+
+/** @type {(parts: Kid[]) => Item} */
+export const fact = ([name, figure, more]) => h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more)));

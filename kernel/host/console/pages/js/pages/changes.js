@@ -2,7 +2,7 @@
 import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {carryOut, orderButton, outcome} from '../order.js';
-import {heads, table} from '../table.js';
+import {heads, numberCell, table} from '../table.js';
 import {moving} from './overview.js';
 import {bytes, command, icon, list, many, mark, quoted, share, span} from '../words.js';
 
@@ -122,10 +122,10 @@ function planned(plan, view, epoch, down) {
           'tr',
           {key: node.name},
           h('th', {scope: 'row'}, node.name),
-          h('td', {'data-label': 'Share now', class: 'number'}, node.held_now_ppm ? share(node.held_now_ppm / 1e6) : '–'),
-          h('td', {'data-label': 'Share after', class: 'number'}, node.held_then_ppm ? share(node.held_then_ppm / 1e6) : '–'),
-          h('td', {'data-label': 'Receives', class: 'number'}, node.receives_bytes ? bytes(node.receives_bytes) : '–'),
-          h('td', {'data-label': 'Disk usage after', class: 'number'}, node.disk_bytes ? share(node.disk_used_then_bytes / node.disk_bytes) : '–'),
+          numberCell('Share now', node.held_now_ppm ? share(node.held_now_ppm / 1e6) : '–'),
+          numberCell('Share after', node.held_then_ppm ? share(node.held_then_ppm / 1e6) : '–'),
+          numberCell('Receives', node.receives_bytes ? bytes(node.receives_bytes) : '–'),
+          numberCell('Disk usage after', node.disk_bytes ? share(node.disk_used_then_bytes / node.disk_bytes) : '–'),
         ),
       ),
     ),

@@ -2,7 +2,7 @@
 // in an address: addresses stay in histories and logs.
 import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
-import {heads, table} from '../table.js';
+import {cell, heads, table} from '../table.js';
 import {bytes, command, list, many, mark, quoted, span} from '../words.js';
 import {check, field, keyList, tableChoice} from './list.js';
 
@@ -56,14 +56,13 @@ function replica(one) {
     'tr',
     {key: one.name},
     h('th', {scope: 'row'}, h('a', {href: `#/nodes/${encodeURIComponent(one.name)}`}, one.name)),
-    h('td', {'data-label': 'Role'}, one.owner ? 'replica' : one.stands_in_for ? `fallback for ${one.stands_in_for}` : '–'),
-    h('td', {'data-label': 'State'}, mark(one.state)),
-    h(
-      'td',
-      {'data-label': 'Data'},
+    cell('Role', one.owner ? 'replica' : one.stands_in_for ? `fallback for ${one.stands_in_for}` : '–'),
+    cell('State', mark(one.state)),
+    cell(
+      'Data',
       mark(one.said === 'entry' && !one.lacks ? 'good' : one.said === 'entry' ? 'warning' : 'failed', says),
     ),
-    h('td', {'data-label': 'Hints for'}, one.owes.length ? list(one.owes) : '–'),
+    cell('Hints for', one.owes.length ? list(one.owes) : '–'),
   );
 }
 

@@ -1,7 +1,7 @@
 // The keys of a group, a prefix or a range: listed page by page, counted or removed. Part of the page Keys.
 import {ask} from '../api.js';
 import {h} from '../dom.js';
-import {heads, table} from '../table.js';
+import {cell, heads, table} from '../table.js';
 import {many} from '../words.js';
 
 /** @type {(name: string, label: string, example: string, more?: object) => Item} */
@@ -87,7 +87,7 @@ export function keyList(view, tables, look) {
       'tr',
       {key: one.hex},
       h('th', {scope: 'row'}, button(one.key, () => look({table: state.asked.table, ...(/^[ -~]*$/.test(one.key) ? {key: one.key} : {key: one.hex, hex: true})}))),
-      h('td', {'data-label': 'Value'}, one.values > 1 ? `${one.values} siblings` : h('code', null, one.value, one.value_bytes > 120 && '…')),
+      cell('Value', one.values > 1 ? `${one.values} siblings` : h('code', null, one.value, one.value_bytes > 120 && '…')),
     );
   return h(
     'section',

@@ -1,7 +1,7 @@
 // All nodes, those in trouble first; or one of them.
 import {query, rows} from '../api.js';
 import {h} from '../dom.js';
-import {further, sortedBy, table} from '../table.js';
+import {cell, fact, further, numberCell, sortedBy, table} from '../table.js';
 import {bytes, command, count, mark, missedBy, quoted, share, span, standing, stateName, took, used} from '../words.js';
 
 /** @type {[string, string, number?][]} */
@@ -59,10 +59,8 @@ function one(node, here, others) {
           : ['Busy', share(node.busy_milli / 1000), `${count(node.requests_s)} requests/s`],
         down
           ? ['Convergence age', '–', 'anti-entropy cannot run while the node is down']
-          : ['Convergence age', span(node.convergence_age_ms / 1000), 'since all its partitions were verified in sync, or since it started'],
-      ].map(([name, figure, more]) =>
-        h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more))),
-      ),
+          : ['Convergence age', span(node.convergence_age_ms / 1000), 'since it started or was last verified in sync'],
+      ].map(fact),
     ),
     (down || node.state === 'suspect' || node.accused_by_count > 0) &&
       h(
@@ -164,21 +162,20 @@ export const nodes = {
             'tr',
             {key: node.name, class: standing(node)},
             h('th', {scope: 'row'}, h('a', {href: `#/nodes/${encodeURIComponent(node.name)}`}, node.name)),
-            h('td', {'data-label': 'State'}, mark(standing(node), stateName(standing(node)))),
-            h('td', {'data-label': 'Location'}, where(node)),
-            h('td', {'data-label': 'Data', class: 'number'}, bytes(node.data_bytes)),
-            h('td', {'data-label': 'Disk usage', class: 'number'}, bar(used(node), 0.8)),
+            cell('State', mark(standing(node), stateName(standing(node)))),
+            cell('Location', where(node)),
+            numberCell('Data', bytes(node.data_bytes)),
+            numberCell('Disk usage', bar(used(node), 0.8)),
             node.state === 'down'
               ? [h('td', {class: 'number'}, '–'), h('td', {class: 'number'}, '–'), h('td', {class: 'number'}, '–')]
               : [
-                  h('td', {'data-label': 'Busy', class: 'number'}, bar(node.busy_milli / 1000, 0.8)),
-                  h('td', {'data-label': 'Requests/s', class: 'number'}, count(node.requests_s)),
-                  h('td', {'data-label': 'p99 latency', class: 'number'}, node.p99_us === null ? '–' : took(node.p99_us)),
+                  numberCell('Busy', bar(node.busy_milli / 1000, 0.8)),
+                  numberCell('Requests/s', count(node.requests_s)),
+                  numberCell('p99 latency', node.p99_us === null ? '–' : took(node.p99_us)),
                 ],
-            h('td', {'data-label': 'Hints pending', class: 'number'}, node.hints_pending ? count(node.hints_pending) : '–'),
-            h(
-              'td',
-              {'data-label': 'Convergence age', class: 'number'},
+            numberCell('Hints pending', node.hints_pending ? count(node.hints_pending) : '–'),
+            numberCell(
+              'Convergence age',
               node.state === 'down' || !node.convergence_age_ms ? '–' : span(node.convergence_age_ms / 1000),
             ),
           ),

@@ -2,7 +2,7 @@
 import {rows} from '../api.js';
 import {chart} from '../chart.js';
 import {h} from '../dom.js';
-import {heads, table} from '../table.js';
+import {cell, fact, heads, numberCell, table} from '../table.js';
 import {legend, ring} from '../ring.js';
 import {
   bytes,
@@ -82,7 +82,7 @@ const felt = ({clients}) =>
     'p',
     null,
     clients.reads_s + clients.writes_s === 0
-      ? 'There are no client requests at the moment.'
+      ? 'There is no client traffic.'
       : `The cluster serves ${short(clients.reads_s)} reads and ${short(clients.writes_s)} writes per second. The p99 latency is ${took(clients.read_p99_us)} for reads and ${took(clients.write_p99_us)} for writes.`,
     clients.failed > 0 && [' ', icon('warning'), ` ${many(clients.failed, 'request')} failed in the last few seconds.`],
   );
@@ -175,18 +175,16 @@ const doubts = (nodes, here) => {
                 'tr',
                 {key: node.name},
                 h('th', {scope: 'row'}, h('a', {href: `#/nodes/${encodeURIComponent(node.name)}`}, node.name)),
-                h('td', {'data-label': 'State'}, mark(standing(node), stateName(standing(node))), node.since_s !== null && ` for ${span(node.since_s)}`),
-                h(
-                  'td',
-                  {'data-label': 'Unreachable from'},
+                cell('State', mark(standing(node), stateName(standing(node))), node.since_s !== null && ` for ${span(node.since_s)}`),
+                cell(
+                  'Unreachable from',
                   missedBy(node, here, nodes.filter(one => one.state !== 'down' && one !== node).length).text,
                 ),
-                h(
-                  'td',
-                  {'data-label': `Seen from ${here}`},
+                cell(
+                  `Seen from ${here}`,
                   node.against.map(why => seenAs[why] || why).join(', ') || 'responding',
                 ),
-                h('td', {'data-label': 'Hints pending', class: 'number'}, count(node.hints_pending)),
+                numberCell('Hints pending', count(node.hints_pending)),
               ),
             ),
         ),
@@ -247,9 +245,7 @@ export const overview = {
             many(seen.hints_pending, 'write'),
             seen.hints_pending ? 'to be delivered to the nodes that missed them' : 'no hinted handoff is pending',
           ],
-        ].map(([name, figure, more]) =>
-          h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more))),
-        ),
+        ].map(fact),
       ),
       h(
         'div',

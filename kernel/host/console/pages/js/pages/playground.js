@@ -3,6 +3,7 @@
 import {ask, rows} from '../api.js';
 import {h} from '../dom.js';
 import {ring} from '../ring.js';
+import {fact} from '../table.js';
 import {wall} from '../wall.js';
 import {count, many, took} from '../words.js';
 
@@ -89,9 +90,7 @@ export const playground = {
           ['Served', count(seen.answered), 'requests since the start'],
           ['Lost', many(seen.missing, 'write'), 'among all acknowledged writes'],
           ['p99 latency', took(seen.p99_us), 'in the last second'],
-        ].map(([name, figure, more]) =>
-          h('div', null, h('dt', null, name), h('dd', null, h('b', null, figure), h('span', null, more))),
-        ),
+        ].map(fact),
       ),
       h(
         'div',

@@ -1,6 +1,6 @@
 // Rights: what is closed, who may do what, who would be refused, and who changed what.
 import {h} from '../dom.js';
-import {heads, table} from '../table.js';
+import {cell, heads, table} from '../table.js';
 import {command, count, inOrder, list, many, quoted, span} from '../words.js';
 
 /** The lists of the cluster, each with the right that it gives. */
@@ -13,8 +13,6 @@ const ofCluster = /** @type {const} */ ([
   ['writers', 'write all tables'],
 ]);
 
-/** @type {(label: string, ...kids: Kid[]) => Item} */
-const cell = (label, ...kids) => h('td', {'data-label': label}, kids);
 /** @type {(all: string[]) => string} */
 const names = all => all.join(', ') || '–';
 /** @type {(id: string, title: string, ...kids: Kid[]) => Item} */

@@ -1,7 +1,7 @@
 // Tables: how large, how safe, and whether their copies are equal.
 import {query, rows} from '../api.js';
 import {h} from '../dom.js';
-import {further, sortedBy, table} from '../table.js';
+import {cell, further, numberCell, sortedBy, table} from '../table.js';
 import {bytes, count, icon, many, share, short, span} from '../words.js';
 
 /** @type {[string, string, number?][]} */
@@ -28,11 +28,12 @@ const rules = {
 };
 
 /**
- * As the options of `ashlar table alter`, one in a line. The page Rights has the names of users.
+ * As the options of `ashlar table alter`, one in a line. The page Permissions has the names of users.
  * @type {(texts: Record<string, string>) => Kid}
  */
 function settings(texts) {
-  const lines = Object.entries(texts).map(([name, text]) => {
+  const lines = Object.entries(texts).map(([stored, text]) => {
+    const name = {'named-only': 'restricted', 'requests-a-second': 'rate-limit'}[stored] || stored;
     if (name === 'readers' || name === 'writers') return h('a', {href: '#/rights'}, many(text.split(',').length, name.slice(0, -1)));
     return text === 'true' ? name : text === 'false' ? `no-${name}` : `${name} ${text}`;
   });
@@ -93,23 +94,21 @@ export const tables = {
                   .join(', '),
               ),
             ),
-            h('td', {'data-label': 'Keys (approx.)', class: 'number'}, short(one.keys)),
-            h('td', {'data-label': 'Size per replica', class: 'number'}, bytes(one.bytes)),
-            h('td', {'data-label': 'Replicas', class: 'number'}, one.replicas),
-            h('td', {'data-label': 'Read level'}, level(one.read)),
-            h('td', {'data-label': 'Write level'}, level(one.write)),
-            h('td', {'data-label': 'Other settings'}, settings(one.settings)),
-            h(
-              'td',
-              {'data-label': 'Convergence age', class: 'number'},
+            numberCell('Keys (approx.)', short(one.keys)),
+            numberCell('Size per replica', bytes(one.bytes)),
+            numberCell('Replicas', one.replicas),
+            cell('Read level', level(one.read)),
+            cell('Write level', level(one.write)),
+            cell('Other settings', settings(one.settings)),
+            numberCell(
+              'Convergence age',
               one.convergence_age_ms > aim && icon('warning'),
               ` ${span(one.convergence_age_ms / 1000)}`,
               one.never_proven > 0 &&
                 h('span', {class: 'under'}, `${count(one.never_proven)} of ${many(one.partitions, 'partition')} not compared yet`),
             ),
-            h(
-              'td',
-              {'data-label': 'Pending tombstones', class: 'number'},
+            numberCell(
+              'Pending tombstones',
               one.tombstones_waiting ? count(one.tombstones_waiting) : '–',
             ),
           ),
@@ -118,7 +117,7 @@ export const tables = {
       ),
       found.length === 0
         ? h('p', {class: 'quiet'}, 'No matching tables.')
-        : h('p', {class: 'quiet'}, `These figures are estimated from the ${share(answer.seen_ppm / 1e6)} of the data that ${answer.node} stores.`),
+        : h('p', {class: 'quiet'}, `These figures are estimates by ${answer.node}, which stores ${share(answer.seen_ppm / 1e6)} of the data.`),
       further(found.length, answer.total, view),
     ];
   },
