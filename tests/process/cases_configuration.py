@@ -111,23 +111,23 @@ class OneJudge(unittest.TestCase):
         daemon.start()
         with Store(daemon.client_port) as store:
             self.assertEqual(store.get(GetRequest(table="default", key=b"cup")).values[0].value, b"tea")
-        words = "partitioner.equal_partitions.partitions: the ring has 64 partitions, and these settings would make 128: the ring keeps its own"
+        words = "partitioner.equal_partitions.partitions: the ring has 64 partitions, but these settings specify 128: the ring keeps its partitions"
         self.assertIn(words, done.stderr.decode())
         daemon.wait_told(words)
 
     def test_one_address_for_two_ports(self):
         daemon = self.workspace.daemon()
         daemon.settings["listen.admin"] = daemon.settings["listen.clients"] = "127.0.0.1:7311"
-        self.both_refuse(daemon, "listen.admin: port ", "is used by listen.clients already")
+        self.both_refuse(daemon, "listen.admin: port ", "is already used by listen.clients")
 
     def test_a_former_name_in_the_file_the_ring_was_made_with(self):
         daemon = self.workspace.daemon(partitioner__use="ordered", partitioner__ordered__claims=64).start()
-        daemon.wait_told("partitioner.ordered.claims is now called partitioner.ordered.initial_ranges")
+        daemon.wait_told("partitioner.ordered.claims has been renamed to partitioner.ordered.initial_ranges")
         self.assertEqual(daemon.terminate(), 0)
         del daemon.settings["partitioner.ordered.claims"]
         daemon.settings["partitioner.ordered.initial_ranges"] = 64
         daemon.start()
-        self.assertNotIn("is now called", daemon.log())
+        self.assertNotIn("has been renamed to", daemon.log())
         with Operator(daemon.admin_port) as operator:
             entries = {entry.name: entry.text for entry in operator.config(admin.ConfigRequest()).entries}
         self.assertEqual(entries["partitioner.ordered.initial_ranges"], "64")

@@ -40,7 +40,7 @@ class Descriptors(unittest.TestCase):
 
     def test_a_crowd_of_clients_leaves_storage_what_it_needs(self):
         daemon = with_few(self.workspace.daemon(limits__connections=1000, **self.SMALL), 160).start()
-        self.assertIn("this process may open 160 files", daemon.log())
+        self.assertIn("the open file limit is 160", daemon.log())
         kept, crowd = [], []
         with Store(daemon.client_port) as store:
             self.put_all(store, b"before", 100, kept)

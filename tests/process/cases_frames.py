@@ -97,7 +97,7 @@ class Frames(unittest.TestCase):
                     store.multi_put(MultiPutRequest(table="default", items=items))
                 self.assertEqual(refused.exception.error_code, constants.ERROR_INVALID_REQUEST)
                 self.assertRegex(refused.exception.detail,
-                                 r"has 10\d{6} bytes, and a node takes at most 262144 at once \(limits.frame_bytes\)")
+                                 r"has 10\d{6} bytes, but the limit is 262144 \(limits.frame_bytes\)")
                 stored = store.multi_put(MultiPutRequest(table="default", items=items[:20])).items
                 self.assertEqual({item.status for item in stored}, {constants.STATUS_OK}, "the connection goes on")
         with Operator(daemon.admin_port) as operator:

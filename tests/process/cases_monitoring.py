@@ -176,9 +176,9 @@ class Pages(unittest.TestCase):
 
     def test_pages_and_what_is_none(self):
         port = self.node().start().http_port
-        self.assertEqual(ask(port, "/health")[::2], (200, "ok: the process runs\n"))
+        self.assertEqual(ask(port, "/health")[::2], (200, "ok: the process is running\n"))
         wait_until("the node to be ready", lambda: ask(port, "/ready")[0] == 200)
-        self.assertEqual(ask(port, "/ready?from=balancer")[2], "ready: the node answers requests\n")
+        self.assertEqual(ask(port, "/ready?from=balancer")[2], "ready: the node is serving requests\n")
         status, headers, text = ask(port, "/metrics", "HEAD")
         self.assertEqual((status, text), (200, ""))
         self.assertEqual(headers["Content-Type"], "text/plain; version=0.0.4; charset=utf-8")
@@ -199,8 +199,8 @@ class Pages(unittest.TestCase):
             with contextlib.suppress(OSError):
                 return ask(daemon.http_port, path)[::2]
 
-        wait_until("a sign of life", lambda: page("/health") == (200, "ok: the process runs\n"))
-        self.assertEqual(page("/ready"), (503, "not ready: this node is starting: reading the data in %s\n" % daemon.data))
+        wait_until("a sign of life", lambda: page("/health") == (200, "ok: the process is running\n"))
+        self.assertEqual(page("/ready"), (503, "not ready: this node is starting: loading the data in %s\n" % daemon.data))
         self.assertEqual(samples_of(page("/metrics")[1])["ashlar_ready", ""], 0)
         self.assertNotIn("ready:", daemon.log())
         daemon.kill()
@@ -210,7 +210,7 @@ class Pages(unittest.TestCase):
         answers = set()
         while page("/ready")[0] != 200:
             answers.add(page("/health"))
-        self.assertLessEqual(answers, {(200, "ok: the process runs\n")}, "the port has passed to the event loop unnoticed")
+        self.assertLessEqual(answers, {(200, "ok: the process is running\n")}, "the port has passed to the event loop unnoticed")
 
     def test_a_node_without_a_ring_works_but_is_not_ready(self):
         port = self.node(cluster__initial_size=3, listen__peers="127.0.0.1:0", listen__background="127.0.0.1:0").start().http_port
@@ -228,7 +228,7 @@ class Pages(unittest.TestCase):
         wait_until("the node to be ready with one of two others", lambda: ask(port, "/ready")[0] == 200)
         cluster.kill(2)
         wait_until("the node to be cut off", lambda: ask(port, "/ready")[0] == 503)
-        self.assertIn("this node reaches 1 of 3 nodes", ask(port, "/ready")[2])
+        self.assertIn("this node can reach only 1 of 3 nodes", ask(port, "/ready")[2])
 
     def test_a_rolling_restart_that_waits_for_readiness_keeps_the_data_of_the_memory_engine(self):
         cluster = Cluster(self.workspace, 3, storage_engine__use="memory", **QUICK).start()
@@ -333,8 +333,8 @@ class Ports(unittest.TestCase):
         without = [node for node in nodes if node.http_port is None]
         self.assertGreaterEqual(len(without), 2)
         for node in without:
-            self.assertRegex(node.log(), r"warning this node has no metrics and health checks: cannot listen for http on "
-                                         r"127.0.0.1:7315: Address already in use: .* \(listen.http; \"\" for none\)")
+            self.assertRegex(node.log(), r"warning metrics, health checks and the console are disabled: cannot listen for http on "
+                                         r"127.0.0.1:7315: Address already in use: .* \(change listen.http, or set it to \"\" to disable HTTP\)")
             with Store(node.client_port) as store:
                 store.put(PutRequest(table="default", key=b"cup", value=b"tea"))
 
@@ -348,8 +348,8 @@ class Ports(unittest.TestCase):
         second.settings["listen.http"] = "127.0.0.1:%d" % first.http_port
         code, said = second.refuses()
         self.assertEqual(code, 1)
-        self.assertIn("cannot listen for http on 127.0.0.1:%d: Address already in use: another process has this "
-                      "port. `ss -ltnp` names it: stop it, or give this node another port" % first.http_port, said)
+        self.assertIn("cannot listen for http on 127.0.0.1:%d: Address already in use: another process is using this "
+                      "port. Find it with `ss -ltnp` and stop it, or give this node another port" % first.http_port, said)
         self.assertEqual(self.files(second), before)
 
     def files(self, daemon):
@@ -370,7 +370,7 @@ class Ports(unittest.TestCase):
         daemon = self.workspace.daemon(listen__http="0.0.0.0:0")
         code, said = daemon.refuses()
         self.assertEqual(code, 2)
-        self.assertIn("listen.http: '0.0.0.0:0' can be reached from other machines", said)
+        self.assertIn("listen.http: '0.0.0.0:0' is reachable from other machines", said)
         self.assertIn("insecure_without_tls", said)
 
 

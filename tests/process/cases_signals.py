@@ -30,7 +30,7 @@ class Signals(unittest.TestCase):
         daemon.settings.update({"log.level": "debug", "node.rack": "r9", "limits.idle_timeout": "8 s"})
         daemon.write_config()
         daemon.process.send_signal(signal.SIGHUP)
-        daemon.wait_told("was reloaded", "log.level is debug (was info)", "limits.idle_timeout is 8 s", "need a restart: node.rack")
+        daemon.wait_told("was reloaded", "log.level is debug (was info)", "limits.idle_timeout is 8 s", "require a restart: node.rack")
         self.assertEqual([self.setting(daemon, name) for name in ("log.level", "limits.idle_timeout", "node.rack")], ["debug", "8 s", "rack1"])
         self.assertEqual(int(Cli(daemon).json("status", "--counters")[1]["counters"]["reloads_refused"]), 0)
         self.serves(daemon)

@@ -109,7 +109,7 @@ class Start(unittest.TestCase):
             node.launch()
         for node in nodes:
             node.wait_ready()
-            node.wait_told("nothing was stored here as cluster ashlar: the node begins anew in cluster shop")
+            node.wait_told("belonged to cluster ashlar but holds no data: starting as a new node in cluster shop")
         wait_until("their ring", lambda: all(len(Cli(node).json("status")[1]["members"]) == 2 for node in nodes))
         with Store(nodes[0].client_port) as store:
             make_sure(store.put, PutRequest(table="default", key=b"k", value=b"v", overwrite=True))
@@ -186,11 +186,11 @@ class Start(unittest.TestCase):
         daemon.wait_told("ms: first start, incarnation 1,")
         daemon.kill()
         daemon.start()
-        daemon.wait_told("the last stop was not clean")
-        self.assertNotIn("the last stop was clean", daemon.log())
+        daemon.wait_told("the last shutdown was not clean")
+        self.assertNotIn("the last shutdown was clean", daemon.log())
         self.assertEqual(daemon.terminate(), 0)
         daemon.start()
-        daemon.wait_told("the last stop was clean")
+        daemon.wait_told("the last shutdown was clean")
 
     def test_a_missing_configuration_file_is_said(self):
         done = check_config(self.workspace.file("missing.yaml"))

@@ -142,8 +142,8 @@ class Required(unittest.TestCase):
             operator.status(admin.StatusRequest())
 
     def test_a_plain_client_hears_that_it_needs_tls(self):
-        self.assertIn("this port takes TLS only", self.refusal())
-        self.assertIn("this port takes TLS only", self.refusal(protocol="compact"))
+        self.assertIn("this port requires TLS", self.refusal())
+        self.assertIn("this port requires TLS", self.refusal(protocol="compact"))
 
     def test_a_refusal_is_heard_behind_a_long_request_and_ends_the_connection(self):
         call = binary_call("put", bytes(1 << 20))
@@ -151,7 +151,7 @@ class Required(unittest.TestCase):
         connection.sendall(frame(call) + frame(call))
         connection.shutdown(socket.SHUT_WR)
         answer = read_all(connection)
-        self.assertIn(b"this port takes TLS only", answer)
+        self.assertIn(b"this port requires TLS", answer)
         self.assertEqual(struct.unpack(">I", answer[:4])[0] + 4, len(answer), "one answer, then the end")
 
     def test_each_certificate_that_proves_nothing_is_named_with_its_fault(self):
@@ -160,15 +160,15 @@ class Required(unittest.TestCase):
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "9",
                 "-keyout", own_key, "-out", own, "-subj", "/O=ashlar/OU=client/CN=own")
         for files, fault in (
-                (None, "no certificate was shown"),
-                (self.authority.issue("late", ends="20210131120000Z"), "'late' ended on 2021-01-31 12:00 UTC"),
-                (self.authority.issue("early", begins="20980101000000Z"), "'early' begins on 2098-01-01 00:00 UTC"),
-                (other.issue("foreign"), "'foreign' was issued by another authority ('elsewhere authority')"),
-                ((own_key, own), "'own' is signed by itself"),
-                (self.authority.issue("server", usage="serverAuth"), "'server' is not made for clients")):
+                (None, "no certificate was presented"),
+                (self.authority.issue("late", ends="20210131120000Z"), "'late' expired on 2021-01-31 12:00 UTC"),
+                (self.authority.issue("early", begins="20980101000000Z"), "'early' is not valid until 2098-01-01 00:00 UTC"),
+                (other.issue("foreign"), "'foreign' was issued by an unknown CA ('elsewhere authority')"),
+                ((own_key, own), "'own' is self-signed"),
+                (self.authority.issue("server", usage="serverAuth"), "'server' cannot be used by a client")):
             message = self.refusal(tls=self.authority.context(files))
             self.assertIn(fault, message)
-            self.assertIn("ashlar keys client", message)
+            self.assertIn("ashlar cert client", message)
 
     def test_the_log_names_an_address_once_a_minute(self):
         # A node of its own, whose minute begins here, and whose log is whole when it has ended.
@@ -177,7 +177,7 @@ class Required(unittest.TestCase):
             with self.assertRaises(StoreError), Store(daemon.client_port, host="127.0.0.1") as store:
                 read_key(store)
         self.assertEqual(daemon.terminate(), 0)
-        self.assertEqual(len(re.findall(r"warning a connection of 127\.0\.0\.1 to", daemon.log())), 1, daemon.log())
+        self.assertEqual(len(re.findall(r"warning connection from 127\.0\.0\.1 to", daemon.log())), 1, daemon.log())
 
     def test_health_is_for_everybody_with_tls_and_metrics_for_holders_of_a_certificate(self):
         port = self.daemon.http_port
@@ -186,7 +186,7 @@ class Required(unittest.TestCase):
         self.assertEqual(ask(port, "/ready", tls=nobody)[0], 200)
         status, _, text = ask(port, "/metrics", tls=nobody)
         self.assertEqual(status, 403)
-        self.assertIn("no certificate was shown", text)
+        self.assertIn("no certificate was presented", text)
         status, _, text = ask(port, "/metrics", tls=shop)
         self.assertEqual(status, 200)
         self.assertEqual(samples_of(text)["ashlar_security_info", 'mode="required"'], 1)
@@ -198,7 +198,7 @@ class Required(unittest.TestCase):
         for path in "/health", "/metrics":
             status, _, text = ask(port, path)
             self.assertEqual(status, 400)
-            self.assertIn("this port takes TLS only", text)
+            self.assertIn("this port requires TLS", text)
 
 
 class Modes(unittest.TestCase):
@@ -243,8 +243,8 @@ class Modes(unittest.TestCase):
                 daemon.settings["security.mode"] = "required"
                 self.reload(daemon, "security.mode is required")
                 self.assertEqual(self.status(daemon).security.plain_connections, 2)
-                for ask_it, reason in ((lambda: read_key(plain), "takes TLS only"), (lambda: read_key(unproven), "no certificate was shown"),
-                                       (lambda: operator.status(admin.StatusRequest()), "takes TLS only")):
+                for ask_it, reason in ((lambda: read_key(plain), "requires TLS"), (lambda: read_key(unproven), "no certificate was presented"),
+                                       (lambda: operator.status(admin.StatusRequest()), "requires TLS")):
                     with self.assertRaises(StoreError) as refused:
                         ask_it()
                     self.assertIn(reason, refused.exception.detail)
@@ -263,10 +263,10 @@ class Modes(unittest.TestCase):
         bundle = self.authority.bundle()
         daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle).start()
         shutil.copyfile(self.authority.bundle("node2"), bundle)
-        self.reload(daemon, "reloading the configuration failed, nothing was changed: .*it is for node 'node2'")
+        self.reload(daemon, "the configuration could not be reloaded, so nothing was changed: .*the certificate is for node 'node2'")
         with open(bundle, "w", encoding="ascii") as out:
             out.write("nothing")
-        self.reload(daemon, "nothing was changed: .*it has no private key")
+        self.reload(daemon, "nothing was changed: .*no private key in PEM format was found")
         with Store(daemon.client_port, tls=self.shop) as store:
             read_key(store)
 
@@ -277,15 +277,15 @@ class Modes(unittest.TestCase):
         with Operator(daemon.admin_port) as operator, Store(daemon.client_port, tls=self.shop):
             wait_until("the handshake to be counted", lambda: operator.status(admin.StatusRequest()).security.tls_connections)
             status = operator.status(admin.StatusRequest())
-            self.assertRegex("\n".join(status.warnings), "certificate of this node ends on .*ashlar keys node node1")
+            self.assertRegex("\n".join(status.warnings), "certificate of this node expires on .*ashlar cert node node1")
             self.assertEqual(status.health, 2, "HEALTH_WARNING")
             self.assertEqual(status.security, admin.SecurityStatus("both", int(soon), 1, 1, []))
 
     def test_a_start_refuses_keys_that_do_not_fit_and_names_what_helps(self):
         good = self.authority.bundle()
         for settings, reason in (
-                ({"security.bundle": ""}, "ashlar keys node"),
-                ({"security.bundle": "/nowhere/node.pem"}, "/nowhere/node.pem: it cannot be opened"),
+                ({"security.bundle": ""}, "ashlar cert node"),
+                ({"security.bundle": "/nowhere/node.pem"}, "/nowhere/node.pem: cannot open the file"),
                 ({"security.bundle": good, "cluster.name": "other"}, "is for cluster 'ashlar', .* in cluster 'other'"),
                 ({"security.bundle": good, "node.name": "other"}, "is for node 'node1', .* node 'other'")):
             code, log = self.workspace.daemon(**{"security.mode": "required", **settings}).refuses()
@@ -294,7 +294,7 @@ class Modes(unittest.TestCase):
         os.chmod(good, 0o644)
         code, log = self.workspace.daemon(security__mode="required", security__bundle=good).refuses()
         self.assertEqual(code, 2)
-        self.assertRegex(log, "others can read .*chmod 0600")
+        self.assertRegex(log, "other users can read .*chmod 0600")
 
     def test_a_credential_of_systemd_is_found_by_its_name(self):
         os.rename(self.authority.bundle(), self.workspace.file("node.pem"))
@@ -321,7 +321,7 @@ class Modes(unittest.TestCase):
                     for _ in range(50):
                         busy.recv_put()
                         stored += 1
-            self.assertIn("takes TLS only", refused.exception.detail)
+            self.assertIn("requires TLS", refused.exception.detail)
         with Store(daemon.client_port, tls=self.shop) as store:
             for number in range(max(0, stored - 50), stored + 50):
                 found = store.get(GetRequest(table="default", key=b"k%d" % number)).values
@@ -332,7 +332,7 @@ class Modes(unittest.TestCase):
         daemon.write_config()
         done = subprocess.run([*daemon.command, "--check-config"], capture_output=True, text=True, env=clean_environment(), check=False)
         self.assertEqual((done.returncode, done.stdout), (0, "ok\n"), done.stderr)
-        self.assertIn("node.pem: it is a credential of systemd that only the service sees", done.stderr)
+        self.assertIn("node.pem: not checked, because it is a systemd credential that only the service can read", done.stderr)
 
     def test_the_log_names_a_client_whose_certificate_ends_soon_once(self):
         daemon = self.workspace.daemon(security__mode="required", security__bundle=self.authority.bundle()).start()
@@ -342,7 +342,7 @@ class Modes(unittest.TestCase):
             with Store(daemon.client_port, tls=tls) as store:
                 read_key(store)
         self.assertEqual(daemon.terminate(), 0)  # then all that it had to say is written
-        self.assertEqual(re.findall(r"the certificate of client '(\w+)' ends on", daemon.log()), ["cart"])
+        self.assertEqual(re.findall(r"the certificate of client '(\w+)' expires on", daemon.log()), ["cart"])
 
     def let_in(self, daemon):
         """An open connection of a client that proves who it is; another one if its handshake took longer than it may."""

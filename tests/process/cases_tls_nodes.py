@@ -34,7 +34,7 @@ def unchecked(context):
 
 
 class SecureCluster(Cluster):
-    """Each node has the keys that `ashlar keys` makes."""
+    """Each node has the keys that `ashlar cert` makes."""
 
     reloaded = ()  # nodes that take renewed files only by a reload, as those of 0.6.0
 
@@ -73,7 +73,7 @@ class SecureCluster(Cluster):
         for daemon, old in zip(self.daemons, before):
             if daemon in self.reloaded:
                 daemon.process.send_signal(signal.SIGHUP)
-            said = "the configuration was reloaded" if daemon in self.reloaded else "renewed files are in use"
+            said = "the configuration was reloaded" if daemon in self.reloaded else "loaded the renewed certificate files"
             wait_until("its new files", lambda daemon=daemon, old=old, said=said: said in daemon.log()[old:])
         self.tls = client_context(self.workspace.file("keys/client-admin"))
 
@@ -138,11 +138,11 @@ class Nodes(UnderLoad):
         cluster.tls.verify_flags |= 0x200000  # the date does not matter (X509_V_FLAG_NO_CHECK_TIME)
         began = time.monotonic()
         cluster.start()
-        said = "node n2: the certificate 'n2' ended on .* Other nodes refuse it from .*ashlar keys node n2"
+        said = "node n2: the certificate 'n2' expired on .* Other nodes will reject it from .*ashlar cert node n2"
         wait_until("a warning", lambda: re.search(said, cluster.daemons[0].log()))
         count = len(re.findall(said, cluster.daemons[0].log()))
         self.assertLess(count, 4 * (1 + (time.monotonic() - began) // 60), "few lines a minute")
-        self.assertRegex("\n".join(cluster.status(1).warnings), "ended on .*: clients refuse it, and other nodes will from")
+        self.assertRegex("\n".join(cluster.status(1).warnings), "expired on .*: clients reject it now, and other nodes will reject it from")
 
     def problem_of(self, node, tls=None):
         with Operator(node.admin_port, tls=tls) as operator:
@@ -153,7 +153,7 @@ class Nodes(UnderLoad):
         own = Authority(self.workspace.file("own"), cluster.name)
         secured = cluster.newcomer("secured", cluster__initial_size=3, security__mode="required", security__bundle=own.bundle("secured")).start()
         tls = own.context(own.issue("shop"))
-        wait_until("the reason", lambda: "If security.mode is off there, give that node a file of `ashlar keys node`" in self.problem_of(secured, tls))
+        wait_until("the reason", lambda: "If security.mode is off on that node, create a certificate for it with `ashlar cert node`" in self.problem_of(secured, tls))
 
     def test_strangers_are_refused_with_the_reason(self):
         cluster = SecureCluster(self.workspace, "required", **SETTINGS).start()
@@ -163,16 +163,16 @@ class Nodes(UnderLoad):
         others = Authority(self.workspace.file("others"), cluster.name)
         foreign = cluster.newcomer("foreign", cluster__initial_size=3, security__mode="required", security__bundle=others.bundle("foreign")).start()
         plain = cluster.newcomer("plain", cluster__initial_size=3).start()
-        for newcomer, reason in ((foreign, "was issued by another authority"), (plain, "speaks without TLS")):
+        for newcomer, reason in ((foreign, "was issued by an unknown CA"), (plain, "connected without TLS")):
             # Of one address no more than a few lines are written in a minute, and one that was refused rests for half a minute.
             wait_until(reason, lambda reason=reason: reason in cluster.daemons[0].log(), 3 * PATIENCE_S)
             if newcomer is plain:
-                advice = "If they demand TLS, .*`ashlar keys node`.* security.mode"
+                advice = "If they require TLS, .*`ashlar cert node`.* security.mode"
                 wait_until("its advice", lambda: re.search(advice, self.problem_of(plain)))
             newcomer.kill()
         self.assertEqual(sorted(node.name for node in cluster.status(0).nodes), ["n1", "n2", "n3"])
         self.assertEqual(probed.terminate(), 0)
-        self.assertNotIn("speaks without TLS", probed.log(), "a probe of a port says nothing")
+        self.assertNotIn("connected without TLS", probed.log(), "a probe of a port says nothing")
 
     def test_are_closed_and_opened_one_by_one_under_load(self):
         cluster = SecureCluster(self.workspace, "off", **SETTINGS).start()
@@ -225,11 +225,11 @@ class Nodes(UnderLoad):
                 self.under_load(cluster, lambda: renew("--authority", "--allow-missing"))
             with self.assertRaises(StoreError) as revoked:
                 thief.get(GetRequest(table="default", key=b"k"))
-            self.assertIn("this node has been given another authority", revoked.exception.detail)
+            self.assertIn("this node now trusts a different CA", revoked.exception.detail)
         wait_until("the end of the change", lambda: not left())
         with self.assertRaises(StoreError) as revoked, Store(first.client_port, tls=unchecked(stolen)) as thief:
             thief.get(GetRequest(table="default", key=b"k"))
-        self.assertIn("issued by another authority", revoked.exception.detail)
+        self.assertIn("issued by an unknown CA", revoked.exception.detail)
 
 
 if __name__ == "__main__":
