@@ -229,8 +229,8 @@ class Service(unittest.TestCase):
         limit = int(self.machine("systemctl", "show", "--value", "--property=MemoryMax", shared).stdout)
         self.assertAlmostEqual(limit / (os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGESIZE")), 0.9, places=2)
 
-        reload = re.search(r"\$ sudo (systemctl reload .*)", manual_section("operations", "Change settings"))[1]
-        log = re.search(r"(journalctl -u \S+) -p warning", manual_section("operations", "Look after the service"))[1]
+        reload = re.search(r" {4}sudo (systemctl reload .*)", manual_section("operations", "Change settings"))[1]
+        log = re.search(r"(journalctl -u \S+) -p warning", manual_section("operations", "Manage the service"))[1]
         self.assertEqual(self.machine("sh", "-c", reload).returncode, 0, self.told())
         for node in "machine", "machine-n2":
             wait_until("the reload of " + node, lambda: "was reloaded" in self.machine("sh", "-c", "%s ASHLAR_NODE=%s" % (log, node)).stdout)
@@ -277,7 +277,7 @@ class Service(unittest.TestCase):
 
     def steps(self, directory):
         """Those of the manual for this directory: the command, and the lines for the unit."""
-        section = manual_section("operations", "Keep the data elsewhere")
+        section = manual_section("operations", "Use another data directory")
         command = re.search(r"^ +sudo (install .*) /data/ashlar$", section, re.M).group(1)
         lines = next(line for line in section.splitlines() if directory + "`" in line)
         self.lay("%s %s" % (command, directory))

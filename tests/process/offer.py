@@ -24,7 +24,7 @@ class Offer:
         case.addCleanup(server.server_close)
         case.addCleanup(server.shutdown)
         self.address = "http://127.0.0.1:%d" % server.server_port
-        section = manual_section("install", "Offer the packages to many machines")
+        section = manual_section("../packaging/README", "Host a package repository")
         self.blocks = [re.sub("^ {7}", "", block, flags=re.M) for block in re.findall(r"(?:^ {7}.*\n)+", section, re.M)]
 
     def lines(self, word):
