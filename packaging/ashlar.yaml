@@ -1,7 +1,7 @@
-# Configuration of this node. `ashlard --explain` describes every setting, `ashlard --print-default-config` prints every
-# default. Write only what should differ, here or in conf.d/*.yaml beside this file, which no upgrade asks about.
+# Configuration of this node. `ashlard --explain` describes every setting, and `ashlard --print-default-config` prints the
+# defaults. Put your own settings here or in conf.d/*.yaml, which package upgrades never touch.
 #
-# As it is, the node runs alone and listens on this machine only. A node of a cluster needs cluster.name, cluster.seeds,
-# cluster.initial_size, node.name and its addresses before its first start.
+# By default the node runs on its own and listens only on loopback. To form a cluster, set cluster.name, cluster.seeds,
+# cluster.initial_size, node.name and the listen addresses before the first start.
 node:
   data_directory: /var/lib/ashlar

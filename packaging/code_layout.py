@@ -50,7 +50,7 @@ class Failed(Exception):
 def run(*words: Word, cwd: Union[pathlib.Path, None] = None, given: str = "") -> str:
     ran = subprocess.run(words, cwd=cwd, input=given, capture_output=True, text=True, check=False)
     if ran.returncode != 0:
-        raise Failed(f"`{shlex.join(map(str, words))[:300]}` ended with {ran.returncode}:\n{(ran.stdout + ran.stderr)[-2000:]}")
+        raise Failed(f"`{shlex.join(map(str, words))[:300]}` exited with {ran.returncode}:\n{(ran.stdout + ran.stderr)[-2000:]}")
     return ran.stdout
 
 
@@ -184,7 +184,7 @@ def lay_out(bolt: pathlib.Path, build: pathlib.Path, command: pathlib.Path, work
     for name in HOT:
         counts = sorted(work.glob(f"{pathlib.Path(name).name}.*.fdata"))
         if not counts:
-            raise Failed(f"no node has written its counts of {name}")
+            raise Failed(f"no node has written a profile for {name}")
         (work / "profile").write_text(run(bolt / "merge-fdata", *counts))
         run(bolt / "llvm-bolt", linked / name, "-o", done / name, f"-data={work / 'profile'}", *LAYOUT)
         (done / name).chmod(0o755)
@@ -203,22 +203,23 @@ def lay_out(bolt: pathlib.Path, build: pathlib.Path, command: pathlib.Path, work
 def main() -> int:
     words = argparse.ArgumentParser(description="Lays out the code of a release build by a profile.")
     words.add_argument("build", type=pathlib.Path)
-    words.add_argument("--command", type=pathlib.Path, help="the command ashlar that makes the load (default: that of the build)")
+    words.add_argument("--command", type=pathlib.Path, help="the ashlar command that generates the load (default: that of the build)")
     given = words.parse_args()
     build = given.build.resolve()
     bolt = find_bolt()
     if platform.machine() != "x86_64" or bolt is None:
-        print(f"The code stays as it was linked, and takes some more CPU time: its layout needs x86-64 and llvm-bolt {TESTED_BOLT} or later.")
+        print("The code stays as it was linked and uses a little more CPU time. "
+              f"Optimising its layout requires x86-64 and llvm-bolt {TESTED_BOLT} or later.")
         return 0
     for name in [name for name in os.environ if name.startswith("ASHLAR")]:
         del os.environ[name]  # the load must not reach a cluster that they name
     try:
         if not all(is_laid_out(build / name) for name in HOT):
-            print("laying out the code by a profile (about two minutes)", flush=True)
+            print("optimising the code layout with a profile (about two minutes)", flush=True)
             with tempfile.TemporaryDirectory(prefix="layout-", dir=build) as work:
                 lay_out(bolt, build, (given.command or build / "clients/cli/ashlar").resolve(), pathlib.Path(work))
     except (Failed, OSError) as why:
-        print(f"packaging/code_layout.py: {why}\nThe programs are as they were linked, and work. tools/setup release --no-layout does without this step.",
+        print(f"packaging/code_layout.py: {why}\nThe programs still work as they were linked. To skip this step, pass --no-layout to tools/setup.",
               file=sys.stderr)
         # The layout is only an optimisation, so a version of BOLT that behaves differently must not fail the build.
         return 1 if is_tested(bolt) else 0

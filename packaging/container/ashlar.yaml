@@ -1,6 +1,6 @@
-# What a container starts with. Settings in conf.d/*.yaml beside this file and in the environment win (ASHLAR_LOG_LEVEL=debug).
-# It listens at all its addresses, of IPv4 and of IPv6, since its network is its own. Give it keys (ASHLAR_SECURITY_MODE=required, ASHLAR_SECURITY_BUNDLE=FILE), or
-# publish only the ports that strangers may reach. The entrypoint repeats these addresses for the case that another file is mounted over this one.
+# The container's default configuration. Override it in conf.d/*.yaml or in the environment (ASHLAR_LOG_LEVEL=debug).
+# The node listens on all IPv4 and IPv6 addresses of the container. Enable TLS (ASHLAR_SECURITY_MODE=required, ASHLAR_SECURITY_BUNDLE=FILE), or
+# publish the ports only to trusted networks. The entrypoint repeats these addresses in case another file is mounted over this one.
 node:
   data_directory: /var/lib/ashlar
 listen:
@@ -9,4 +9,4 @@ listen:
   peers: '[::]:7313'
   background: '[::]:7314'
   http: '[::]:7315'
-  insecure_without_tls: yes-i-know  # counts only without keys
+  insecure_without_tls: yes-i-know  # has no effect when TLS is required

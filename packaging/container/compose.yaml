@@ -1,4 +1,4 @@
-# Three nodes on one machine, once packaging/container/build has made the image:
+# A three-node cluster on one machine. Build the image with packaging/container/build, then run:
 #   docker compose up --detach
 #   docker compose exec n1 ashlar status
 x-node: &node

@@ -14,7 +14,7 @@
 Name: ashlar
 Version: @VERSION@
 Release: 1%{?dist}
-Summary: Command of a distributed key-value store
+Summary: Command-line client for a distributed key-value store
 License: Apache-2.0
 %{?ashlar_build:Packager: @MAINTAINER@}
 Group: Productivity/Databases/Clients
@@ -28,12 +28,12 @@ BuildRequires: pkgconfig(libsystemd), pkgconfig(openssl) >= 3, pkgconfig(thrift)
 %endif
 
 %description
-The command ashlar reads and writes keys, imports and exports tables, and
-shows operators the state of a cluster. It runs on any machine that reaches the
-nodes.
+The ashlar command reads and writes keys, imports and exports tables, and
+administers and backs up an Ashlar cluster. It runs on any machine that can
+reach the nodes.
 
 %package server
-Summary: Node of the distributed key-value store Ashlar
+Summary: Server of the Ashlar distributed key-value store
 Group: Productivity/Databases/Servers
 Requires(pre): /usr/sbin/groupadd, /usr/sbin/useradd
 Recommends: ashlar
@@ -41,35 +41,35 @@ Recommends: ashlar
 @CONTRACTS@
 
 %description server
-Ashlar keeps each key on several nodes, and each request says how many of them
-must answer. Any node takes any request. Reads and writes go on while a node is
-down, and it gets what it missed when it returns.
+Ashlar is a distributed key-value store in the style of Amazon's Dynamo. It
+partitions and replicates data across nodes and keeps serving while some of
+them are down. Tables are eventually consistent, with tunable quorums, or
+linearizable.
 
-This package has the daemon ashlard, its service and its plugins. Once it is
-started, a node runs alone and serves this machine only.
+This package contains the server ashlard, its plugins and its systemd service.
+By default, the node runs on its own and listens only on loopback.
 
 %package devel
-Summary: Contracts and test suites for plugins of Ashlar
+Summary: Headers and test suites for Ashlar plugins
 Group: Development/Libraries/C and C++
 Provides: ashlar-dev = %{version}-%{release}
 Requires: /usr/bin/pkg-config, pkgconfig(libxxhash)
 %{?needs_libraries}
 
 %description devel
-Plugins decide how a node of the key-value store Ashlar stores data, places
-replicas, resolves conflicts and detects failures. This package has the headers
-that a plugin implements, a template that builds and loads as it is,
-ashlar-plugin-test, which runs the contract suites on any plugin, and
-ashlar-sim, which runs simulated nodes with it.
+Plugins determine how an Ashlar node stores data, places replicas, resolves
+conflicts and detects failures. This package contains the plugin headers, a
+working template, the contract test runner ashlar-plugin-test, and the cluster
+simulator ashlar-sim.
 
 %if 0%{?ashlar_build:1}
 %package libs
-Summary: Libraries for the programs of Ashlar
+Summary: Private libraries for Ashlar
 Group: Productivity/Databases/Servers
 
 %description libs
-Libraries whose versions differ between distributions, in a directory that only
-the programs of Ashlar search.
+This package contains the libraries whose versions differ between
+distributions. They are installed in a directory that only Ashlar uses.
 
 %debug_package
 %endif
@@ -125,7 +125,7 @@ fi
 
 %files
 %license LICENSE
-%doc CHANGELOG.md docs
+%doc CHANGELOG.md CONTRIBUTING.md docs
 %{_bindir}/ashlar
 %dir %{_datadir}/ashlar
 %{_datadir}/ashlar/autoscale
@@ -139,7 +139,7 @@ fi
 
 %files server
 %license LICENSE
-%doc CHANGELOG.md docs
+%doc CHANGELOG.md CONTRIBUTING.md docs
 %dir %{_sysconfdir}/ashlar
 %config(noreplace) %{_sysconfdir}/ashlar/ashlar.yaml
 %{_sbindir}/ashlard

@@ -91,8 +91,8 @@ class Installed(Packages):
             with open(place + "/file", "w") as out:
                 out.write("x")
         said = root.run("dpkg", "--purge", "ashlar-server")
-        self.assertIn("stays:\n/var/lib/ashlar/engine\n", said)
-        self.assertIn("stays:\n/etc/ashlar\n", said)
+        self.assertIn("were not deleted:\n/var/lib/ashlar/engine\n", said)
+        self.assertIn("were not deleted:\n/etc/ashlar\n", said)
         self.assertEqual((os.listdir(engine), os.listdir(root.file("/etc/ashlar"))), ([], []))
         self.assertNotIn("ashlar-server", root.run("dpkg-query", "--show"))
 
@@ -101,10 +101,11 @@ class Installed(Packages):
         root.install(debs(PACKAGES, "ashlar", "ashlar-server"))
         for package in ("ashlar", "ashlar-server"):
             pages = "/usr/share/doc/%s/docs/" % package
-            operators = "install", "run", "grow", "backup", "trouble", "security", "operations"
+            operators = ("install", "operations", "machines", "scaling", "backup", "tls", "access_control", "import_export", "troubleshooting",
+                         "reference")
             named = re.findall(r"\]\(([^)#:]+\.md)", "".join(root.read("%s%s.md" % (pages, page)) for page in operators))
             self.assertIn("../CHANGELOG.md", named)
-            for page in named:
+            for page in [*named, "README.md", "internals/protocols.md"]:
                 self.assertTrue(os.path.exists(root.file(pages + page)), page)
 
     def test_they_need_few_others(self):

@@ -122,7 +122,7 @@ class Repository(unittest.TestCase):
         self.addCleanup(subprocess.run, ["gpgconf", "--kill", "all"], env=self.environment())
         lost = self.publish()
         self.assertEqual(lost.returncode, 1)
-        self.assertIn("which gpg does not have here", lost.stderr)
+        self.assertIn("which is not in your gpg keyring", lost.stderr)
         self.assertIn("no secret key 'nobody'", self.publish("--key", "nobody").stderr)
         run("gpg", "--batch", "--quiet", "--passphrase", "", "--quick-generate-key", "somebody", "rsa3072", "sign", "never", env=self.environment())
         self.pack("1.3")
