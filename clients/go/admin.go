@@ -17,16 +17,17 @@ const (
 	adminPause = 100 * time.Millisecond // before all are asked again
 )
 
-// NewTable says how CreateTable makes a table.
+// NewTable holds the settings for CreateTable.
 type NewTable struct {
-	Resolver string // "crdt": values that merge; "serial": one winner. Else that of the nodes
-	GroupBy  string // "/": what stands before it places a key
+	Resolver string // the conflict resolver, such as "crdt" or "serial"; defaults to the nodes' setting
+	GroupBy  string // with "/", the part of a key before the first "/" is its partition key
 	Replicas int
-	TTL      TTL    // of its values; 0: for ever
-	Admin    string // the nodes' ports for operators: "n1:7312,n2:7312". Else ASHLAR_ADMIN, else port 7312 of the nodes
+	TTL      TTL    // the default TTL of the table's values; 0 means no expiry
+	Admin    string // the nodes' admin addresses, "n1:7312,n2:7312"; defaults to ASHLAR_ADMIN, or else port 7312 on the nodes
 }
 
-// CreateTable makes a table unless it is there. False: it was, and stays as it is. Without a deadline it has ten seconds.
+// CreateTable creates a table. If it already exists, CreateTable returns false and leaves it unchanged. The call times out after ten
+// seconds if the context has no deadline.
 func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (bool, error) {
 	c := s.caller
 	if _, has := ctx.Deadline(); !has {
@@ -42,7 +43,7 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 	case l.cancelled() != nil:
 		return false, l.cancelled()
 	case how.TTL < 0:
-		return false, rejected("the TTL of a table is %v: give a positive duration, or 0 for never", time.Duration(how.TTL))
+		return false, rejected("the TTL of a table must be a positive duration, or 0 for no expiry, not %v", time.Duration(how.TTL))
 	case how.Resolver == crdt && how.TTL > 0:
 		return false, s.refuseCrdtTTL(l, name)
 	case c.memory != nil:
@@ -73,9 +74,9 @@ func (s *Store) CreateTable(ctx context.Context, name string, how NewTable) (boo
 			}
 		}
 		if err := c.pause(l, adminPause); err != nil {
-			why := "the table was not made in time: Admin or ASHLAR_ADMIN names the nodes' ports for operators"
+			why := "the table was not created before the timeout: check that Admin or ASHLAR_ADMIN lists the nodes' admin addresses"
 			if landed {
-				why = "the table may be there"
+				why = "the request to create the table timed out"
 			}
 			return false, &Error{Tries: tries, kind: kindOf(0, landed), why: why, cause: ctx.Err()}
 		}

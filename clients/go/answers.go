@@ -229,7 +229,7 @@ func answer(frame []byte, number int32, good func(r *reader)) (*failure, error) 
 	r.kind = typeString
 	r.bytes()
 	if got := int32(r.number()); r.err == nil && got != number {
-		return nil, fmt.Errorf("an answer to call %d instead of %d", got, number)
+		return nil, fmt.Errorf("received the response to request %d instead of %d", got, number)
 	}
 	var bad *failure
 	done := false

@@ -1,7 +1,7 @@
-// Package ashlar stores and reads values in an Ashlar cluster, a distributed key-value store.
+// Package ashlar is the Go client for Ashlar, a distributed key-value store.
 //
-// A Store finds the node that owns a key, repeats what is safe to repeat, and goes on at other nodes while one is down. Each call
-// ends with the deadline of its context, or else after 2 s.
+// A Store routes each request to a replica of its key, retries when that is safe, and fails over to other nodes while one is down. A call
+// ends at the deadline of its context, or after 2 seconds if the context has none.
 package ashlar
 
 import (
@@ -14,58 +14,57 @@ import (
 	"time"
 )
 
-// Version is that of the server it came with.
-const Version = "0.9.0"
+// Version is the Ashlar release that this library belongs to.
+const Version = "0.8.0"
 
 const defaultPort = "7311"
 
-// Options for a Store. What is not set has a default.
+// Options configures a Store. Every field is optional.
 type Options struct {
-	// Timeout for a whole call whose context has no deadline, repeats included: 2 s, at most a minute.
+	// Timeout limits a whole call, including retries, if its context has no deadline. The default is 2 seconds, the maximum a minute.
 	Timeout time.Duration
-	// Consistency of all tables: as each says.
+	// Consistency applies to all tables. The default is each table's own setting.
 	Consistency Consistency
-	// Datacentre whose nodes to ask first: that of the first node that answers.
+	// Datacentre is the data centre whose nodes are tried first. The default is that of the first node that responds.
 	Datacentre string
-	// Connections to a node at most: 64. Each serves one call at a time, and more calls wait.
+	// Connections is the maximum number of connections to each node, 64 by default. Each serves one call at a time; further calls wait.
 	Connections int
-	// TLS for a cluster that wants certificates: that of the folder ASHLAR_KEYS, if it is set. See Keys.
+	// TLS configures the client certificate and the CA. By default they are read from ASHLAR_TLS_DIR, if that is set. See Keys.
 	TLS *tls.Config
-	// OnCall is called after each try of a call, for metrics. It must be quick.
+	// OnCall is called after each attempt of a call, for metrics. It must return quickly.
 	OnCall func(Event)
-	// Trace gives the W3C traceparent that goes with a call.
+	// Trace returns the W3C traceparent to send with a call.
 	Trace func(context.Context) string
-	// Around is called at the begin of each whole call of the program, for traces. It may give another context, and a function that is
-	// told how the call ended.
+	// Around is called at the start of each whole call, for tracing. It can return a derived context, and a function that receives the call's
+	// error when the call ends.
 	Around func(context.Context, Call) (context.Context, func(error))
-	// Addresses under which the program reaches nodes that call themselves otherwise: {"10.0.0.1:7311": "localhost:17311"}.
+	// Addresses maps advertised node addresses to reachable ones: {"10.0.0.1:7311": "localhost:17311"}.
 	Addresses map[string]string
-	// Log hears when a node fails or is back, and when the ring changes: at most a line a minute about each node.
+	// Log receives a line when a node fails or recovers (at most one a minute for each node), and when the ring changes.
 	Log *log.Logger
 }
 
-// Event is one try of a call. It has no key and no value.
+// Event describes one attempt of a call. It contains no key or value.
 type Event struct {
 	Call, Table, Node string
 	Try               int // 1 for the first
 	Duration          time.Duration
 	Failed            bool
-	Code              Code // why; 0: no answer
-	Bytes             int  // sent
+	Code              Code // if Failed: the error code, or 0 if the node did not respond
+	Bytes             int  // the size of the request
 }
 
-// Call is one call of the program, with all its tries. It has no key and no value.
+// Call describes a whole call with all its attempts. It contains no key or value.
 type Call struct {
 	Name  string // Get, Put, Update, ...; each page of a scan is a Scan
 	Table string
 }
 
-// Store is the cluster: one for the whole program, for any number of goroutines.
+// Store is a client for one cluster. It is safe for concurrent use, so the whole program can share one.
 type Store struct{ caller *caller }
 
-// Open takes the nodes as "n1,n2:7311"; without any those of ASHLAR_ENDPOINTS, or else this machine. It connects at the first call.
-// "memory://" is for tests: a store in this process, without nodes.
-// One Options may follow.
+// Open returns a client for the cluster of these nodes, such as "n1,n2:7311". An empty string stands for ASHLAR_ENDPOINTS, or else
+// 127.0.0.1, and "memory://" opens an in-memory store for tests. The client connects on first use. At most one Options may follow.
 func Open(nodes string, options ...Options) (*Store, error) {
 	chosen := Options{}
 	if len(options) > 0 {
@@ -76,7 +75,11 @@ func Open(nodes string, options ...Options) (*Store, error) {
 			nodes = "127.0.0.1"
 		}
 	}
-	if folder := os.Getenv("ASHLAR_KEYS"); folder != "" && chosen.TLS == nil {
+	folder := os.Getenv("ASHLAR_TLS_DIR")
+	if folder == "" {
+		folder = os.Getenv("ASHLAR_KEYS")
+	}
+	if folder != "" && chosen.TLS == nil {
 		keys, err := Keys(folder)
 		if err != nil {
 			return nil, err
@@ -89,14 +92,14 @@ func Open(nodes string, options ...Options) (*Store, error) {
 	case chosen.Timeout == 0:
 		chosen.Timeout = 2 * time.Second
 	case chosen.Timeout < 0 || chosen.Timeout > callMax:
-		return nil, rejected("the timeout is %v: at most %v", chosen.Timeout, callMax)
+		return nil, rejected("Timeout must be positive and at most %v, not %v", callMax, chosen.Timeout)
 	}
 	if chosen.Connections == 0 {
 		chosen.Connections = 64
 	}
 	addresses := addressesOf(nodes, defaultPort)
 	if len(addresses) == 0 || chosen.Connections < 0 {
-		return nil, rejected("no node is named, or connections are %d", chosen.Connections)
+		return nil, rejected("Open requires at least one node, and Connections (%d) must not be negative", chosen.Connections)
 	}
 	made := newCaller(addresses, chosen)
 	var err error
@@ -125,7 +128,7 @@ func addressesOf(nodes, usual string) (addresses []string) {
 	return addresses
 }
 
-// Close ends the calls that are under way. A program may end without it.
+// Close aborts calls in progress and closes all connections. A program can also exit without calling it.
 func (s *Store) Close() error {
 	s.caller.close()
 	for _, one := range s.caller.ring.Load().nodes {
@@ -134,7 +137,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Ping is nil once a node has answered: for a health check.
+// Ping returns nil if any node responds. Use it for health checks.
 func (s *Store) Ping(ctx context.Context) error {
 	l, err := s.caller.limit(ctx)
 	if err == nil {
@@ -143,16 +146,16 @@ func (s *Store) Ping(ctx context.Context) error {
 	return err
 }
 
-// Table has values of bytes. JSON, Text and Values make others of it.
+// Table opens a table whose values are byte slices. Wrap it with JSON, Text or Values for other types.
 func (s *Store) Table(name string) *Table[[]byte] {
 	same := func(value []byte) ([]byte, error) { return value, nil }
 	return &Table[[]byte]{caller: s.caller, name: name, level: s.caller.options.Consistency, encode: same, decode: same}
 }
 
-// Consistency says how many replicas must answer: Replicas(2), or one of the levels.
+// Consistency is a consistency level: one of the named levels, or a number such as Replicas(2).
 type Consistency struct{ level, replicas int }
 
-// The levels. The zero value is what the table says.
+// The named consistency levels. The zero Consistency stands for the table's own setting.
 var (
 	One         = Consistency{level: levelOne}
 	Two         = Consistency{level: levelTwo}
@@ -162,10 +165,10 @@ var (
 	LocalOne    = Consistency{level: levelLocalOne}
 	LocalQuorum = Consistency{level: levelLocalQuorum}
 	EachQuorum  = Consistency{level: levelEachQuorum}
-	Any         = Consistency{level: levelAny} // of a write; its reads ask one replica
+	Any         = Consistency{level: levelAny} // for writes; reads at this level use One
 )
 
-// Replicas is a number of replicas that must answer.
+// Replicas returns the consistency level at which count replicas must respond.
 func Replicas(count int) Consistency { return Consistency{level: levelCount, replicas: count} }
 
 func (c Consistency) write(w *writer, write bool) {

@@ -184,9 +184,9 @@ func (c *caller) unsafe(q *request) string {
 	switch {
 	case c.isSerial(q.table): // nothing is written twice there
 	case c.latestWins(q.table):
-		return "the latest write wins in this table, so a repeat could replace a newer value"
+		return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
 	case q.overwrites:
-		return "without the right to read, a repeat could replace a newer value"
+		return "it was not retried, because without the read permission a retry could overwrite a newer value"
 	}
 	return ""
 }
@@ -253,7 +253,7 @@ func (c *caller) try(l *limit, n *node, stay bool, q *request, trace string, out
 	}
 	if l.left() <= 0 || l.ctx.Err() != nil { // nobody waits for it any more
 		n.give(made, true)
-		return nil, 0, &lost{why: "its time was over before it could be sent", busy: true}
+		return nil, 0, &lost{why: "the timeout expired before the request could be sent", busy: true}
 	}
 	if c.outdated(made.hello.epoch) {
 		n.giveAfter(made, c.learn(l, made, made.hello.epoch))
@@ -270,7 +270,7 @@ func (c *caller) try(l *limit, n *node, stay bool, q *request, trace string, out
 	} else if err != nil {
 		n.give(made, false)
 		if l.ctx.Err() != nil {
-			err = errors.New("no answer yet")
+			err = errors.New("no response yet")
 		}
 		return nil, sent, &lost{why: reason(err), sent: true}
 	}
@@ -352,7 +352,7 @@ func (c *caller) knowsOne() bool {
 
 func (c *caller) rest(n *node, why string) {
 	if n.failed(why == noAnswer || why == noConnection) {
-		c.log(n, "is asked last for now: "+why)
+		c.log(n, "is failing, so other nodes are tried first: "+why)
 	}
 	if c.ring.Load().epoch > 0 {
 		c.doubt(0)

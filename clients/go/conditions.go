@@ -17,8 +17,8 @@ func (t *Table[T]) isConflict(err error) bool {
 	return is && known.Code == CodeConflict && t.isSerial()
 }
 
-// SaveIfUnchanged is false, and writes nothing, if the key has changed since the entry was read. Of two at the same time both may
-// win, except in a serial table.
+// SaveIfUnchanged saves the entry if the key has not changed since it was read, and reports whether it did. This is an atomic
+// compare-and-set only in a serial table; in other tables, two concurrent calls can both succeed.
 func (t *Table[T]) SaveIfUnchanged(ctx context.Context, e *Entry[T], ttl ...TTL) (saved bool, err error) {
 	defer t.caller.begin(&ctx, "SaveIfUnchanged", t.name).end(&err)
 	data, err := t.dataOf(e)
@@ -71,7 +71,7 @@ func (t *Table[T]) replaceIfUnchanged(l *limit, e *Entry[T], data []byte, life s
 			e.Written = time.UnixMicro(out.written)
 		}
 	case unsure && !t.isSerial(): // there a repeat is answered as the first try was
-		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the answer to the first try was lost, and the key has changed since"}
+		return false, &Error{Code: CodeConflict, kind: ErrOutcomeUnknown, why: "the response to the first attempt was lost, and the key has changed since"}
 	}
 	return out.yes, nil
 }
@@ -84,11 +84,11 @@ func (t *Table[T]) onlySerial(l *limit, call, key string) error {
 	if out, err := t.glance(l, key); err != nil || out.serial {
 		return err
 	}
-	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: call + " needs a serial table, and " + t.name +
-		" is none: `ashlar table create NAME --resolver serial` makes one, once no node is of release 0.6 or older"}
+	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: call + " requires a serial table, and " + t.name +
+		" is not one: create one with `ashlar table create NAME --resolver serial`"}
 }
 
-// Create stores a value where nothing is, in a serial table. Of any number of clients one succeeds, and the others get ErrKeyTaken.
+// Create creates a key in a serial table, or returns ErrKeyTaken if it exists. Exactly one of several concurrent calls succeeds.
 func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Create", t.name).end(&err)
 	data, err := t.bytesOf(value)
@@ -110,13 +110,13 @@ func (t *Table[T]) Create(ctx context.Context, key string, value T, ttl ...TTL) 
 	if stored, err := t.replaceIfUnchanged(l, e, data, life, true); err != nil {
 		return nil, err
 	} else if !stored {
-		return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "the key has a value, and nothing was written"}
+		return nil, &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "the key already exists, so nothing was written"}
 	}
 	return e, nil
 }
 
-// Settle takes an ErrOutcomeUnknown of the write of one key in a serial table. True: the write was made. False: it was not, and never
-// will be. Where that cannot be found out, the error is another ErrOutcomeUnknown.
+// Settle resolves an ErrOutcomeUnknown from a single-key write to a serial table. It returns true if the write was applied, and false if
+// it was not and never will be. If the outcome cannot be determined, the error is another ErrOutcomeUnknown.
 func Settle(ctx context.Context, unknown error) (made bool, err error) {
 	var known *Error
 	if !errors.As(unknown, &known) || known.settle == nil {
@@ -127,7 +127,7 @@ func Settle(ctx context.Context, unknown error) (made bool, err error) {
 }
 
 func cannotSettle() error {
-	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "only the write of one key in a serial table can be settled: read the key to know"}
+	return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "only a single-key write to a serial table can be settled: read the key instead"}
 }
 
 func (c *caller) settler(write *request) func(context.Context) (found, error) {
@@ -139,7 +139,7 @@ func (c *caller) settler(write *request) func(context.Context) (found, error) {
 				fields: func(w *writer, _ *hello) { w.bytes(settleRequestRequestId, write.id) }})
 		}
 		if known, is := err.(*Error); is {
-			known.kind, known.why, known.settle = ErrOutcomeUnknown, "it cannot be settled: "+known.why, c.settler(write)
+			known.kind, known.why, known.settle = ErrOutcomeUnknown, "settling it failed: "+known.why, c.settler(write)
 		}
 		return out, err
 	}

@@ -107,7 +107,7 @@ func (c *connection) receive() ([]byte, error) {
 	}
 	size := int64(binary.BigEndian.Uint32(c.head[:]))
 	if size > frameMax {
-		return nil, fmt.Errorf("a damaged answer: it claims to have %d bytes", size)
+		return nil, fmt.Errorf("malformed response: it claims to have %d bytes", size)
 	}
 	if size <= atOnce {
 		frame := make([]byte, size)

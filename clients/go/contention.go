@@ -149,7 +149,8 @@ func (o *contender) backOff(l *limit) error {
 
 func (o *contender) overtaken(cause error) error {
 	return &Error{Code: CodeConflict, kind: ErrUnavailable, cause: cause,
-		why: fmt.Sprintf("other updates of the key came first (%d conflicts), and nothing was written: try later, or with more time", o.conflicts)}
+		why: fmt.Sprintf("the update timed out after %d conflicts with other writes to the key, and nothing was written: "+
+			"try again later, or allow more time", o.conflicts)}
 }
 
 func (o *contender) leave() {

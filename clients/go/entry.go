@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Entry is what was read under a key. It remembers which value that was, so that Save replaces exactly that one.
+// Entry is a key and its value. It carries the causal context of the read, so Save replaces exactly the version that was read.
 type Entry[T any] struct {
 	Key string
-	// Value is the zero value where nothing is. Of several siblings it is what the table's merge function makes of them.
+	// Value is the zero value if the key does not exist. Siblings are resolved with the table's merge function.
 	Value  T
 	Exists bool
-	// Written is when, by the clock of a node; Expires is zero for never.
+	// Written is when the value was written, by a node's clock. Expires is zero if the value has no TTL.
 	Written, Expires time.Time
-	// Siblings are the different values that are there: more than one if they were written at the same time.
+	// Siblings are the distinct values that were read. There are several after concurrent writes.
 	Siblings []T
 
 	store      *caller // what was read: the context is of no use elsewhere
@@ -111,7 +111,7 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 		}
 		value, err := t.decode(one.value)
 		if err != nil {
-			return nil, &Error{Code: CodeUnsupported, kind: ErrRejected, why: "the value cannot be read as the table's: " + err.Error(), cause: err}
+			return nil, &Error{Code: CodeUnsupported, kind: ErrRejected, why: "cannot decode the value: " + err.Error(), cause: err}
 		}
 		out.Siblings = append(out.Siblings, value)
 		if bytes.Equal(one.value, last.value) {
@@ -143,8 +143,8 @@ func (t *Table[T]) entry(key string, f found) (*Entry[T], error) {
 		if err != nil {
 			out.unsettled = []byte{}
 		}
-		return out, &Error{kind: ErrSiblings, why: ErrSiblings.Error() + ": set Value in the entry that comes with this error and save it, " +
-			"or give the table a function to merge them"}
+		return out, &Error{kind: ErrSiblings, why: ErrSiblings.Error() + ": set Value in the entry returned with this error and save it, " +
+			"or open the table with Merge or Latest"}
 	}
 	return out, nil
 }
@@ -158,7 +158,7 @@ func known(versions []version, value []byte) bool {
 	return false
 }
 
-// Or gives the value, or this where nothing is.
+// Or returns the value, or its argument if the key does not exist.
 func (e *Entry[T]) Or(other T) T {
 	if e.Exists {
 		return e.Value
@@ -169,7 +169,7 @@ func (e *Entry[T]) Or(other T) T {
 // of checks that the entry was read from this table, and is of the key that was read.
 func (e *Entry[T]) of(t *Table[T]) error {
 	if e == nil || e.store != t.caller || e.table != t.name || e.Key != e.key {
-		return rejected("the entry was not read from table %s of this store under this key: Put stores a value anywhere", t.name)
+		return rejected("the entry was not read from table %s of this store under this key: use Put to copy a value", t.name)
 	}
 	return nil
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// What an error means, by what a program does next: errors.Is(err, ashlar.ErrOutcomeUnknown).
+// The kinds of error, grouped by what the caller should do next. Test for them with errors.Is.
 var (
-	// ErrRejected: it can never succeed as it is. Show the error to a person.
+	// ErrRejected means that the request was refused, and retrying it unchanged will not help.
 	ErrRejected = errors.New("rejected")
-	// ErrNotAuthorized: the program's user lacks a right or a certificate, and the text says which. It is ErrRejected, too.
+	// ErrNotAuthorized means that the client lacks a permission or a certificate; the message says which. It also matches ErrRejected.
 	ErrNotAuthorized = errors.New("not authorized")
-	// ErrKeyTaken: the key of a Create has a value, or somebody else holds a lock. It is ErrRejected, too.
+	// ErrKeyTaken means that the key of a Create already exists, or that another client holds the lock. It also matches ErrRejected.
 	ErrKeyTaken = errors.New("the key is taken")
 	// ErrOutOfBounds means that the result of an Increment would be below Min or above Max, so nothing changed. Error.Value is the key's
 	// current value. It also matches ErrRejected, as do the next two.
@@ -22,18 +22,19 @@ var (
 	ErrOverflow = errors.New("overflow")
 	// ErrNotANumber means that the key of an Increment holds something other than a 64-bit decimal integer, so nothing changed.
 	ErrNotANumber = errors.New("not a number")
-	// ErrLockLost: a lock has ended before it was released. Somebody else may have held it meanwhile.
+	// ErrLockLost means that a lock expired or was removed before it was released, so another client may have held it in the meantime.
 	ErrLockLost = errors.New("the lock was lost")
-	// ErrUnavailable: nothing was written; it may succeed later.
+	// ErrUnavailable means that nothing was written. The same call may succeed later.
 	ErrUnavailable = errors.New("unavailable")
-	// ErrOutcomeUnknown: the write may be there, or come yet. Read the key, or put it again. In a serial table Settle tells.
-	ErrOutcomeUnknown = errors.New("the write may be there, or come yet")
-	// ErrSiblings: several values were written at the same time, and the table has no function to merge them. The entry that
-	// comes with the error has them: set its Value and save it.
-	ErrSiblings = errors.New("the key has several values that were written at the same time")
+	// ErrOutcomeUnknown means that the write may have been applied, or may still be. In a serial table, call Settle; otherwise read the key or
+	// write it again.
+	ErrOutcomeUnknown = errors.New("the write may or may not have been applied")
+	// ErrSiblings means that the key has several concurrent values, and the table has no merge function. They are in the entry that is
+	// returned with the error: set its Value and save it.
+	ErrSiblings = errors.New("the key has several concurrent values (siblings)")
 )
 
-// Code is what a node calls an error.
+// Code is an error code of the API.
 type Code int
 
 // The codes of the API.
@@ -57,14 +58,14 @@ func (c Code) later() bool     { return c == CodeUnavailable || c == CodeTimedOu
 func (c Code) elsewhere() bool { return c == CodeIO || c == CodeCorrupt || c == CodeClosed }
 func (c Code) passing() bool   { return c.later() || c.elsewhere() }
 
-// A Try is one node that was asked, and why it did not help.
+// A Try is one node that was tried, with its error.
 type Try struct{ Node, Why string }
 
-// Error is the error of every call. Its text has no key and no value.
+// Error is the type of the library's errors. Its message never contains a key or a stored value.
 type Error struct {
-	Code  Code // 0: no node said why
+	Code  Code // 0 if no node returned a code
 	Tries []Try
-	// Failed has the keys of GetMany and PutMany that failed, and why.
+	// Failed holds the keys that failed in a batch call, with their errors.
 	Failed map[string]error
 	// Value is the key's current value if the error is ErrOutOfBounds.
 	Value int64
@@ -98,14 +99,14 @@ func (e *Error) Error() string {
 	return out.String()
 }
 
-// Is tells what the error means: see ErrRejected and the others.
+// Is reports whether the error is of a kind such as ErrRejected.
 func (e *Error) Is(target error) bool {
 	isRejection := e.kind == ErrKeyTaken || e.kind == ErrOutOfBounds || e.kind == ErrOverflow || e.kind == ErrNotANumber
 	return target == e.kind || target == ErrRejected && isRejection ||
 		target == ErrNotAuthorized && e.kind == ErrRejected && e.Code == CodeNotAuthorized
 }
 
-// Unwrap gives context.Canceled or context.DeadlineExceeded if that ended the call, nil otherwise.
+// Unwrap returns the underlying error, if any, such as context.Canceled or context.DeadlineExceeded.
 func (e *Error) Unwrap() error { return e.cause }
 
 func rejected(format string, values ...any) error {

@@ -8,7 +8,7 @@ import "context"
 // survive must be deferred.
 func (c *caller) survive(hook string) {
 	if why := recover(); why != nil && c.isLogDue("hook "+hook) {
-		c.print("the %s hook panicked, and the call went on without it: %v", hook, why)
+		c.print("the %s hook panicked, and the call continued without it: %v", hook, why)
 	}
 }
 

@@ -8,11 +8,11 @@ import (
 	"sync"
 )
 
-// As `ashlar keys client` names the files, and as cert-manager does.
+// As `ashlar cert client` names the files, and as cert-manager does.
 var keyFiles = [2][3]string{{"authority.crt", "client.crt", "client.key"}, {"ca.crt", "tls.crt", "tls.key"}}
 
-// Keys reads the folder that `ashlar keys client NAME` made. A Store that has it looks at the files again for each new connection:
-// they are renewed while the program runs.
+// Keys loads the TLS certificates in a directory created by `ashlar cert client NAME`. A Store checks the files again for each new
+// connection, so certificates can be renewed while the program runs.
 func Keys(folder string) (*tls.Config, error) {
 	keys := &keyFolder{path: folder}
 	out := &tls.Config{MinVersion: tls.VersionTLS12, ClientSessionCache: keys}
@@ -71,7 +71,7 @@ func (k *keyFolder) read() error {
 	}
 	trusted := x509.NewCertPool()
 	if !trusted.AppendCertsFromPEM(authority) {
-		return rejected("%s has no certificate", paths[0])
+		return rejected("%s contains no certificate", paths[0])
 	}
 	k.seen, k.trusted, k.own = seen, trusted, own
 	return nil
@@ -92,7 +92,7 @@ func (n *node) tls() *tls.Config {
 	out := given.Clone()
 	if keys, is := given.ClientSessionCache.(*keyFolder); is {
 		if err := keys.read(); err != nil {
-			n.caller.print("the certificates in %s cannot be read, and those before them stay in use: %v", keys.path, err)
+			n.caller.print("the certificates in %s cannot be read, so the previous ones remain in use: %v", keys.path, err)
 		}
 		keys.use(out)
 	}

@@ -8,12 +8,12 @@ import (
 	"math"
 )
 
-// Range says which keys: those that begin with Prefix, from From on and below To. What is empty leaves none out. The keys of one
-// group come in the order of their bytes.
+// Range selects the keys with Prefix, from From (inclusive) to To (exclusive). An empty field does not restrict them. Within one key
+// group, keys are sorted bytewise.
 type Range struct {
 	Prefix, From, To string
 	Reverse          bool
-	Limit            int // so many entries at most; 0: all
+	Limit            int // the maximum number of entries; 0 means no limit
 }
 
 func (r *Range) has(key []byte) bool {
@@ -87,7 +87,7 @@ func (c *cursor) request() *request {
 // next gives the entries of the node's next page: perhaps none.
 func (c *cursor) next(ctx context.Context) (within []found, err error) {
 	if c.Limit < 0 {
-		return nil, rejected("Limit is %d: give a number of entries, or 0 for all", c.Limit)
+		return nil, rejected("Limit must be positive, or 0 for no limit, not %d", c.Limit)
 	}
 	l, err := c.table.caller.limit(ctx)
 	if err != nil {
@@ -109,16 +109,16 @@ func (c *cursor) next(ctx context.Context) (within []found, err error) {
 	return within, nil
 }
 
-// Page gives keys.Limit entries as List finds them, fewer only at the end. after is empty, or the next of the page before, of the same
-// list; next is fit for a URL, and empty where no page follows. ErrSiblings comes with all entries, as in GetMany.
+// Page returns keys.Limit entries of a List, or fewer on the last page. next is a URL-safe token to pass as after for the following page,
+// and is empty on the last one. As in GetMany, ErrSiblings is returned together with all entries.
 func (t *Table[T]) Page(ctx context.Context, keys Range, after string) (entries []*Entry[T], next string, err error) {
 	defer t.caller.begin(&ctx, "Page", t.name).end(&err)
 	if keys.Limit <= 0 {
-		return nil, "", rejected("Limit is %d: give the number of entries that a page has", keys.Limit)
+		return nil, "", rejected("Page requires a positive Limit, not %d", keys.Limit)
 	}
 	c := t.cursor(keys, false)
 	if c.place, err = base64.RawURLEncoding.DecodeString(after); err != nil {
-		return nil, "", rejected("after is not the next of a page")
+		return nil, "", rejected("after must be the token that Page returned as next")
 	}
 	var conflict error
 	for c.exact = true; !c.ended; {
@@ -139,7 +139,7 @@ func (t *Table[T]) Page(ctx context.Context, keys Range, after string) (entries 
 	return entries, base64.RawURLEncoding.EncodeToString(c.place), conflict
 }
 
-// Count tells how many keys List would find. It reads them all, without their values.
+// Count counts the keys that List would return. It has to list them all, but does not transfer the values.
 func (t *Table[T]) Count(ctx context.Context, keys Range) (count int, err error) {
 	defer t.caller.begin(&ctx, "Count", t.name).end(&err)
 	c := t.cursor(keys, true)
@@ -151,16 +151,16 @@ func (t *Table[T]) Count(ctx context.Context, keys Range) (count int, err error)
 	return c.given, nil
 }
 
-// RemoveAll removes what List finds, and tells how many keys. Each goes with the context that the list has for it, so what others
-// write meanwhile stays. The time of the store is for each key.
+// RemoveAll removes the entries that List would return, and returns their number. Concurrent writes survive, except in a last_write_wins
+// table. The store's timeout applies to each key.
 func (t *Table[T]) RemoveAll(ctx context.Context, keys Range) (count int, err error) {
 	defer t.caller.begin(&ctx, "RemoveAll", t.name).end(&err)
 	if keys.Prefix == "" && keys.From == "" && keys.To == "" {
-		return 0, rejected("RemoveAll needs a prefix or a range: `ashlar table drop` removes a whole table")
+		return 0, rejected("RemoveAll requires a prefix or a range: to remove a whole table, use `ashlar table drop`")
 	}
 	err = t.removeListed(ctx, t.cursor(keys, true), &count)
 	if known, is := err.(*Error); is && count > 0 {
-		known.why = fmt.Sprintf("%d keys are removed, and the same call removes the others: %s", count, known.why)
+		known.why = fmt.Sprintf("%d keys were removed before the call failed; call it again to remove the rest: %s", count, known.why)
 	}
 	return count, err
 }
@@ -187,7 +187,7 @@ func (t *Table[T]) removeListed(ctx context.Context, c *cursor, count *int) erro
 	return nil
 }
 
-// Scanner goes through a table: see Scan.
+// Scanner iterates over the entries of a table. See Scan.
 type Scanner[T any] struct {
 	table  *Table[T]
 	cursor *cursor
@@ -196,8 +196,7 @@ type Scanner[T any] struct {
 	err    error
 }
 
-// Scan gives all entries, or those whose keys begin with the prefix, in no order that means something unless
-// the prefix names a group.
+// Scan iterates over the entries whose keys have the prefix. They are sorted only if the prefix selects one key group.
 //
 //	scan := carts.Scan("a")
 //	for scan.Next(ctx) {
@@ -206,12 +205,13 @@ type Scanner[T any] struct {
 //	return scan.Err()
 func (t *Table[T]) Scan(prefix string) *Scanner[T] { return t.List(Range{Prefix: prefix}) }
 
-// List is a Scan of a range, perhaps backwards and up to a limit: carts.List(ashlar.Range{Prefix: "ann/", Reverse: true, Limit: 10}).
+// List is a Scan of a Range: carts.List(ashlar.Range{Prefix: "ann/", Reverse: true, Limit: 10}).
 func (t *Table[T]) List(keys Range) *Scanner[T] {
 	return &Scanner[T]{table: t, cursor: t.cursor(keys, false)}
 }
 
-// Next goes on to the next entry; false at the end, or after an error. At ErrSiblings the entry is there, and Next goes on behind it.
+// Next advances to the next entry, and returns false at the end or on an error. After ErrSiblings, Entry is valid and the scan can be
+// continued with Next.
 func (s *Scanner[T]) Next(ctx context.Context) bool {
 	if s.err != nil && !errors.Is(s.err, ErrSiblings) {
 		return false
@@ -237,28 +237,28 @@ func (s *Scanner[T]) fetch(ctx context.Context) (err error) {
 	return err
 }
 
-// Entry is the one that Next has found.
+// Entry returns the current entry.
 func (s *Scanner[T]) Entry() *Entry[T] { return s.entry }
 
-// Err tells why Next was false; nil: the scan is complete.
+// Err returns the error that made Next return false, or nil if the scan is complete.
 func (s *Scanner[T]) Err() error { return s.err }
 
-// KeyScanner goes through the keys of a table: see Keys.
+// KeyScanner iterates over the keys of a table. See Keys.
 type KeyScanner struct{ scan *Scanner[[]byte] }
 
-// Keys is a Scan for the keys alone: their values stay where they are.
+// Keys is like Scan, but returns only the keys and does not transfer the values.
 func (t *Table[T]) Keys(prefix string) *KeyScanner { return t.ListKeys(Range{Prefix: prefix}) }
 
-// ListKeys is a List for the keys alone.
+// ListKeys is like List, but returns only the keys.
 func (t *Table[T]) ListKeys(keys Range) *KeyScanner {
 	return &KeyScanner{&Scanner[[]byte]{table: t.bare(), cursor: t.cursor(keys, true)}}
 }
 
-// Next goes on to the next key; false at the end, or after an error.
+// Next advances to the next key, and returns false at the end or on an error.
 func (s *KeyScanner) Next(ctx context.Context) bool { return s.scan.Next(ctx) }
 
-// Key is the one that Next has found.
+// Key returns the current key.
 func (s *KeyScanner) Key() string { return s.scan.entry.Key }
 
-// Err tells why Next was false; nil: these were all.
+// Err returns the error that made Next return false, or nil if the scan is complete.
 func (s *KeyScanner) Err() error { return s.scan.err }

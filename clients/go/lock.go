@@ -15,12 +15,12 @@ import (
 const (
 	lockPauseMax = 500 * time.Millisecond // between two looks at a lock that somebody holds
 	releases     = 3                      // tries while renewals that were under way arrive
-	lockGone     = "it was removed, or has expired at the nodes"
+	lockGone     = "it was removed or has expired"
 )
 
-// Lock is one that is held. A goroutine renews it until Release.
+// Lock is a lock that has been acquired. A goroutine renews it until Release.
 type Lock struct {
-	// Token is higher than that of every earlier holder: let what the lock protects refuse lower ones.
+	// Token is a fencing token, higher than that of any earlier holder. The protected resource should reject lower ones.
 	Token int64
 
 	table       *Table[[]byte]
@@ -36,11 +36,11 @@ type Lock struct {
 	released bool
 }
 
-// Lock takes a lock in a serial table. It is free ttl after its holder has died, in whole seconds. The error is ErrKeyTaken if
-// somebody else still holds it after wait; 0 is one try. The context ends the waiting, not the lock.
+// Lock acquires a lock in a serial table. If its holder dies, the lock expires within ttl, rounded up to whole seconds. The error is
+// ErrKeyTaken if another client still holds it after wait; 0 makes a single attempt. The context limits the wait, not the lock.
 func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration) (lock *Lock, err error) {
 	defer t.caller.begin(&ctx, "Lock", t.name).end(&err)
-	seconds, err := wholeSeconds("the ttl of a lock", ttl)
+	seconds, err := wholeSeconds("the TTL of a lock", ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 		if known.kind != ErrKeyTaken {
 			known.kind, known.settle = ErrUnavailable, nil
 		}
-		known.why, known.cause = fmt.Sprintf("the lock was not taken within %v: %s", wait, known.why), ctx.Err()
+		known.why, known.cause = fmt.Sprintf("the lock was not acquired within %v: %s", wait, known.why), ctx.Err()
 		return nil, known
 	}
 }
@@ -138,13 +138,13 @@ func (k *Lock) try(l *limit, looks bool) error {
 		if err != nil {
 			return err
 		} else if e != nil && !time.Now().Before(until) {
-			return &Error{Code: CodeTimedOut, kind: ErrUnavailable, why: fmt.Sprintf("the answer took longer than the ttl of %v", k.ttl)}
+			return &Error{Code: CodeTimedOut, kind: ErrUnavailable, why: fmt.Sprintf("the response took longer than the lock's TTL of %v", k.ttl)}
 		} else if e != nil {
 			k.Token, k.context, k.until = e.Written.UnixMicro(), e.context, until
 			return nil
 		}
 	}
-	return &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "somebody else holds it: try later, or with a longer wait"}
+	return &Error{Code: CodeConflict, kind: ErrKeyTaken, why: "another client holds it: try again later, or use a longer wait"}
 }
 
 func (k *Lock) isMine(there found) bool {
@@ -161,7 +161,7 @@ func (k *Lock) claim(l *limit, context []byte, exists bool) (*Entry[[]byte], tim
 	return e, until, err
 }
 
-// Held is false from the moment in which somebody else could have the lock.
+// Held returns false as soon as another client could have acquired the lock.
 func (k *Lock) Held() bool {
 	k.mutex.Lock()
 	defer k.mutex.Unlock()
@@ -170,7 +170,7 @@ func (k *Lock) Held() bool {
 
 func (k *Lock) held() bool { return !k.released && time.Now().Before(k.until) }
 
-// Lost is closed when the lock has ended without a release.
+// Lost returns a channel that is closed if the lock is lost.
 func (k *Lock) Lost() <-chan struct{} { return k.lost }
 
 func (k *Lock) lose() { k.losing.Do(func() { close(k.lost) }) }
@@ -227,15 +227,15 @@ func (k *Lock) renewal() (err error) {
 			return nil
 		case k.isMine(there):
 			k.context = there.context
-			return errors.New("the answer to a renewal was lost")
+			return errors.New("the response to a renewal was lost")
 		}
 		k.until = time.Time{}
 		return errors.New(lockGone)
 	})
 }
 
-// Release gives ErrLockLost if the lock was not held all the time. One that cannot be removed ends by its ttl: that is no error.
-// It works with a context that has ended, so that it can be deferred, and takes at most the timeout of the store.
+// Release releases the lock, and returns ErrLockLost if it was not held throughout. If no node can be reached, the lock is left to expire,
+// which is not an error. Release works even if the context has ended, so it can be deferred, and takes at most the store's timeout.
 func (k *Lock) Release(ctx context.Context) (err error) {
 	k.mutex.Lock()
 	held, again, read, why := k.held(), k.released, k.context, k.why
@@ -251,7 +251,7 @@ func (k *Lock) Release(ctx context.Context) (err error) {
 		removed, err = k.remove(l, read)
 		return err
 	}); err != nil {
-		k.table.caller.print("a lock in table %s may be left, and ends within %v: %v", k.table.name, k.ttl, err)
+		k.table.caller.print("a lock in table %s could not be released, and will expire within %v: %v", k.table.name, k.ttl, err)
 		removed = true
 	}
 	switch {
@@ -260,10 +260,10 @@ func (k *Lock) Release(ctx context.Context) (err error) {
 	case held:
 		why = lockGone
 	case why == "":
-		why = "the program did not run in time to renew it"
+		why = "the process was paused or too busy to renew it in time"
 	}
 	k.lose()
-	return &Error{kind: ErrLockLost, why: fmt.Sprintf("the lock with a ttl of %v was lost before its release, and somebody else may have held it: %s", k.ttl, why)}
+	return &Error{kind: ErrLockLost, why: fmt.Sprintf("the lock with a TTL of %v was lost before it was released, so another client may have held it: %s", k.ttl, why)}
 }
 
 func (k *Lock) remove(l *limit, read []byte) (bool, error) {

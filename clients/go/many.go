@@ -65,7 +65,7 @@ func (t *Table[T]) all(ctx context.Context, call string, items []item, write fun
 
 func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write func(*writer, []item), failed map[string]error) ([]found, error) {
 	var out []found
-	var open []int // places of the items that have no answer yet
+	var open []int // places of the items that have no response yet
 	unsure, answered := map[int]bool{}, false
 	options := multiGetRequestOptions
 	if id != nil {
@@ -105,7 +105,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			return nil, err
 		}
 		if len(answer.items) != len(open) {
-			return nil, &Error{kind: kindOf(0, q.write), why: fmt.Sprintf("%d answers to %d keys", len(answer.items), len(open))}
+			return nil, &Error{kind: kindOf(0, q.write), why: fmt.Sprintf("the node returned %d results for %d keys", len(answer.items), len(open))}
 		}
 		answered = true
 		var again []int
@@ -176,11 +176,11 @@ func summary(failed map[string]error, all int) error {
 		}
 	}
 	return &Error{Code: worst.Code, Tries: worst.Tries, Failed: failed, kind: worst.kind, cause: cause,
-		why: fmt.Sprintf("%d of %d keys failed, see Failed in this error; one of them: %s", len(failed), all, worst.why)}
+		why: fmt.Sprintf("%d of %d keys failed (see Error.Failed), for example: %s", len(failed), all, worst.why)}
 }
 
-// GetMany reads any number of keys, in their order. The time of the store is for each part that a node takes at once. If entries
-// have several values and no function merges them, all entries come with ErrSiblings.
+// GetMany reads any number of keys, and returns their entries in the same order. The store's timeout applies to each request to a node. If
+// some have siblings and there is no merge function, all entries are returned together with ErrSiblings.
 func (t *Table[T]) GetMany(ctx context.Context, keys ...string) (entries []*Entry[T], err error) {
 	defer t.caller.begin(&ctx, "GetMany", t.name).end(&err)
 	items := make([]item, len(keys))
@@ -214,7 +214,7 @@ func writeKeys(w *writer, items []item) {
 	}
 }
 
-// PutMany replaces what is there now, under any number of keys.
+// PutMany writes any number of keys. The batch is not atomic: Error.Failed lists the keys that failed.
 func (t *Table[T]) PutMany(ctx context.Context, values map[string]T, ttl ...TTL) (err error) {
 	defer t.caller.begin(&ctx, "PutMany", t.name).end(&err)
 	life, err := lifeOf(ofTheTable, ttl)
@@ -319,8 +319,7 @@ func (t *Table[T]) withContexts(ctx context.Context, items []item) (ready []item
 	return ready, unread, nil
 }
 
-// RemoveMany removes what is there under each key, one after the other, and tells under how many something was. The time of the store is
-// for each.
+// RemoveMany removes the keys one at a time, and returns how many of them existed. The store's timeout applies to each key.
 func (t *Table[T]) RemoveMany(ctx context.Context, keys ...string) (count int, err error) {
 	defer t.caller.begin(&ctx, "RemoveMany", t.name).end(&err)
 	failed, wanted := map[string]error{}, map[string]bool{}

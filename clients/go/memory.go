@@ -54,9 +54,9 @@ func (t *memoryTable) isUnchanged(cell *memoryCell, context []byte) bool {
 
 func (t *memoryTable) touch(cell *memoryCell, life int64) error {
 	if t.resolver == crdt {
-		return rejected("values that merge never expire: get them without a touch")
+		return rejected("a CRDT table does not support touch, because CRDTs never expire")
 	} else if t.resolver == serial {
-		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a serial table takes no touch"}
+		return &Error{Code: CodeUnsupported, kind: ErrRejected, why: "a serial table does not support touch"}
 	}
 	now, isDue := time.Now().UnixMicro(), false
 	for _, one := range cell.alive() {
@@ -91,7 +91,7 @@ func memoryOf(address string) (*memory, error) {
 	limit := entryBytes
 	if _, given, _ := strings.Cut(address, "?entry_bytes="); given != "" {
 		if limit, _ = strconv.Atoi(given); limit < entryBytesMin || limit > entryBytesMax {
-			return nil, rejected("entry_bytes is %q: give a number of bytes from %d to %d", given, entryBytesMin, entryBytesMax)
+			return nil, rejected("entry_bytes must be from %d to %d, not %q", entryBytesMin, entryBytesMax, given)
 		}
 	}
 	memories.Lock()
@@ -106,12 +106,12 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 	m.Lock()
 	defer m.Unlock()
 	if !tableName.MatchString(name) {
-		return false, rejected("a table name has 1 to 48 of the characters a-z, 0-9, _ and -")
+		return false, rejected("a table name must consist of 1 to 48 of the characters a-z, 0-9, _ and -")
 	}
 	switch how.Resolver {
 	case "", "dotted_version_vector", "vector_clock", latestWins, crdt, serial:
 	default:
-		return false, rejected("there is no resolver %s", how.Resolver)
+		return false, rejected("unknown resolver %s", how.Resolver)
 	}
 	separator, err := separatorOf(how.GroupBy)
 	if err != nil {
@@ -185,7 +185,7 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 	name, _ := wanted[tableField].([]byte)
 	t := m.tables[string(name)]
 	if t == nil {
-		return out, &Error{Code: CodeNotFound, kind: ErrRejected, why: "there is no table " + string(name) + ": CreateTable makes it"}
+		return out, &Error{Code: CodeNotFound, kind: ErrRejected, why: "table " + string(name) + " does not exist: create it with CreateTable"}
 	}
 	if call != "scan" && t.resolver == serial && level != (Consistency{}) && level != Quorum {
 		return out, rejected("a serial table needs a majority for every request: leave out the consistency level, or use quorum")
@@ -224,7 +224,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		value, _ = wanted[putIfRequestValue].([]byte)
 	}
 	if len(key) == 0 {
-		return out, rejected("the key is empty; a key has at least 1 byte")
+		return out, rejected("the key must not be empty")
 	} else if size := len(key) + len(value); size > m.entryBytes {
 		return out, rejected("key and value have %d bytes together, over the limit of %d (limits.entry_bytes): "+
 			"if your nodes allow more, open memory://?entry_bytes=N", size, m.entryBytes)
@@ -241,7 +241,7 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 		if t.resolver == crdt && bytes.HasPrefix(value, []byte("\xcdcrdt\x01")) {
 			return m.operate(cell, value[6:])
 		} else if wanted[putRequestOperation] == true {
-			return out, rejected("the table's values do not merge: CreateTable with the Resolver crdt makes one whose do")
+			return out, rejected("this is not a CRDT table: create one with CreateTable and the resolver crdt")
 		}
 		context, _ := wanted[putRequestContext].([]byte)
 		var end int64
@@ -284,7 +284,7 @@ func (m *memory) now() int64 {
 func (t *memoryTable) end(ttl, expires any) (int64, error) {
 	now := time.Now().UnixMicro()
 	if end, isSet := expires.(int64); isSet && end <= now {
-		return 0, rejected("expires_us has passed")
+		return 0, rejected("expires_us is in the past")
 	} else if isSet {
 		return end, nil
 	}
@@ -293,7 +293,7 @@ func (t *memoryTable) end(ttl, expires any) (int64, error) {
 		seconds = t.ttl
 	}
 	if seconds > ttlMax {
-		return 0, rejected("the time to live must lie between 0 (never expires) and 1,000 years")
+		return 0, rejected("the TTL must be between 0 (never expires) and 1,000 years")
 	} else if seconds == 0 {
 		return 0, nil
 	}

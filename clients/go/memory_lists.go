@@ -15,7 +15,7 @@ func separatorOf(groupBy string) (string, error) {
 	if data, err := hex.DecodeString(strings.TrimPrefix(groupBy, "0x")); err == nil && len(data) == 1 && len(groupBy) == 4 {
 		return string(data), nil
 	} else if len(groupBy) > 1 {
-		return "", rejected("GroupBy is one byte, as / or 0x00")
+		return "", rejected("GroupBy must be a single byte, such as / or 0x00")
 	}
 	return groupBy, nil
 }

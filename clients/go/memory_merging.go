@@ -48,12 +48,12 @@ func stepsOf(data []byte) (steps []step, err error) {
 		for names := number(); names > 0; names-- {
 			name := string(sized())
 			if name == "" || len(name) > 255 {
-				return nil, rejected("a name in a path has 1 to 255 bytes")
+				return nil, rejected("a name in a path must have 1 to 255 bytes")
 			}
 			one.path = append(one.path, name)
 		}
 		if len(one.path) > 8 {
-			return nil, rejected("a path has at most 8 names")
+			return nil, rejected("a path can have at most 8 names")
 		}
 		one.verb, data = data[0], data[1:]
 		if one.verb == increment {
@@ -88,7 +88,7 @@ func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 			kind = "map"
 		}
 		if there := out.kind(); there != "" && there != kind {
-			return nil, rejected("the key holds a %s, no %s", there, kind)
+			return nil, rejected("the key holds a %s, not a %s", there, kind)
 		}
 		path := ""
 		for _, name := range s.path {
@@ -104,7 +104,7 @@ func (l leaves) changed(steps []step, number uint64) (leaves, error) {
 			by, _ := binary.Varint(s.argument)
 			before := out[name].sum
 			if by > 0 && before > math.MaxInt64-by || by < 0 && before < math.MinInt64-by {
-				return nil, rejected("the counter would leave 64 bits")
+				return nil, rejected("the counter would overflow 64 bits")
 			}
 			one.sum = before + by
 			out[name] = one

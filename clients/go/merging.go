@@ -73,7 +73,7 @@ func (p *place) change(ctx context.Context, steps ...step) (err error) {
 // send gives the sum of a counter; nil: the node does not tell it.
 func (p *place) send(l *limit, steps []step) (*int64, error) {
 	if len(steps) == 0 || len(steps) > stepsMax {
-		return nil, rejected("one call makes 1 to %d changes, not %d", stepsMax, len(steps))
+		return nil, rejected("a CRDT operation must have 1 to %d changes, not %d", stepsMax, len(steps))
 	}
 	data := binary.AppendUvarint([]byte("\xcdcrdt\x01"), uint64(len(steps)))
 	for at := range steps {
@@ -105,7 +105,7 @@ func (p *place) read(ctx context.Context, kind string) (value []byte, err error)
 		for _, one := range out.versions {
 			kinds = append(kinds, one.kind)
 		}
-		return nil, &Error{Code: CodeConflict, kind: ErrRejected, why: fmt.Sprintf("the key holds %s, not one %s", strings.Join(kinds, " and "), kind)}
+		return nil, &Error{Code: CodeConflict, kind: ErrRejected, why: fmt.Sprintf("the key holds %s, not a %s", strings.Join(kinds, " and "), kind)}
 	}
 	return out.versions[0].value, nil
 }
@@ -126,7 +126,7 @@ func (p *place) part(ctx context.Context) (inner MapValue, name string, err erro
 	return inner, p.path[last], nil
 }
 
-// Data is text, or bytes that are none. In JSON, as the API has it, those are {"base64": "..."}.
+// Data is a string that may hold arbitrary bytes. The API's JSON represents invalid UTF-8 as {"base64": "..."}.
 type Data string
 
 // UnmarshalJSON reads both forms.
@@ -139,7 +139,7 @@ func (d *Data) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*string)(d))
 }
 
-// MapValue is what a Map holds. Fields of different kinds may have the same name.
+// MapValue is the content of a Map. Fields of different types can have the same name.
 type MapValue struct {
 	Counters  map[string]int64    `json:"counters"`
 	Maps      map[string]MapValue `json:"maps"`
@@ -164,35 +164,35 @@ func (m MapValue) filled() MapValue {
 	return m
 }
 
-// Counter adds up.
+// Counter is a CRDT counter. Concurrent changes from any number of clients all count.
 type Counter struct{ place }
 
-// Set keeps an element if one adds it while another removes it.
+// Set is a CRDT set. If one client adds an element while another removes it, the element stays.
 type Set struct{ place }
 
-// Register has the value that was assigned last.
+// Register is a CRDT register. Of concurrent assignments, the latest one wins.
 type Register struct{ place }
 
-// Map has fields, each of which merges on its own.
+// Map is a CRDT map, whose fields merge independently.
 type Map struct{ place }
 
 func (t *Table[T]) place(key string) place {
 	return place{caller: t.caller, table: t.name, level: t.level, key: key}
 }
 
-// Counter under this key.
+// Counter returns the CRDT counter under this key.
 func (t *Table[T]) Counter(key string) *Counter { return &Counter{t.place(key)} }
 
-// Set under this key.
+// Set returns the CRDT set under this key.
 func (t *Table[T]) Set(key string) *Set { return &Set{t.place(key)} }
 
-// Register under this key.
+// Register returns the CRDT register under this key.
 func (t *Table[T]) Register(key string) *Register { return &Register{t.place(key)} }
 
-// Map under this key.
+// Map returns the CRDT map under this key.
 func (t *Table[T]) Map(key string) *Map { return &Map{t.place(key)} }
 
-// Add adds a number, which may be negative, and gives the sum. Within Together that is 0: nothing is added yet.
+// Add adds a number, which may be negative, and returns the new value. Inside Together it returns 0, because nothing has been sent yet.
 func (c *Counter) Add(ctx context.Context, by int64) (now int64, err error) {
 	one := step{c.path, increment, binary.AppendVarint(nil, by)}
 	if c.steps != nil {
@@ -219,13 +219,13 @@ func (c *Counter) Add(ctx context.Context, by int64) (now int64, err error) {
 		if known := (*Error)(nil); errors.As(err, &known) {
 			*made = *known
 		}
-		made.kind, made.why = ErrOutcomeUnknown, "the number was added, but the sum cannot be read: "+made.why
+		made.kind, made.why = ErrOutcomeUnknown, "the counter was changed, but its new value could not be read: "+made.why
 		return 0, made
 	}
 	return total, nil
 }
 
-// Value is the sum; 0 where nothing is.
+// Value returns the counter's value, or 0 if it does not exist.
 func (c *Counter) Value(ctx context.Context) (sum int64, err error) {
 	if len(c.path) > 0 {
 		inner, name, err := c.part(ctx)
@@ -255,7 +255,7 @@ func (s *Set) Remove(ctx context.Context, elements ...string) error {
 	return s.change(ctx, each(s.path, remove, elements)...)
 }
 
-// Value has the elements, sorted.
+// Value returns the elements in sorted order.
 func (s *Set) Value(ctx context.Context) ([]string, error) {
 	var found []Data
 	if len(s.path) > 0 {
@@ -281,7 +281,7 @@ func (r *Register) Assign(ctx context.Context, value string) error {
 	return r.change(ctx, step{r.path, assign, []byte(value)})
 }
 
-// Value is what was assigned last; false: nothing yet.
+// Value returns the latest value, and false if none has been assigned.
 func (r *Register) Value(ctx context.Context) (string, bool, error) {
 	if len(r.path) > 0 {
 		inner, name, err := r.part(ctx)
@@ -292,25 +292,25 @@ func (r *Register) Value(ctx context.Context) (string, bool, error) {
 	return string(data), data != nil, err
 }
 
-// Counter is this field.
+// Counter returns the counter field with this name.
 func (m *Map) Counter(field string) *Counter { return &Counter{m.field(field)} }
 
-// Set is this field.
+// Set returns the set field with this name.
 func (m *Map) Set(field string) *Set { return &Set{m.field(field)} }
 
-// Register is this field.
+// Register returns the register field with this name.
 func (m *Map) Register(field string) *Register { return &Register{m.field(field)} }
 
-// Map is this field.
+// Map returns the nested map with this name.
 func (m *Map) Map(field string) *Map { return &Map{m.field(field)} }
 
-// Clear removes what the field holds, of each kind.
+// Clear removes the field, whatever its type.
 func (m *Map) Clear(ctx context.Context, field string) error {
 	inner := m.field(field)
 	return inner.change(ctx, step{inner.path, clearField, nil})
 }
 
-// Together lets the changes that `change` makes in the map take effect together, in one call.
+// Together sends all the changes that change makes to the map as one operation.
 func (m *Map) Together(ctx context.Context, change func(m *Map)) error {
 	var steps []step
 	inner := *m
@@ -319,7 +319,7 @@ func (m *Map) Together(ctx context.Context, change func(m *Map)) error {
 	return m.change(ctx, steps...)
 }
 
-// Value is all that the map holds.
+// Value returns the whole map.
 func (m *Map) Value(ctx context.Context) (MapValue, error) {
 	if len(m.path) > 0 {
 		inner, name, err := m.part(ctx)

@@ -24,8 +24,8 @@ const (
 
 	glance = 100 * time.Millisecond // for a connection to such an address once one was silent; it goes on without the call
 
-	noAnswer     = "no answer in time"
-	noConnection = "no connection in time"
+	noAnswer     = "timed out waiting for a response"
+	noConnection = "timed out while connecting"
 	grace        = 100 * time.Millisecond // for what the node says about a time-out
 )
 
@@ -154,7 +154,7 @@ func (n *node) turn(l *limit, stay bool) *lost {
 		timer.Stop()
 		if over {
 			n.turns.leave(mine)
-			return &lost{why: fmt.Sprintf("all %d connections to it are in use", n.caller.options.Connections), busy: true}
+			return &lost{why: fmt.Sprintf("all %d connections are in use", n.caller.options.Connections), busy: true}
 		} else if !stay && n.failing() && n.caller.othersAreWell() {
 			n.turns.leave(mine)
 			return errAgain
@@ -351,7 +351,7 @@ func (n *node) connect(until time.Time) (*connection, *lost) {
 	case err != nil:
 		why = &lost{why: reason(err)}
 	case made.hello.epoch == 0:
-		why = &lost{why: "it is in no ring yet"}
+		why = &lost{why: "the node has not joined a cluster yet"}
 	default:
 		n.noTouch.Store(made.hello.apiVersion < touchSince)
 		if n.heard(); !n.known.Swap(true) {

@@ -2,7 +2,7 @@ package ashlar
 
 import "context"
 
-// Remove removes what is there. False: there was nothing.
+// Remove removes the key's current value, and reports whether there was one.
 func (t *Table[T]) Remove(ctx context.Context, key string) (was bool, err error) {
 	defer t.caller.begin(&ctx, "Remove", t.name).end(&err)
 	return t.removeNow(ctx, key)
@@ -25,7 +25,7 @@ func (t *Table[T]) removeNow(ctx context.Context, key string) (bool, error) {
 	return was, err
 }
 
-// RemoveEntry removes exactly what was read. In a serial table it is false if the key has changed since.
+// RemoveEntry removes the version that the entry was read from. In a serial table it returns false if the key has changed since.
 func (t *Table[T]) RemoveEntry(ctx context.Context, e *Entry[T]) (was bool, err error) {
 	defer t.caller.begin(&ctx, "RemoveEntry", t.name).end(&err)
 	if err := e.of(t); err != nil {

@@ -94,7 +94,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 			if s.l.left() > 0 && s.l.ctx.Err() == nil {
 				continue
 			}
-			fault = &lost{why: "it tells nothing of the ring", busy: true}
+			fault = &lost{why: "the node did not return the ring", busy: true}
 		}
 		bad := s.setback(said, fault)
 		if s.options.OnCall != nil {
@@ -141,7 +141,7 @@ func (s *sending) succeeded(n *node) {
 		s.budget.Add(1)
 	}
 	if n.answered() {
-		s.log(n, "answers again")
+		s.log(n, "is responding again")
 	}
 }
 
@@ -165,15 +165,15 @@ func (s *sending) hopeless(bad *setback) string {
 	case s.l.ctx.Err() != nil:
 		return s.l.ctx.Err().Error()
 	case bad.lost != nil && s.l.left() <= 0:
-		return "no time is left"
+		return "the call timed out"
 	case s.isClosed():
 		return "the store was closed"
 	case bad.code != 0 && !bad.code.passing():
-		return "the node refused"
+		return "the node rejected the request"
 	}
 	if s.isBound() {
 		if _, known := s.ring.Load().placeOf(s.q); !known {
-			return "no node is sure to know the change again"
+			return "no node is certain to recognise a retry of this CRDT operation"
 		}
 	}
 	if s.unsure {
@@ -227,18 +227,18 @@ func (s *sending) leave(n *node) bool {
 // await waits for the next try; or it says why there is none.
 func (s *sending) await(bad *setback) string {
 	if s.l.left() <= bad.wait {
-		return "no time is left"
+		return "the call timed out"
 	}
 	if !bad.told { // else one table at its limit would use up the repeats of all
 		if s.budget.Load() < repeatCost {
-			return "nothing is repeated for now, since too many calls fail"
+			return "retries are suspended because too many calls are failing"
 		}
 		s.budget.Add(-repeatCost)
 	}
 	if err := s.pause(s.l, bad.wait); err != nil {
 		return err.Error()
 	} else if s.l.left() <= 0 {
-		return "no time is left"
+		return "the call timed out"
 	}
 	return ""
 }

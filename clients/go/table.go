@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Table is where all calls are. It never changes: Merge and With give another one.
+// Table is a table whose values have the type T. It is immutable: Merge, Latest and With return a copy.
 type Table[T any] struct {
 	caller *caller
 	name   string
@@ -20,50 +20,50 @@ type Table[T any] struct {
 	latest bool // of several values the last one counts
 }
 
-// Values gives a table whose values two functions make to bytes and back.
+// Values returns a table that converts its values with encode and decode.
 func Values[T any](t *Table[[]byte], encode func(T) ([]byte, error), decode func([]byte) (T, error)) *Table[T] {
 	return &Table[T]{caller: t.caller, name: t.name, level: t.level, encode: encode, decode: decode}
 }
 
-// JSON gives a table whose values are stored as JSON.
+// JSON returns a table whose values are stored as JSON.
 func JSON[T any](t *Table[[]byte]) *Table[T] {
 	return Values(t, func(value T) ([]byte, error) { return json.Marshal(value) },
 		func(data []byte) (value T, err error) { return value, json.Unmarshal(data, &value) })
 }
 
-// Text gives a table whose values are strings.
+// Text returns a table whose values are strings.
 func Text(t *Table[[]byte]) *Table[string] {
 	return Values(t, func(value string) ([]byte, error) { return []byte(value), nil },
 		func(data []byte) (string, error) { return string(data), nil })
 }
 
-// Merge gives the same table with a function that settles values that were written at the same time: it gets all, each once, and
-// returns the one that they make.
+// Merge returns a copy of the table that resolves siblings with merge, which receives the distinct concurrent values and returns the
+// merged value.
 func (t *Table[T]) Merge(merge func(all []T) (T, error)) *Table[T] {
 	out := *t
 	out.merge, out.latest = merge, false
 	return &out
 }
 
-// Latest gives the same table, in which the last of several values counts that were written at the same time.
+// Latest returns a copy of the table in which the most recently written sibling wins.
 func (t *Table[T]) Latest() *Table[T] {
 	out := *t
 	out.merge, out.latest = nil, true
 	return &out
 }
 
-// With gives the same table with another consistency: names.With(ashlar.Quorum).Get(ctx, "ann").
+// With returns a copy of the table with another consistency level: names.With(ashlar.Quorum).Get(ctx, "ann").
 func (t *Table[T]) With(level Consistency) *Table[T] {
 	out := *t
 	out.level = level
 	return &out
 }
 
-// Name of the table.
+// Name returns the name of the table.
 func (t *Table[T]) Name() string { return t.name }
 
-// TTL is a time to live for a write: ashlar.TTL(time.Hour). A part of a second counts as a whole one. 0: never expires. Without it
-// Put takes that of the table, and Save and Update keep what the value had.
+// TTL is the time to live of a write, such as ashlar.TTL(time.Hour). It is rounded up to whole seconds, and 0 means no expiry. Without
+// one, Put uses the table's TTL, while Save and Update keep the value's expiry.
 type TTL time.Duration
 
 // lifeOf is how long the next value lives: as asked, or else as the last one.
@@ -72,7 +72,7 @@ func lifeOf(kept lifetime, ttl []TTL) (span, error) {
 	case len(ttl) == 0:
 		return span{end: kept}, nil
 	case len(ttl) > 1 || ttl[0] < 0:
-		return span{}, rejected("a time to live is one duration, or 0 for never")
+		return span{}, rejected("a call takes at most one TTL, which must be positive, or 0 for no expiry")
 	case ttl[0] == 0:
 		return span{end: never}, nil
 	}
@@ -134,8 +134,8 @@ func (t *Table[T]) ready(l *limit, key string) error {
 	return err
 }
 
-// Get reads what is there. Nothing is an entry, too. With several values and no function to merge them the error is ErrSiblings,
-// and the entry has them.
+// Get reads a key. A missing key is not an error: the entry's Exists is false. If there are siblings and no merge function, Get returns
+// the entry together with ErrSiblings.
 func (t *Table[T]) Get(ctx context.Context, key string) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Get", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
@@ -184,12 +184,12 @@ func (t *Table[T]) replacing(at *replacement, key string, value, context []byte,
 func (t *Table[T]) bytesOf(value T) ([]byte, error) {
 	data, err := t.encode(value)
 	if err != nil {
-		return nil, &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: "the value cannot be written as the table's: " + err.Error(), cause: err}
+		return nil, &Error{Code: CodeInvalidRequest, kind: ErrRejected, why: "cannot encode the value: " + err.Error(), cause: err}
 	}
 	return data, nil
 }
 
-// Put replaces what is there now.
+// Put replaces the key's current value.
 func (t *Table[T]) Put(ctx context.Context, key string, value T, ttl ...TTL) (err error) {
 	defer t.caller.begin(&ctx, "Put", t.name).end(&err)
 	data, err := t.bytesOf(value)
@@ -243,8 +243,8 @@ func (t *Table[T]) dataOf(e *Entry[T]) ([]byte, error) {
 	return data, err
 }
 
-// Save replaces exactly what was read. What came between stays beside it as a sibling; in a serial table the error is
-// ErrRejected then, with CodeConflict. The entry can be saved again.
+// Save writes e.Value in place of the version that was read. A concurrent write is kept as a sibling, except in a serial table, where Save
+// returns ErrRejected with CodeConflict instead. The entry can be saved again.
 func (t *Table[T]) Save(ctx context.Context, e *Entry[T], ttl ...TTL) (err error) {
 	defer t.caller.begin(&ctx, "Save", t.name).end(&err)
 	l, err := t.caller.limit(ctx)
@@ -269,7 +269,7 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	if t.isSerial() { // a put with the context of nothing would replace whatever has come since
 		stored, err := t.replaceIfUnchanged(l, e, data, life, false)
 		if err == nil && !stored {
-			return &Error{Code: CodeConflict, kind: ErrRejected, why: "the key has changed since the entry was read, and nothing was written: Update reads it again"}
+			return &Error{Code: CodeConflict, kind: ErrRejected, why: "nothing was written, because the key has changed since the entry was read: read it again, or use Update"}
 		}
 		return err
 	}
@@ -284,8 +284,8 @@ func (t *Table[T]) save(l *limit, e *Entry[T], ttl []TTL) error {
 	return err
 }
 
-// Update reads, changes and saves. change gets the zero value where nothing is. Of several values without a function to merge them it
-// gets the one written last, so concurrent changes are lost. In a serial table it is called again whenever somebody else was faster.
+// Update reads the key, calls change with its value (or the zero value), and saves the result. Without a merge function, change gets the
+// latest sibling, so concurrent changes are lost. In a serial table it is called again after each conflict with another write.
 func (t *Table[T]) Update(ctx context.Context, key string, change func(T) (T, error), ttl ...TTL) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Update", t.name).end(&err)
 	l, err := t.caller.limit(ctx)

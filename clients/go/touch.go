@@ -16,7 +16,7 @@ const (
 // wholeSeconds of a time that cannot be for ever.
 func wholeSeconds(name string, given time.Duration) (int64, error) {
 	if given <= 0 {
-		return 0, rejected("%s is %v: give a time from now, more than 0", name, given)
+		return 0, rejected("%s must be a positive duration, not %v", name, given)
 	}
 	return int64(math.Ceil(given.Seconds())), nil
 }
@@ -31,10 +31,11 @@ func (c *caller) mayIgnoreTouches() bool {
 	return false
 }
 
-// Touch is a Get after which what is found lives at least so long, from now on; in whole seconds. Expires of the entry tells what holds.
+// Touch is a Get that also extends the value's TTL to at least life from now, rounded up to whole seconds. The entry's Expires shows the
+// resulting expiry.
 func (t *Table[T]) Touch(ctx context.Context, key string, life time.Duration) (e *Entry[T], err error) {
 	defer t.caller.begin(&ctx, "Touch", t.name).end(&err)
-	seconds, err := wholeSeconds("the life of a touch", life)
+	seconds, err := wholeSeconds("the TTL of a touch", life)
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ const (
 )
 
 // errDamaged says that the bytes are no answer: the connection must be closed.
-var errDamaged = errors.New("a damaged answer")
+var errDamaged = errors.New("malformed response")
 
 // writer appends the fields of one request. Those that are absent are not written.
 type writer struct{ data []byte }

@@ -5,12 +5,12 @@ export interface SessionStoreOptions {
   store?: Store | undefined
   /** `'sessions'` by default. */
   table?: string | undefined
-  /** Milliseconds without a request after which a session ends whose cookie has no `maxAge`: a day by default. */
+  /** The idle time, in milliseconds, after which a session expires if its cookie has no `maxAge`. Defaults to one day. */
   ttlMs?: number | undefined
 }
 
 /**
- * Sessions in a table: `session({ store: sessionStore(session), secret, ... })`.
- * @param session what the package `express-session` exports
+ * Returns a session store that uses an Ashlar table: `session({ store: sessionStore(session), secret, ... })`.
+ * @param session the default export of the `express-session` package
  */
 export function sessionStore<S>(session: { Store: abstract new (...given: any[]) => S }, options?: SessionStoreOptions): S

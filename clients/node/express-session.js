@@ -55,7 +55,7 @@ const isLive = entry => Boolean(entry.value?.keys) && (entry.value.until ?? Infi
  */
 function sessionStore(session, options = {}) {
   const { store = connect(), table: name = 'sessions', ttlMs = DAY_MS } = options
-  if (!(ttlMs > 0 && ttlMs < Infinity)) throw new Rejected(`ttlMs is a number of milliseconds, more than 0, not ${ttlMs}`)
+  if (!(ttlMs > 0 && ttlMs < Infinity)) throw new Rejected(`ttlMs must be a positive number of milliseconds, not ${ttlMs}`)
   const table = store.table(name, { values: codec, merge: joined })
   /** @type {WeakMap<object, Loaded>} */
   const loaded = new WeakMap()

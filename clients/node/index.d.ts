@@ -1,30 +1,33 @@
 declare global {
-  /** As newer versions of TypeScript have it. */
+  /** Declared here for versions of TypeScript that lack it. */
   interface SymbolConstructor {
     readonly asyncDispose: unique symbol
   }
 }
 
-/** Node's `Buffer`, or what it extends where a project has no types of Node.js. */
+/** Node's `Buffer`, or `Uint8Array` in a project without the Node.js types. */
 export type Bytes = typeof globalThis extends { Buffer: { alloc(size: number): infer B } } ? B : Uint8Array
 
-/** Text as UTF-8, or bytes. */
+/** A string, which is encoded as UTF-8, or bytes. */
 export type Key = string | Uint8Array
 
-/** How many replicas must answer: a number, or a level by name. */
+/** A consistency level: its name, or the number of replicas that must respond. */
 export type Consistency = number | 'one' | 'two' | 'three' | 'quorum' | 'all' | 'local_one' | 'local_quorum' | 'each_quorum' | 'any'
 
 export interface CallOptions {
-  /** Milliseconds for the whole call, repeats included: 2,000 by default, 60,000 at most. */
+  /** Milliseconds for the whole call, including retries: 2,000 by default, 60,000 at most. */
   timeout?: number | undefined
-  /** Ends the call at once. The error of a write that was sent then has an `OutcomeUnknown` as its cause. */
+  /** Aborts the call. If a write had already been sent, the error's `cause` is an `OutcomeUnknown`. */
   signal?: AbortSignal | undefined
-  /** Default: as the table says. */
+  /** Defaults to the table's setting. */
   consistency?: Consistency | undefined
 }
 
 export interface WriteOptions extends CallOptions {
-  /** Milliseconds until the value expires, in whole seconds; 0: never. Default: `put` takes the table's, `save` and `update` keep what the value had. */
+  /**
+   * The TTL in milliseconds, rounded up to whole seconds; 0 means no expiry. By default `put` uses the table's TTL, while `save` and `update`
+   * keep the value's expiry.
+   */
   ttlMs?: number | undefined
   /** The same in seconds. */
   ttl?: number | undefined
@@ -42,102 +45,111 @@ export interface IncrementOptions extends CallOptions {
 }
 
 export interface GetOptions extends CallOptions {
-  /** Milliseconds that what is found shall live at least, from now on; in whole seconds. */
+  /** Extends the value's TTL to at least this many milliseconds from now, rounded up to whole seconds. */
   touchMs?: number | undefined
 }
 
-/** Which keys: those that begin with `prefix`, from `from` on and below `to`. The timeout is for each page that a node sends. */
+/** Selects the keys with `prefix`, from `from` (inclusive) to `to` (exclusive). The timeout applies to each page fetched from a node. */
 export interface RangeOptions extends CallOptions {
   prefix?: Key | undefined
   from?: Key | undefined
   to?: Key | undefined
 }
 
-/** The keys of one group come in the order of their bytes. */
+/** Within one key group, keys are sorted bytewise. */
 export interface ListOptions extends RangeOptions {
   reverse?: boolean | undefined
-  /** So many entries at most. */
+  /** The maximum number of entries. */
   limit?: number | undefined
 }
 
 export interface Page<T> {
   entries: StoreEntry<T>[]
-  /** For the `after` of the page behind this one, fit for a URL. Undefined: there is none. */
+  /** A URL-safe token to pass as `after` for the following page, or undefined on the last page. */
   next: string | undefined
 }
 
-/** What was read under a key. It remembers which value that was, so that `save` replaces exactly that one. */
+/** A key and its value. It carries the causal context of the read, so `save` replaces exactly the version that was read. */
 export interface Entry<T> {
-  /** As text; `keyBytes` has keys that are none. */
+  /** The key as text. Use `keyBytes` for keys that are not valid UTF-8. */
   readonly key: string
   readonly keyBytes: Bytes
-  /** Undefined where nothing is. Of several `siblings` what the table's `merge` makes of them. */
+  /** Undefined if the key does not exist. Siblings are resolved with the table's `merge`. */
   value: T | undefined
   readonly exists: boolean
-  /** When, by the clock of a node. */
+  /** When the value was written, by a node's clock. */
   readonly written: Date | undefined
-  /** Undefined: never. */
+  /** Undefined if the value has no TTL. */
   readonly expires: Date | undefined
-  /** The different values that are there: more than one if they were written at the same time. */
+  /** The distinct values that were read. There are several after concurrent writes. */
   readonly siblings: T[]
 }
 
-/** What a store's tables give. */
+/** The entry that a `StoreTable` returns. */
 export interface StoreEntry<T> extends Entry<T> {
-  /** The value, or this where nothing is. */
+  /** The value, or `other` if the key does not exist. */
   valueOr<D>(other: D): T | D
 }
 
 /**
- * What a program's own stand-in for a table must have, in its tests. A store's tables are `StoreTable`s, which have more.
- * `In`: what its writes take. A table of bytes gives `Buffer`s, and takes any `Uint8Array`.
+ * The basic methods of a table, which are all that a mock has to implement. A store returns the larger `StoreTable`. `In` is the type that
+ * writes accept: a table of bytes returns `Buffer`s but accepts any `Uint8Array`.
  */
 export interface Table<T, In = T> {
   readonly name: string
-  /** What is there; nothing is an entry, too. Several values without a `merge` are a `SiblingsError`. */
+  /** Reads a key; `exists` is false if it is missing. Throws `SiblingsError` if there are siblings and no `merge`. */
   get(key: Key, options?: CallOptions): Promise<Entry<T>>
-  /** Replaces what is there now. */
+  /** Replaces the key's current value. */
   put(key: Key, value: In, options?: WriteOptions): Promise<void>
-  /** Replaces exactly what was read. What came between stays beside it, for `merge`; in a serial table it is `Rejected` then. The entry can be saved again. */
+  /**
+   * Writes `entry.value` in place of the version that was read. A concurrent write is kept as a sibling, except in a serial table, where the
+   * save throws `Rejected` instead. The entry can be saved again.
+   */
   save(entry: Entry<T>, options?: WriteOptions): Promise<void>
   /**
-   * Reads, changes and saves. `change` gets undefined where nothing is, and without a `merge` the latest of several values. In a serial
-   * table it is called again whenever somebody else was faster.
+   * Reads the key, calls `change` with its value (or undefined), and saves the result. Without a `merge`, `change` gets the latest sibling. In
+   * a serial table it is called again after each conflict with another write.
    */
   update(key: Key, change: (value: T | undefined) => In | Promise<In>, options?: WriteOptions): Promise<Entry<T>>
-  /** False, and nothing written, if the key has changed since the entry was read. Of two at the same time both may win, except in a serial table. */
+  /**
+   * Saves the entry if the key has not changed since it was read, and returns whether it did. This is an atomic compare-and-set only in a
+   * serial table; in other tables, two concurrent calls can both succeed.
+   */
   saveIfUnchanged(entry: Entry<T>, options?: WriteOptions): Promise<boolean>
-  /** Removes what is there, or what was read. False: there was nothing. */
+  /** Removes a key's current value, or the version that an entry was read from. Returns whether there was a value. */
   remove(what: Key | Entry<T>, options?: CallOptions): Promise<boolean>
-  /** In the order of the keys. The timeout is for each part that a node takes at once, as in `putMany` and `scan`. */
+  /** Returns the entries in the order of `keys`. The timeout applies to each request to a node, as in `putMany` and `scan`. */
   getMany(keys: Iterable<Key>, options?: CallOptions): Promise<Entry<T>[]>
   putMany(entries: Iterable<readonly [Key, In]> | { [key: string]: In }, options?: WriteOptions): Promise<void>
-  /** All entries, or those whose keys begin with `prefix`, in no order that means something. */
+  /** Iterates over all entries, or over those whose keys have `prefix`, in no particular order. */
   scan(options?: CallOptions & { prefix?: Key | undefined }): AsyncGenerator<Entry<T>, void, undefined>
-  /** Values that merge, in a table that was made with `--resolver crdt`: what several write at the same time adds up. */
+  /** CRDTs, in a table created with `--resolver crdt`. Concurrent changes are merged automatically. */
   counter(key: Key): Counter
   set(key: Key): MergingSet
   register(key: Key): Register<T, In>
   map(key: Key): MergingMap
 }
 
-/** A table with all its calls. */
+/** A table with all its methods. */
 export interface StoreTable<T, In = T> extends Table<T, In> {
   get(key: Key, options?: GetOptions): Promise<StoreEntry<T>>
   update(key: Key, change: (value: T | undefined) => In | Promise<In>, options?: WriteOptions): Promise<StoreEntry<T>>
   getMany(keys: Iterable<Key>, options?: CallOptions): Promise<StoreEntry<T>[]>
   scan(options?: ListOptions): AsyncGenerator<StoreEntry<T>, void, undefined>
-  /** The keys alone: their values stay where they are. */
+  /** Like `scan`, but yields only the keys and does not transfer the values. */
   keys(options?: ListOptions): AsyncGenerator<string, void, undefined>
-  /** `limit` entries as `scan` finds them, fewer only at the end. `after`: the `next` of the page before, of the same list. */
+  /** Returns `limit` entries of a scan, or fewer on the last page. Pass the previous page's `next` as `after` to continue. */
   page(options: ListOptions & { limit: number, after?: string | undefined }): Promise<Page<T>>
-  /** How many keys `scan` would find. It reads them all, without their values. */
+  /** Counts the keys that `scan` would return. It has to list them all, but does not transfer the values. */
   count(options?: RangeOptions): Promise<number>
-  /** Removes what `scan` finds, and gives how many keys. What others write meanwhile stays. The timeout is for each key. */
+  /**
+   * Removes the entries that `scan` would return, and returns their number. Concurrent writes survive, except in a `last_write_wins` table.
+   * The timeout applies to each key.
+   */
   removeAll(options: RangeOptions): Promise<number>
-  /** Removes what is there, and gives under how many keys something was. The timeout is for each key. */
+  /** Removes the keys, and returns how many of them existed. The timeout applies to each key. */
   removeMany(keys: Iterable<Key>, options?: CallOptions): Promise<number>
-  /** In a serial table: stores it where nothing is. Of any number of clients one succeeds, and the others get `KeyTaken`. */
+  /** Creates a key in a serial table, or throws `KeyTaken` if it exists. Exactly one of several concurrent calls succeeds. */
   create(key: Key, value: In, options?: WriteOptions): Promise<StoreEntry<T>>
   /**
    * Atomically adds `by` (default 1) to the integer under a key of a serial table, and returns the new value. A missing key counts as 0.
@@ -147,41 +159,44 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
   increment(key: Key, by?: number, options?: IncrementOptions): Promise<number>
   /** With a bigint as the amount, the result is a bigint and can use all 64 bits. */
   increment(key: Key, by: bigint, options?: IncrementOptions): Promise<bigint>
-  /** In a serial table. `KeyTaken` if somebody else still holds it after `waitMs`. */
+  /** Acquires a lock in a serial table. Throws `KeyTaken` if another client still holds it after `waitMs`. */
   lock(key: Key, options: LockOptions): Promise<Lock>
 }
 
-/** `ttlMs`, in whole seconds, or `ttl` in seconds: so long after its holder has died the lock is free. */
+/** If its holder dies, the lock expires within `ttlMs` (rounded up to whole seconds) or `ttl` (in seconds). */
 export type LockOptions = ({ ttlMs: number } | { ttl: number }) & {
-  /** Default: twice the ttl. 0: one try. */
+  /** How long to wait for the lock. Defaults to twice the TTL; 0 makes a single attempt. */
   waitMs?: number | undefined
   /** Milliseconds for each call to the nodes. */
   timeout?: number | undefined
-  /** Ends the waiting. */
+  /** Aborts the wait for the lock. */
   signal?: AbortSignal | undefined
 }
 
-/** A lock that is held. It is renewed until it is released. */
+/** A lock that has been acquired. It is renewed until it is released. */
 export interface Lock {
-  /** Higher than that of every earlier holder: let what the lock protects refuse lower ones. */
+  /** A fencing token, higher than that of any earlier holder. The protected resource should reject lower ones. */
   readonly token: number
-  /** False from the moment in which somebody else could have it. */
+  /** False as soon as another client could have acquired the lock. */
   readonly held: boolean
-  /** Aborted, with a `LockLost`, when the lock has ended without a release. */
+  /** Aborted with a `LockLost` if the lock is lost. */
   readonly signal: AbortSignal
-  /** Throws `LockLost` if it was not held all the time. */
+  /** Releases the lock. Throws `LockLost` if it was not held throughout. */
   release(): Promise<void>
   /** `await using lock = await table.lock(...)`. */
   [Symbol.asyncDispose](): Promise<void>
 }
 
 export interface Merging<Self> {
-  /** Several changes that take effect together, once `change` has made them all. It may be an async function. */
+  /** Sends all the changes that `change` makes as one operation. `change` can be an async function. */
   together(change: (it: Self) => unknown, options?: CallOptions): Promise<void>
 }
 
 export interface Counter extends Merging<Counter> {
-  /** 1 by default; may be negative. Gives the sum, beyond 2^53 rounded; within `together` 0, since nothing is added yet. */
+  /**
+   * Adds `by` (default 1, may be negative) and returns the new value, which is rounded beyond 2^53. Inside `together` it returns 0, because
+   * nothing has been sent yet.
+   */
   add(by?: number | bigint, options?: CallOptions): Promise<number>
   value(options?: CallOptions): Promise<number>
 }
@@ -209,7 +224,7 @@ export interface MergingMap extends Merging<MergingMap> {
   set(field: string): MergingSet
   register(field: string): Register<string>
   map(field: string): MergingMap
-  /** Removes what the field holds, of each kind. */
+  /** Removes the field, whatever its type. */
   clear(field: string, options?: CallOptions): Promise<void>
   value(options?: CallOptions): Promise<MapValue>
 }
@@ -217,11 +232,11 @@ export interface MergingMap extends Merging<MergingMap> {
 export interface TableOptions<T> {
   timeout?: number | undefined
   consistency?: Consistency | undefined
-  /** Settles values that were written at the same time: gets all, each once, and returns the one that they make. */
+  /** Resolves siblings: it receives the distinct concurrent values and returns the merged value. */
   merge?: ((all: T[]) => T) | undefined
 }
 
-/** `merge: 'latest'`: of values that were written at the same time the last one counts. */
+/** With `merge: 'latest'`, the most recently written sibling wins. */
 export type AnyTableOptions<T> = TableOptions<T> | (Omit<TableOptions<T>, 'merge'> & { merge: 'latest' })
 
 export interface Values<T> {
@@ -229,80 +244,80 @@ export interface Values<T> {
   decode: (data: Bytes) => T
 }
 
-/** One try of a call, for metrics and traces. It has no key and no value. */
+/** One attempt of a call, as passed to the `onCall` hook. It contains no key or value. */
 export interface CallEvent {
   call: string
   table: string
   node: string
-  /** 1 for the first. */
+  /** 1 for the first attempt. */
   try: number
   /** In milliseconds. */
   duration: number
-  /** Of `CODES`; undefined: it worked. */
+  /** One of `CODES`, or undefined on success. */
   code: number | undefined
-  /** Sent. */
+  /** The size of the request. */
   bytes: number
 }
 
 export interface StoreOptions {
-  /** Milliseconds for a call, repeats included: 2,000 by default, 60,000 at most. */
+  /** Milliseconds for a whole call, including retries: 2,000 by default, 60,000 at most. */
   timeout?: number | undefined
   consistency?: Consistency | undefined
-  /** Whose nodes to ask first. Default: that of the first node that answers. */
+  /** The data centre whose nodes are tried first. Defaults to that of the first node that responds. */
   datacentre?: string | undefined
-  /** Most for a node: 2 by default, with 128 calls at once on each. */
+  /** The maximum number of connections to each node: 2 by default, each with up to 128 concurrent calls. */
   connections?: number | undefined
-  /** The folder that `ashlar keys client NAME` made, or options of Node's `tls.connect`. */
+  /** A directory created by `ashlar cert client NAME`, or options for Node's `tls.connect`. Defaults to `ASHLAR_TLS_DIR`. */
   tls?: string | { ca?: unknown, cert?: unknown, key?: unknown, secureContext?: unknown, [option: string]: any } | undefined
-  /** Called after each try of a call. */
+  /** Called after each attempt of a call, for metrics. */
   onCall?: ((event: CallEvent) => void) | undefined
-  /** Gives the W3C `traceparent` that goes with the next call. */
+  /** Returns the W3C `traceparent` to send with the next call. */
   trace?: (() => string | undefined) | undefined
-  /** Called for each whole call, for traces: it calls `work`, and waits for what that gives. It sees no key and no value. */
+  /** Wraps each whole call, for tracing. It must call `work` and await the result. It sees no key or value. */
   around?: ((call: { name: string, table: string }, work: () => Promise<unknown>) => unknown) | undefined
-  /** Where the program reaches nodes that call themselves otherwise: `{ '10.0.0.1:7311': 'localhost:17311' }`. */
+  /** Maps advertised node addresses to reachable ones: `{ '10.0.0.1:7311': 'localhost:17311' }`. */
   addresses?: { [address: string]: string } | undefined
 }
 
-/** The cluster: one for the whole program. It connects at the first call. */
+/** A client for one cluster. It connects on first use, and the whole program can share it. */
 export interface Store {
   table(name: string, options?: AnyTableOptions<Bytes> & { values?: 'bytes' | undefined }): StoreTable<Bytes, Uint8Array>
   table(name: string, options: AnyTableOptions<string> & { values: 'text' }): StoreTable<string>
   table<T = unknown>(name: string, options: AnyTableOptions<T> & { values: 'json' | Values<T> }): StoreTable<T>
-  /** Ends calls that are under way. A program ends without it, too. */
+  /** Aborts calls in progress and closes all connections. A program can also exit without calling this. */
   close(): void
 }
 
 export interface NewTableOptions {
-  /** `'crdt'`: values that merge; `'serial'`: one winner. Default: that of the nodes. */
+  /** The conflict resolver, such as `'crdt'` or `'serial'`. Defaults to the nodes' setting. */
   resolver?: string | undefined
-  /** `'/'`: what stands before it places a key. */
+  /** With `'/'`, the part of a key before the first `/` is its partition key. */
   groupBy?: string | undefined
   replicas?: number | undefined
-  /** Milliseconds that its values live, in whole seconds. */
+  /** The default TTL of the table's values in milliseconds, rounded up to whole seconds. */
   ttlMs?: number | undefined
   /** The same in seconds. */
   ttl?: number | undefined
-  /** The nodes' ports for operators: `'n1:7312,n2:7312'`. Default: `ASHLAR_ADMIN`, else port 7312 of the nodes. */
+  /** The nodes' admin addresses: `'n1:7312,n2:7312'`. Defaults to `ASHLAR_ADMIN`, or else port 7312 on the nodes. */
   admin?: string | string[] | undefined
   /** Milliseconds: 10,000 by default. */
   timeout?: number | undefined
   signal?: AbortSignal | undefined
 }
 
-/** What `connect` gives. A program's own stand-in need only be a `Store`. */
+/** The store that `connect` returns. A mock only has to implement `Store`. */
 export interface ConnectedStore extends Store {
-  /** True, once a node has answered. Else an error, as any call: for a health check. */
+  /** Returns true if any node responds, and otherwise throws like any other call. Use it for health checks. */
   ping(options?: { timeout?: number | undefined, signal?: AbortSignal | undefined }): Promise<true>
-  /** Makes a table unless it is there. False: it was, and stays as it is. */
+  /** Creates a table. If it already exists, returns false and leaves it unchanged. */
   createTable(name: string, options?: NewTableOptions): Promise<boolean>
   /** `await using store = connect()`. */
   [Symbol.asyncDispose](): Promise<void>
 }
 
 /**
- * @param nodes `'n1,n2,n3'`, with ports where they are not 7311; `'memory://'` for tests: a store in this process.
- *   Default: `ASHLAR_ENDPOINTS` (and `ASHLAR_KEYS`), else this machine.
+ * Returns a client for the cluster of `nodes`, such as `'n1,n2,n3'` (the default port is 7311), or an in-memory store for `'memory://'`. The
+ * default is `ASHLAR_ENDPOINTS`, or else 127.0.0.1.
  */
 export function connect(nodes?: string | string[], options?: StoreOptions): ConnectedStore
 
@@ -312,25 +327,25 @@ export const CODES: {
   readonly CLOSED: 12
 }
 
-/** Every failure of a call. Its text has no key and no value. */
+/** The base class of the library's errors. Their messages never contain keys or stored values. */
 export class AshlarError extends Error {
-  /** Of `CODES`. */
+  /** One of `CODES`. */
   readonly code: number
-  /** Each node that was asked, and why it did not help. */
+  /** Each node that was tried, with its error. */
   readonly tries: { node: string, why: string }[]
-  /** Of `getMany` and `putMany`: the keys that failed, and why. */
+  /** After a batch call, the keys that failed and their errors. */
   readonly failed?: { key: string, keyBytes: Bytes, code: number, why: string }[] | undefined
 }
 
-/** It can never succeed as it is: show the sentence to a person. */
+/** The request was refused, and retrying it unchanged will not help. */
 export class Rejected extends AshlarError {}
 
-/** The program's user lacks a right or a certificate: the sentence says which, and the command that helps. */
+/** The client lacks a permission or a certificate. The message says which, and the command that provides it. */
 export class NotAuthorized extends Rejected {
   readonly code: 5
 }
 
-/** The key of a `create` has a value, or somebody else holds a lock. */
+/** The key of a `create` already exists, or another client holds the lock. */
 export class KeyTaken extends Rejected {}
 
 /** The result of an increment would be below `min` or above `max`, so nothing changed. */
@@ -345,24 +360,24 @@ export class Overflow extends Rejected {}
 /** The key of an increment holds something other than a 64-bit decimal integer, so nothing changed. */
 export class NotANumber extends Rejected {}
 
-/** A lock has ended before it was released: somebody else may have held it meanwhile. */
+/** A lock expired or was removed before it was released, so another client may have held it in the meantime. */
 export class LockLost extends AshlarError {}
 
-/** Nothing was written; it may succeed later. */
+/** Nothing was written. The same call may succeed later. */
 export class Unavailable extends AshlarError {}
 
-/** The write may be there, or come yet: read the key, or put it again. */
+/** The write may have been applied, or may still be. In a serial table, call `settle`; otherwise read the key or write it again. */
 export class OutcomeUnknown extends AshlarError {
   /** The result of an increment, once `settle` has returned true. */
   readonly value?: number | bigint | undefined
   /**
-   * For the write of one key in a serial table. True: it was made. False: it was not, and never will be. Where that cannot be found
-   * out, it throws another `OutcomeUnknown`.
+   * For a single-key write to a serial table: returns true if the write was applied, and false if it was not and never will be. Throws another
+   * `OutcomeUnknown` if the outcome cannot be determined.
    */
   settle(options?: { timeout?: number | undefined, signal?: AbortSignal | undefined }): Promise<boolean>
 }
 
-/** Several values were written at the same time, and the table has no `merge`. Set the value of `entry`, and save it. */
+/** The key has several concurrent values (siblings), and the table has no `merge`. Set `entry.value` and save the entry. */
 export class SiblingsError<T = unknown> extends AshlarError {
   readonly entry: Entry<T>
 }

@@ -18,7 +18,7 @@ METADATA = f"""\
 Metadata-Version: 2.1
 Name: {NAME.replace("_", "-")}
 Version: {VERSION}
-Summary: Client of Ashlar, a distributed key-value store
+Summary: Client for Ashlar, a distributed key-value store
 License: Apache-2.0
 Requires-Python: >=3.9
 Description-Content-Type: text/markdown

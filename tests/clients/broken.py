@@ -30,7 +30,7 @@ ANY_NUMBER_OF_CONNECTIONS = ("_sockets.py", "if len(peer.all) < self.most:", "if
 NOT_DROPPED = ("_sockets.py", "                peer.drop_idle()\n                raise Lost(sentence(why), True)", "                raise Lost(sentence(why), True)")
 FAULTS: dict[str, list[Patch]] = {
     "fields-of-a-newer-node": [("_codec.py", "if kind in (BYTE, DOUBLE, I16):", "if kind == BYTE:")],
-    "damaged-answers": [("_codec.py", 'raise BadFrame("a damaged answer") from None', "raise")],
+    "damaged-answers": [("_codec.py", 'raise BadFrame("malformed response") from None', "raise")],
     "answer-to-another-call": [ANY_NUMBER],
     "late-answer-is-dropped": [ANY_NUMBER, NOT_AWAITED, NOT_LOOKED_AT],
     "nothing-there": [("_entry.py", "return bool(self._versions)", "return True")],

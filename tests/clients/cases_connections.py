@@ -88,6 +88,6 @@ def nothing_is_sent_too_late(t: Trial) -> None:
     t.ask("get", key="a")
     for write in ("put", "save"):
         said = t.ask(write, key="a", value="new", timeout_ms=300, busy_ms=1500, fails="unavailable")
-        expect("before it could be sent" in said["detail"], f"the error does not say that nothing was sent: {said}")
+        expect("before the request could be sent" in said["detail"], f"the error does not say that nothing was sent: {said}")
     time.sleep(0.3)
     expect(not t.calls("put"), "the write was sent after its time")

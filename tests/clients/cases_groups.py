@@ -132,7 +132,7 @@ def list_is_removed_with_its_contexts(t: Trial) -> None:
     expect(len(t.calls("remove")) == 5, "without a prefix the whole table was removed")
     t.nodes[0].does(remove=[answer(), answer(), error("NO_SPACE")])
     said = t.ask("remove_all", prefix="ann/", fails="unavailable")["detail"]
-    expect("2 keys are removed" in said, f"the error does not say how far it came: {said}")
+    expect("2 keys were removed" in said, f"the error does not say how far it came: {said}")
 
 
 @case()

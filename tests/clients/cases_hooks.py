@@ -17,7 +17,7 @@ def failing_hooks_change_no_result(t: Trial) -> None:
     t.ask("lock", key="b", ttl_s=3600)
     t.ask("release")
     expect(list(table.values) == [b"a"], f"the table holds {table.values}")
-    expect(len([line for line in t.ask("log") if "went on without it" in line]) == 3, f"not one line for each hook: {t.ask('log')}")
+    expect(len([line for line in t.ask("log") if "continued without it" in line]) == 3, f"not one line for each hook: {t.ask('log')}")
 
 
 @case(may_skip=True, values="text")

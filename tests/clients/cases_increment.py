@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import random
+from typing import Any
 
 import contract
 import scripted_node
@@ -18,7 +19,7 @@ UNSUPPORTED = contract.CONSTANTS["ERROR_UNSUPPORTED"]
 def increment_is_one_call(t: Trial) -> None:
     """Only the first one may read, to learn that the table is serial. All 64 bits arrive."""
     Serial(t.nodes)
-    said = [t.ask("increment", key="a", **by) for by in ({}, {"by": "-3"}, {"by": "0"}, {"by": str(INT64_MAX)})]
+    said = [t.ask("increment", key="a"), *(t.ask("increment", key="a", by=str(by)) for by in (-3, 0, INT64_MAX))]
     expect(said == ["1", "-2", "-2", str(INT64_MAX - 2)], f"it returns {said}")
     expect(len(t.calls("increment")) == 4 and len(t.calls("get")) <= 1, f"it made {len(t.calls('get'))} gets")
     expect([name.lower() for name, _, _ in t.ask("calls")] == ["increment"] * 4, f"the hook was told of {t.ask('calls')}")
@@ -44,7 +45,8 @@ def increment_that_is_refused(t: Trial) -> None:
 @case(may_skip=True)
 def increment_with_wrong_arguments(t: Trial) -> None:
     Serial(t.nodes)
-    for wrong in ({"min": "2", "max": "1"}, {"ttl_s": -1}, {"by": str(2**63)}, {"min": str(-2**63 - 1)}, {"max": str(2**63)}):
+    arguments: list[dict[str, Any]] = [{"min": "2", "max": "1"}, {"ttl_s": -1}, {"by": str(2**63)}, {"min": str(-2**63 - 1)}, {"max": str(2**63)}]
+    for wrong in arguments:
         t.ask("increment", key="a", **wrong, fails="rejected")
         expect(not t.calls("increment"), f"{wrong} was sent")
 
@@ -96,10 +98,10 @@ def increment_at_an_older_node(t: Trial) -> None:
     """The outcome is known, even if an earlier attempt was lost."""
     table = Serial(t.nodes)
     for older in (unknown_method, error("UNSUPPORTED", "a replica runs an older release")):
-        for before in ([], [cut]):
-            table.fates(increment=[*before, older])
+        for steps in ([older], [cut, older]):
+            table.fates(increment=steps)
             said = t.ask("increment", key="a", fails="rejected")
-            expect(said["code"] == UNSUPPORTED and ("older" in said["detail"]), f"it says {said}")
+            expect(said["code"] == UNSUPPORTED and "older" in said["detail"], f"it says {said}")
     expect(len(t.calls("settle")) == 2 and not table.values, f"it settled {len(t.calls('settle'))} times")
     table.fates(increment=[table.made_and_cut, unknown_method])
     expect(t.ask("increment", key="a") == "1", "the attempt that was applied is not reported")

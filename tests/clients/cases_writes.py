@@ -232,7 +232,7 @@ def given_up_while_the_ring_is_renewed(t: Trial) -> None:
     t.nodes[0].epoch = 9
     t.nodes[0].does(ring=[hang, answer()])
     said = t.told({"do": "save", "key": "a", "value": "new", "cancel_ms": 1000})
-    expect("ok" in said or said["error"] == "cancelled" and ("may be there" in said["detail"] or not t.calls("put")), f"it gave {said}")
+    expect("ok" in said or said["error"] == "cancelled" and ("may or may not have been applied" in said["detail"] or not t.calls("put")), f"it gave {said}")
     before, end = len(t.calls("ring")), time.monotonic() + 20
     while time.monotonic() < end:
         t.ask("get", key="a")
@@ -406,7 +406,7 @@ def batch_given_up(t: Trial) -> None:
         if any(map(is_second, t.calls("multi_put"))):
             break  # else it was given up before
     expect(said.get("error") == "cancelled", f"it gave {str(said)[:300]}")
-    expect(len(said.get("failed") or []) == 500 or "written" in said["detail"] or "may be there" in said["detail"], f"it says {str(said)[:300]}")
+    expect(len(said.get("failed") or []) == 500 or "written" in said["detail"] or "may or may not have been applied" in said["detail"], f"it says {str(said)[:300]}")
 
 
 @case()

@@ -113,7 +113,7 @@ class Framework:
         with self.assertLogs("ashlar", "WARNING") as told:
             said = [cache.set("cup", "tea") or False, cache.get("cup"), cache.add("cup", "tea"), cache.delete("cup"), cache.set_many({"other": 1})]
         self.assertEqual(said, [False, None, False, False, self.of_failed_set_many])
-        self.assertEqual(len([line for line in told.output if "carries on" in line]), 1, told.output)
+        self.assertEqual(len([line for line in told.output if "continues without it" in line]), 1, told.output)
 
     def test_in_a_serial_table_one_adds_and_every_increment_counts(self):
         self.cache = self.opened(table="exact")

@@ -200,7 +200,7 @@ class Project(unittest.TestCase):
         for _ in range(10):
             done = subprocess.run(words, cwd=folder, capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
                                   env=clean_environment(ASHLAR_ENDPOINTS=self.daemon.endpoint, HOME=self.workspace.path, **environment))
-            if "time was over before it could be sent" not in done.stderr:
+            if "timeout expired before the request could be sent" not in done.stderr:
                 break  # else a busy machine had used up the half second that some examples give a call
         self.assertEqual(done.returncode, 0, "%s\n%s%s" % (" ".join(words), done.stdout, done.stderr))
         return done.stdout

@@ -73,7 +73,7 @@ function createTable(caller, name, facts) {
   /** @param {string} node @param {Limit} limit */
   async function ask(node, limit) {
     const connection = new Connection(node, { tls: caller.options.tls, patience: OPENING_MS, changed: () => {} })
-    const opening = setTimeout(() => connection.close('no connection in time'), OPENING_MS)
+    const opening = setTimeout(() => connection.close('timed out while connecting'), OPENING_MS)
     let sent = false
     try {
       await limit.wait((/** @type {(done: any) => void} */ resolve, reject) => { connection.ready.then(resolve, reject) })
@@ -115,9 +115,9 @@ function createTable(caller, name, facts) {
       }
     } catch (why) {
       if (!(why instanceof Over)) throw why
-      const error = landed ? new OutcomeUnknown('the table may be there, or come yet', CODES.TIMED_OUT, tries)
-        : new Unavailable("the table was not made in time: the option admin or ASHLAR_ADMIN names the nodes' ports for operators; " +
-          `the last one said: ${tries[tries.length - 1]?.why ?? why.message}`, CODES.UNAVAILABLE, tries)
+      const error = landed ? new OutcomeUnknown('the request timed out, and the table may or may not have been created', CODES.TIMED_OUT, tries)
+        : new Unavailable("the table was not created before the timeout: check that the admin option or ASHLAR_ADMIN lists the nodes' admin addresses; " +
+          `the last error was: ${tries[tries.length - 1]?.why ?? why.message}`, CODES.UNAVAILABLE, tries)
       throw signal?.aborted ? cancelled(signal, landed ? error : undefined) : error
     }
   })

@@ -54,7 +54,7 @@ function summary(failed, all) {
   const passing = (/** @type {Failed} */ one) => PASSING.has(one.code) || one.code === CODES.NO_SPACE
   const worst = failed.find(one => one.unsure) ?? failed.find(passing) ?? failed.find(one => one.code === CODES.NOT_AUTHORIZED) ?? failed[0]
   const Kind = worst.unsure ? OutcomeUnknown : passing(worst) ? Unavailable : rejectionOf(worst.code)
-  const error = new Kind(`${failed.length} of ${all} keys failed, see \`failed\` of this error; the first: ${worst.why}`, worst.code)
+  const error = new Kind(`${failed.length} of ${all} keys failed (see error.failed), for example: ${worst.why}`, worst.code)
   // Not listed: a log of the error shows no keys.
   Object.defineProperty(error, 'failed', {
     value: failed.map(({ item, code, why }) => ({ key: item.key.toString(), keyBytes: item.key, code, why }))
@@ -191,7 +191,7 @@ class Batches {
         from += await this.caller.within(this.options, limit => this.#part(items.slice(from), how, write, out, limit))
       } catch (why) {
         if (how.write && out.begun && why instanceof Error && !(why instanceof AshlarError || why.cause instanceof OutcomeUnknown)) {
-          why.cause = new OutcomeUnknown('some of the keys are written', 0)
+          why.cause = new OutcomeUnknown('some of the keys were written', 0)
         }
         if (from === 0 || !(why instanceof AshlarError)) throw why
         // Parts before it are stored: the error must name the others.

@@ -188,14 +188,14 @@ class Caller {
         const hello = /** @type {Fields} */ (connection.hello)
         node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
         const seen = hello[api.HelloResponse.epoch]
-        if (!seen) throw new Lost(connection.close('it is in no ring yet'), false)
+        if (!seen) throw new Lost(connection.close('the node has not joined a cluster yet'), false)
         if (this.#learner.outdated(seen)) {
           await this.#learner.renew(connection, seen, limit)
           continue // perhaps another node owns the key
         }
         if (limit.left <= 0) { // the program did something else meanwhile
           queued = true
-          throw new Over('its time was over before it could be sent')
+          throw new Over('the timeout expired before the request could be sent')
         }
         queued = false
         const writer = new Writer(request.size + 160)
@@ -217,7 +217,7 @@ class Caller {
         if (answer.good) {
           if (this.options.onCall) this.#tell(request, node, tries.length + 1, began, undefined, sent)
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)
-          if (node.answered()) log(node.address, 'answers again')
+          if (node.answered()) log(node.address, 'is responding again')
           const epoch = request.achieved && answer.good[request.achieved]?.[api.Achieved.epoch]
           if (this.#learner.outdated(epoch)) await this.#learner.renew(connection, epoch, limit).catch(() => {})
           return { good: answer.good, unsure }
@@ -229,11 +229,11 @@ class Caller {
         else {
           const lost = why instanceof Lost
           code = lost ? CODES.UNAVAILABLE : CODES.TIMED_OUT
-          tries.push({ node: node.address, why: lost ? why.message : sent ? 'no answer yet' : node.busy })
+          tries.push({ node: node.address, why: lost ? why.message : sent ? 'no response yet' : node.busy })
           unsure ||= write && (lost ? why.sent : sent > 0)
           if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
           const silent = performance.now() - began > 0.9 * openingMs
-          if (lost || (!queued && node.unanswered())) this.#rest(node, lost ? why.message : 'no answer in time', silent || !lost)
+          if (lost || (!queued && node.unanswered())) this.#rest(node, lost ? why.message : 'timed out waiting for a response', silent || !lost)
           if (!lost) throw fail(why.message)
           knownFirst ||= !node.known // others may be as far out of reach
         }
@@ -254,7 +254,7 @@ class Caller {
       }
 
       if (operation && unsure) {
-        if (!this.#owners(request)) throw fail('no node is sure to know the change again')
+        if (!this.#owners(request)) throw fail('no node is certain to recognise a retry of this CRDT operation')
         only = node
       }
       const unsafe = unsure && this.tables.unsafe(request.table, request.overwrites)
@@ -274,13 +274,13 @@ class Caller {
       if (wait || everybody) {
         const ms = Math.max(wait, Math.random() * pause)
         pause = Math.min(2 * pause, PAUSE_MOST_MS)
-        if (ms >= limit.left) throw fail('no time is left')
+        if (ms >= limit.left) throw fail('the call timed out')
         await limit.pause(ms).catch(why => { throw fail(why.message) })
       }
-      if (limit.left <= 0) throw fail('no time is left')
+      if (limit.left <= 0) throw fail('the call timed out')
       if (!unsure && settles()) id = newId() // a busy key may have forgotten requests as old as this one by now
       if (told) continue // else one table at its limit would use up the repeats of all
-      if (this.#budget < 1) throw fail('nothing is repeated for now, since too many calls fail')
+      if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }
   }
@@ -337,7 +337,7 @@ class Caller {
   /** @param {Node} node @param {string} why @param {boolean} [silent] */
   #rest(node, why, silent = false) {
     this.#far ||= silent && !node.known
-    if (node.failed(silent)) log(node.address, `is asked last for now: ${why}`)
+    if (node.failed(silent)) log(node.address, `is failing, so other nodes are tried first: ${why}`)
     // It may have moved to another address, which leaves the epoch as it is.
     if (this.ring.has(node.address)) this.#learner.doubt()
   }

@@ -24,7 +24,7 @@ class Lost extends Error {
 /** @param {string} address @param {number} [usual] port where none is named @returns {{ host: string, port: number }} */
 function split(address, usual = 7311) {
   const found = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address)
-  if (!found) throw new Rejected(`'${address}' is no HOST:PORT`)
+  if (!found) throw new Rejected(`'${address}' is not a valid node address: use host, host:port or [IPv6 address]:port`)
   return { host: found[1] ?? found[2], port: Number(found[3] ?? usual) }
 }
 
@@ -148,7 +148,7 @@ class Connection {
       const [first] = this.#waiting.values()
       if (!first || this.closed !== undefined) return
       const left = Math.max(first.sent, this.#heard) + first.patience + GRACE_MS - performance.now()
-      if (left <= 0) this.close(`no answer within ${first.patience} ms`)
+      if (left <= 0) this.close(`no response within ${first.patience} ms`)
       else this.#watch = this.#check(left)
     }), ms).unref()
   }
@@ -163,7 +163,7 @@ class Connection {
     try {
       while (data.length >= 4) {
         const end = 4 + data.readUInt32BE(0)
-        if (end > FRAME_BYTES_MAX) throw new Damaged(`a damaged answer: it claims to have ${end} bytes`)
+        if (end > FRAME_BYTES_MAX) throw new Damaged(`malformed response: it claims to have ${end} bytes`)
         if (data.length < end) break
         this.#answered(read(data.subarray(4, end)))
         data = data.subarray(end)
@@ -182,7 +182,7 @@ class Connection {
   /** @param {Answer} answer */
   #answered(answer) {
     const call = this.#waiting.get(answer.number)
-    if (!call) throw new Damaged(`an answer to call ${answer.number}, which was not made`)
+    if (!call) throw new Damaged(`received a response to request ${answer.number}, which was never sent`)
     this.#waiting.delete(answer.number)
     call.resolve(answer)
   }

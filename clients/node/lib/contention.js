@@ -75,8 +75,8 @@ class Contender {
   }
 
   #overtaken() {
-    return new Unavailable(`other updates of the key came first (${this.#conflicts} conflicts), and nothing was written: ` +
-      'try later, or with a longer timeout', CODES.CONFLICT)
+    return new Unavailable(`the update timed out after ${this.#conflicts} conflicts with other writes to the key, and nothing was written: ` +
+      'try again later, or use a longer timeout', CODES.CONFLICT)
   }
 
   leave() {

@@ -137,8 +137,8 @@ function settled(entry, latest) {
   const { kind: { merge }, last } = inside(entry)
   if (typeof merge === 'function') return merge([...all])
   if (merge || latest) return all[last]
-  throw new SiblingsError(`the key has ${all.length} values that were written at the same time: open the table with merge, or set the ` +
-    'value of `entry` in this error and save it', entry)
+  throw new SiblingsError(`the key has ${all.length} concurrent values (siblings): open the table with the merge option, or set ` +
+    'error.entry.value and save that entry', entry)
 }
 
 /**

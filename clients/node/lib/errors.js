@@ -95,7 +95,7 @@ class OutcomeUnknown extends AshlarError {
 
   /** @param {Parameters<Settle>[0]} [options] */
   async settle(options) {
-    if (!this.#settle) throw new Rejected('only the write of one key in a serial table can be settled: read the key to know', CODES.UNSUPPORTED)
+    if (!this.#settle) throw new Rejected('only a single-key write to a serial table can be settled: read the key instead', CODES.UNSUPPORTED)
     const { applied, value } = await this.#settle(options)
     this.value = value
     return applied

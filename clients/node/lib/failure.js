@@ -20,7 +20,7 @@ function failure(what, { code, tries, unsure, limit, settle }) {
   const why = [what, ...said].filter(Boolean).join('; ')
   /** @type {Error} */
   let error
-  if (unsure) error = new OutcomeUnknown(`the write may be there, or come yet: read the key to know: ${why}`, code, tries, settle)
+  if (unsure) error = new OutcomeUnknown(`the write may or may not have been applied: ${why}`, code, tries, settle)
   else if (PASSING.has(code) || code === CODES.NO_SPACE) error = new Unavailable(why, code, tries)
   else error = new (rejectionOf(code))(why, code, tries)
   return limit.signal?.aborted ? cancelled(limit.signal, unsure ? error : undefined) : error

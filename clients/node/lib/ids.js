@@ -42,7 +42,7 @@ function settler(caller, table, key, id, settled) {
       return { applied: Boolean(good[api.SettleResponse.stored]), value: value === undefined ? undefined : settled?.(value) }
     } catch (why) {
       if (!(why instanceof AshlarError)) throw why
-      throw new OutcomeUnknown(`the write may be there, and cannot be settled: ${why.message}`, why.code, why.tries, settle)
+      throw new OutcomeUnknown(`the write may or may not have been applied, and settling it failed: ${why.message}`, why.code, why.tries, settle)
     }
   }
 }

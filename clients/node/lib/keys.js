@@ -4,7 +4,7 @@ const { Rejected } = require('./errors.js')
 const { log } = require('./log.js')
 const { fs, path, tls } = require('./system.js')
 
-/** As `ashlar keys client` names them, and as cert-manager does. */
+/** As `ashlar cert client` names them, and as cert-manager does. */
 const FILES = [['authority.crt', 'client.crt', 'client.key'], ['ca.crt', 'tls.crt', 'tls.key']]
 
 /** @typedef {import('node:tls').ConnectionOptions} ConnectionOptions */
@@ -33,13 +33,14 @@ function keysOf(folder) {
   try {
     current()
   } catch (why) {
-    throw new Rejected(`no keys in ${folder}: ${/** @type {Error} */ (why).message}. \`ashlar keys client NAME\` makes such a folder`)
+    throw new Rejected(`cannot load the TLS certificates in ${folder}: ${/** @type {Error} */ (why).message}. ` +
+      'Create such a directory with `ashlar cert client NAME`')
   }
   return () => {
     try {
       return current()
     } catch (why) {
-      log('', `the certificates in ${folder} cannot be read, and those before them stay in use: ${why}`)
+      log('', `the certificates in ${folder} cannot be read, so the previous ones remain in use: ${why}`)
       return /** @type {ConnectionOptions} */ (made)
     }
   }

@@ -58,7 +58,7 @@ class Limit {
   /** Node.js runs timers that are due before it reads what has long arrived: after other work of the program that comes first. */
   #due() {
     const late = performance.now() - this.until - GRACE_MS
-    this.timer = setTimeout(() => this.end('no time is left'), late > GRACE_MS / 2 ? GRACE_MS : 0)
+    this.timer = setTimeout(() => this.end('the call timed out'), late > GRACE_MS / 2 ? GRACE_MS : 0)
   }
 
   get left() {

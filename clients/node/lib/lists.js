@@ -89,7 +89,7 @@ class Cursor {
   /** @param {string | undefined} after */
   async page(after) {
     if (after) {
-      if (typeof after !== 'string' || !/^[\w-]+$/.test(after) || after.length % 4 === 1) throw new Rejected('after is not the `next` of a page')
+      if (typeof after !== 'string' || !/^[\w-]+$/.test(after) || after.length % 4 === 1) throw new Rejected('after must be the `next` token of a page')
       this.#place = Buffer.from(after, 'base64url')
     }
     const entries = []
@@ -107,7 +107,7 @@ class Cursor {
   async removeAll() {
     const { requests, options } = this
     if (!(this.prefix || this.from || this.to)) {
-      throw new Rejected('removeAll needs a prefix or a range: `ashlar table drop` removes a whole table')
+      throw new Rejected('removeAll requires a prefix or a range: to remove a whole table, use `ashlar table drop`')
     }
     let removed = 0
     try {
@@ -118,7 +118,7 @@ class Cursor {
         }
       }
     } catch (why) {
-      if (removed && why instanceof AshlarError) why.message = `${removed} keys are removed, and the same call removes the others: ${why.message}`
+      if (removed && why instanceof AshlarError) why.message = `${removed} keys were removed before the call failed; call it again to remove the rest: ${why.message}`
       throw why
     }
     return removed

@@ -13,7 +13,7 @@ const FIRST_PAUSE_MS = 20 // at most, between two looks at a lock that somebody 
 const PAUSE_MOST_MS = 500
 const TIMER_MOST_MS = 2 ** 31 - 1 // a longer one runs at once
 const RELEASES = 3 // tries while renewals that were under way arrive
-const GONE = 'it was removed, or has expired at the nodes'
+const GONE = 'it was removed or has expired'
 
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {import('./requests.js').Requests} Requests */
@@ -50,7 +50,7 @@ class Lock {
 
   /** @param {Requests} requests @param {Buffer} key @param {LockOptions} options */
   static async take(requests, key, options) {
-    if (!options.ttl) throw new Rejected('lock needs the option ttlMs, more than 0: so long after its holder has died the lock is free')
+    if (!options.ttl) throw new Rejected('lock requires a positive ttlMs option: the time after which the lock expires if its holder dies')
     const lock = new Lock(requests, key, options.ttl, options.timeout)
     try {
       await lock.#acquire(options)
@@ -91,8 +91,8 @@ class Lock {
       }
       const left = end - performance.now()
       if (left <= 0) {
-        throw failure ? new Unavailable(`the lock was not taken within ${ms} ms: ${failure.message}`, failure.code, failure.tries)
-          : new KeyTaken(`somebody else holds the lock, after ${ms} ms of waiting: try later, or with a longer waitMs`, CODES.CONFLICT)
+        throw failure ? new Unavailable(`the lock was not acquired within ${ms} ms: ${failure.message}`, failure.code, failure.tries)
+          : new KeyTaken(`another client still holds the lock after ${ms} ms: try again later, or use a longer waitMs`, CODES.CONFLICT)
       }
       await requests.limited({ timeout: 60_000, signal }, limit => pause(limit, Math.min(Math.random() * longest, left)))
     }
@@ -105,7 +105,7 @@ class Lock {
     if (entry.exists && !this.#isMine(entry)) return false
     this.#until = await this.#claim(entry, limit)
     if (!this.#until) return false
-    if (!this.held) throw new Unavailable(`the answer took longer than the ttl of ${this.#ttl} s`, CODES.TIMED_OUT)
+    if (!this.held) throw new Unavailable(`the response took longer than the lock's TTL of ${this.#ttl} s`, CODES.TIMED_OUT)
     this.token = Number(inside(entry).written)
     this.#keep()
     return true
@@ -170,13 +170,13 @@ class Lock {
       return
     }
     const entry = await this.#read(limit)
-    if (this.#isMine(entry)) [this.#context, this.#why] = [inside(entry).context, 'the answer to a renewal was lost']
+    if (this.#isMine(entry)) [this.#context, this.#why] = [inside(entry).context, 'the response to a renewal was lost']
     else [this.#until, this.#why] = [0, GONE]
   }
 
   #lose() {
-    this.#lost.abort(new LockLost(`the lock with a ttl of ${this.#ttl} s was lost before its release, and somebody else may have held it: ` +
-      (this.#why || 'the program did not run in time to renew it'), 0))
+    this.#lost.abort(new LockLost(`the lock with a TTL of ${this.#ttl} s was lost before it was released, so another client may have held it: ` +
+      (this.#why || 'the process was paused or too busy to renew it in time'), 0))
   }
 
   /** @param {Limit} limit */
@@ -195,7 +195,7 @@ class Lock {
     const removed = await this.#requests.told('release', () => this.#requests.limited({ timeout: this.#timeout }, limit => this.#remove(limit)))
       .catch(why => { // the program's work is done, and it could do nothing about this
         if (!(why instanceof AshlarError)) throw why
-        log(`table ${this.#requests.name}`, `may have a lock left, which ends within ${this.#ttl} s: ${why.message}`)
+        log(`table ${this.#requests.name}`, `has a lock that could not be released, and will expire within ${this.#ttl} s: ${why.message}`)
         return true
       })
     if (held && removed) return

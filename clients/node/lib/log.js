@@ -24,6 +24,6 @@ function log(node, what) {
  * @param {string} hook
  * @param {unknown} why
  */
-const hookFailed = (hook, why) => log(hook, `threw, and the call went on without it: ${why}`)
+const hookFailed = (hook, why) => log(hook, `hook threw an exception, and the call continued without it: ${why}`)
 
 module.exports = { hookFailed, log }

@@ -38,10 +38,10 @@ function stepsOf(data) {
   return Array.from({ length: Number(varint()) }, () => {
     const path = Array.from({ length: Number(varint()) }, () => {
       const name = sized()
-      if (!name.length || name.length > 255) throw refused('a name in a path has 1 to 255 bytes')
+      if (!name.length || name.length > 255) throw refused('a name in a path must have 1 to 255 bytes')
       return name.toString()
     })
-    if (path.length > 8) throw refused('a path has at most 8 names')
+    if (path.length > 8) throw refused('a path can have at most 8 names')
     const verb = data[at++]
     const number = verb === 1 ? varint() : 0n
     return { path, verb, argument: verb === 1 ? (number & 1n ? -(number >> 1n) - 1n : number >> 1n) : verb < 5 ? sized() : undefined }
@@ -63,12 +63,12 @@ function changed(before, steps, number) {
   for (const { path, verb, argument } of steps) {
     const kind = path.length ? 'map' : KINDS[verb]
     const there = kindOf(out)
-    if (there && there !== kind) throw refused(`the key holds a ${there}, no ${kind}`)
+    if (there && there !== kind) throw refused(`the key holds a ${there}, not a ${kind}`)
     const field = { path, kind: KINDS[verb], element: verb === 2 || verb === 3 ? argument : NOTHING, number }
     const name = nameOf(path, field.kind, field.element)
     if (verb === 1) {
       const value = (out.get(name)?.value ?? 0n) + argument
-      if (value > MOST || value < -MOST - 1n) throw refused('the counter would leave 64 bits')
+      if (value > MOST || value < -MOST - 1n) throw refused('the counter would overflow 64 bits')
       out.set(name, { ...field, value })
     } else if (verb === 2) out.set(name, field)
     else if (verb === 3) out.delete(name)

@@ -86,8 +86,8 @@ class Kept {
   /** @param {Cell} cell @param {bigint} seconds */
   touch(cell, seconds) {
     if (seconds > TTL_MAX) throw refused('the time of a touch must not exceed 1,000 years')
-    if (this.resolver === 'crdt') throw refused('values that merge never expire: get them without a touch')
-    if (this.resolver === 'serial') throw refused('a serial table takes no touch', CODES.UNSUPPORTED)
+    if (this.resolver === 'crdt') throw refused('a CRDT table does not support touch, because CRDTs never expire')
+    if (this.resolver === 'serial') throw refused('a serial table does not support touch', CODES.UNSUPPORTED)
     const expiring = cell.alive().filter(one => one.expires)
     if (!expiring.some(one => one.expires < now() + seconds * 1_000_000n)) return
     const until = now() + seconds * BigInt(SPARE * 1_000_000)
@@ -96,9 +96,9 @@ class Kept {
 
   /** @param {bigint | undefined} ttl @param {bigint | undefined} expires */
   end(ttl, expires) {
-    if (expires && expires <= now()) throw refused('expires_us has passed')
+    if (expires && expires <= now()) throw refused('expires_us is in the past')
     const seconds = ttl ?? this.ttl
-    if (!expires && seconds > TTL_MAX) throw refused('the time to live must lie between 0 (never expires) and 1,000 years')
+    if (!expires && seconds > TTL_MAX) throw refused('the TTL must be between 0 (never expires) and 1,000 years')
     return expires || (seconds ? now() + seconds * 1_000_000n : 0n)
   }
 }
@@ -128,7 +128,7 @@ class Place {
     const given = address.split('?entry_bytes=')[1] || String(ENTRY_BYTES)
     this.entryBytes = Number(given)
     if (!/^\d+$/.test(given) || this.entryBytes < ENTRY_BYTES_MIN || this.entryBytes > ENTRY_BYTES_MAX) {
-      throw refused(`entry_bytes is ${given}: give a number of bytes from ${ENTRY_BYTES_MIN} to ${ENTRY_BYTES_MAX}`)
+      throw refused(`entry_bytes must be from ${ENTRY_BYTES_MIN} to ${ENTRY_BYTES_MAX}, not ${given}`)
     }
   }
 
@@ -143,14 +143,14 @@ class Place {
   table(wanted) {
     const name = String(wanted[TABLE])
     const found = this.tables.get(name)
-    if (!found) throw refused(`there is no table ${name}: createTable('${name}') makes it`, CODES.NOT_FOUND)
+    if (!found) throw refused(`table ${name} does not exist: create it with createTable('${name}')`, CODES.NOT_FOUND)
     return found
   }
 
   /** @param {Fields} wanted @param {Buffer} [value] */
   entry(wanted, value = NOTHING) {
     const table = this.table(wanted)
-    if (!wanted[KEY].length) throw refused('the key is empty; a key has at least 1 byte')
+    if (!wanted[KEY].length) throw refused('the key must not be empty')
     const size = wanted[KEY].length + value.length
     if (size > this.entryBytes) {
       throw refused(`key and value have ${size} bytes together, over the limit of ${this.entryBytes} (limits.entry_bytes): ` +
@@ -201,7 +201,7 @@ class Place {
     const table = this.entry(wanted, value)
     if (table.resolver === 'crdt' && value.subarray(0, MAGIC.length).equals(MAGIC)) return this.operate(table, wanted)
     if (wanted[api.PutRequest.operation]) {
-      throw refused("the table's values do not merge: createTable(name, { resolver: 'crdt' }) makes one whose do")
+      throw refused("this is not a CRDT table: create one with createTable(name, { resolver: 'crdt' })")
     }
     const expires = table.end(wanted[api.PutRequest.ttl_s], wanted[api.PutRequest.expires_us])
     return { [api.PutResponse.context]: this.write(table, wanted[KEY], value, wanted[api.PutRequest.context], expires) }
@@ -366,10 +366,10 @@ class MemoryCaller extends Caller {
     return this.within(undefined, async () => {
       if (signal?.aborted) throw cancelled(signal)
       const { tables } = this.#place
-      if (!/^[a-z0-9_-]{1,48}$/.test(name)) throw refused('a table name has 1 to 48 of the characters a-z, 0-9, _ and -')
-      if (resolver && !RESOLVERS.includes(resolver)) throw refused(`there is no resolver ${resolver}: ${RESOLVERS.join(', ')}`)
+      if (!/^[a-z0-9_-]{1,48}$/.test(name)) throw refused('a table name must consist of 1 to 48 of the characters a-z, 0-9, _ and -')
+      if (resolver && !RESOLVERS.includes(resolver)) throw refused(`unknown resolver ${resolver}: use one of ${RESOLVERS.join(', ')}`)
       const separator = /^0x[0-9a-f]{2}$/i.test(groupBy) ? String.fromCharCode(Number(groupBy)) : Buffer.from(groupBy).toString('latin1')
-      if (separator.length > 1) throw refused('groupBy is one byte, as / or 0x00')
+      if (separator.length > 1) throw refused('groupBy must be a single byte, such as / or 0x00')
       if (tables.has(name)) return false
       if (tables.size >= TABLES_MAX) throw refused(`there are ${tables.size} tables, the limit is ${TABLES_MAX}`)
       tables.set(name, new Kept(resolver, BigInt(ttl), separator))

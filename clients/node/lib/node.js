@@ -138,9 +138,9 @@ class Node {
     try {
       const answer = await limit.wait((/** @type {(answer: Answer) => void} */ resolve, reject) => {
         opening.ready.then(resolve, reject)
-        stop = afterIdle(ms, () => reject(new Lost('no connection in time', false)))
+        stop = afterIdle(ms, () => reject(new Lost('timed out while connecting', false)))
       })
-      if (!answer.good) opening.close('the node refused it')
+      if (!answer.good) opening.close('the node rejected the connection')
       return answer
     } catch (why) {
       throw why instanceof Lost ? new Lost(why.message, false) : why
@@ -163,11 +163,11 @@ class Node {
     return this.#open.some(one => !one.hello && one.closed === undefined)
   }
 
-  /** Why a call has no connection yet. */
+  /** Why a call has still connecting. */
   get busy() {
     // Also where one has come just as the call's time was over.
-    if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'no connection yet'
-    return `all ${this.options.connections} connections to it have ${CALLS_MAX} calls under way`
+    if (this.#open.some(one => !one.hello || one.load < CALLS_MAX)) return 'still connecting'
+    return `all ${this.options.connections} connections are busy with ${CALLS_MAX} calls each`
   }
 
   /** Calls that have just been answered go on first, with their next request. */

@@ -22,9 +22,9 @@ const sized = data => [varint(data.length), data]
 
 /** @param {number | bigint} by */
 function amount(by) {
-  if (typeof by === 'number' && !Number.isSafeInteger(by)) throw new Rejected(`a counter adds whole numbers, not ${by}`)
+  if (typeof by === 'number' && !Number.isSafeInteger(by)) throw new Rejected(`the amount added to a counter must be a safe integer or a bigint, not ${by}`)
   const number = BigInt(by)
-  if (BigInt.asIntN(64, number) !== number) throw new Rejected('a counter has 64 bits')
+  if (BigInt.asIntN(64, number) !== number) throw new Rejected('the amount added to a counter must be a 64-bit integer')
   return varint(number >= 0n ? 2n * number : -2n * number - 1n)
 }
 
@@ -39,7 +39,7 @@ function encodeArgument(verb, argument) {
 
 /** @param {Step[]} steps @returns {Buffer} */
 function encodeSteps(steps) {
-  if (steps.length < 1 || steps.length > STEPS_MAX) throw new Rejected(`one call makes 1 to ${STEPS_MAX} changes, not ${steps.length}`)
+  if (steps.length < 1 || steps.length > STEPS_MAX) throw new Rejected(`a CRDT operation must have 1 to ${STEPS_MAX} changes, not ${steps.length}`)
   return Buffer.concat([MAGIC, varint(steps.length), ...steps.flatMap(({ verb, path, argument }) => [
     varint(path.length), ...path.flatMap(name => sized(Buffer.from(name))), Buffer.from([VERBS[verb]]), ...encodeArgument(verb, argument)
   ])])
@@ -58,7 +58,7 @@ function encodeSteps(steps) {
  * @param {any} why
  */
 function afterChange(why) {
-  const made = new OutcomeUnknown(`the number was added, but the sum cannot be read: ${why.message}`, why.code, why.tries)
+  const made = new OutcomeUnknown(`the counter was changed, but its new value could not be read: ${why.message}`, why.code, why.tries)
   return why instanceof AshlarError ? made : Object.assign(why, { cause: made })
 }
 
@@ -74,7 +74,7 @@ const own = (object, name) => object && Object.hasOwn(object, name) ? object[nam
  */
 function text(value) {
   if (typeof value === 'string') return value
-  throw new Rejected('the value has bytes that are no text: table.get(key) reads it as JSON, with {"base64": ...} in their place',
+  throw new Rejected('the value contains bytes that are not valid UTF-8: table.get(key) returns it as JSON, with {"base64": ...} in their place',
     CODES.UNSUPPORTED)
 }
 
@@ -143,7 +143,7 @@ class Counter extends Merging {
   async value(options) {
     const found = await this.read('counter', options) ?? 0
     if (Number.isSafeInteger(found)) return found
-    throw new Rejected('the counter is too large for a number: table.get(key) reads its digits', CODES.UNSUPPORTED)
+    throw new Rejected('the counter is too large for a number: table.get(key) returns it as decimal text', CODES.UNSUPPORTED)
   }
 }
 

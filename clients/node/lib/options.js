@@ -34,17 +34,17 @@ const OPTIONS = {
 
 /** @type {{ [name: string]: (value: any) => string | false }} */
 const WRONG = {
-  timeout: value => !(value > 0 && value <= TIMEOUT_MOST_MS) && `is in milliseconds, at most ${TIMEOUT_MOST_MS}`,
+  timeout: value => !(value > 0 && value <= TIMEOUT_MOST_MS) && `must be a positive number of milliseconds, at most ${TIMEOUT_MOST_MS}`,
   consistency: value => !(LEVELS.has(value) || (Number.isInteger(value) && value > 0)) &&
-    `is a number of replicas or one of ${[...LEVELS.keys()].join(', ')}`,
-  connections: value => !(Number.isInteger(value) && value > 0) && 'is a number of connections to a node',
-  replicas: value => !(Number.isInteger(value) && value > 0) && 'is a number of replicas',
-  ttl: value => !(Number.isSafeInteger(value) && value >= 0) && 'is in whole seconds, or 0 for never',
-  ttlMs: value => !(value >= 0 && Number.isSafeInteger(Math.ceil(value))) && 'is in milliseconds, or 0 for never',
-  touchMs: value => !(value > 0 && Number.isSafeInteger(Math.ceil(value))) && 'is in milliseconds, more than 0',
-  waitMs: value => !(value >= 0) && 'is in milliseconds, or 0 for one try',
-  limit: value => !(Number.isInteger(value) && value > 0) && 'is a number of entries, more than 0',
-  merge: value => !(value === null || typeof value === 'function' || value === 'latest') && "is a function that makes one value of all, or 'latest'"
+    `must be a number of replicas or one of ${[...LEVELS.keys()].join(', ')}`,
+  connections: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
+  replicas: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
+  ttl: value => !(Number.isSafeInteger(value) && value >= 0) && 'must be a whole number of seconds, or 0 for no expiry',
+  ttlMs: value => !(value >= 0 && Number.isSafeInteger(Math.ceil(value))) && 'must be a number of milliseconds, or 0 for no expiry',
+  touchMs: value => !(value > 0 && Number.isSafeInteger(Math.ceil(value))) && 'must be a positive number of milliseconds',
+  waitMs: value => !(value >= 0) && 'must be a number of milliseconds, or 0 for a single attempt',
+  limit: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
+  merge: value => !(value === null || typeof value === 'function' || value === 'latest') && "must be 'latest' or a function that merges siblings"
 }
 
 /**
@@ -55,7 +55,7 @@ const WRONG = {
  */
 function inSeconds(options) {
   if (options?.ttlMs === undefined) return options
-  if (options.ttl !== undefined) throw new Rejected('ttl and ttlMs are the same time, in seconds and in milliseconds: give one of them')
+  if (options.ttl !== undefined) throw new Rejected('specify either ttl (in seconds) or ttlMs (in milliseconds), not both')
   return { ...options, ttl: Math.ceil(options.ttlMs / 1000), ttlMs: undefined }
 }
 
@@ -66,7 +66,7 @@ function inSeconds(options) {
 function check(options, where) {
   for (const name in options) {
     if (!OPTIONS[where].includes(name)) {
-      throw new Rejected(`there is no option ${name} here: ${where} knows ${OPTIONS[where].join(', ')}`)
+      throw new Rejected(`unknown option ${name}: the ${where} options are ${OPTIONS[where].join(', ')}`)
     }
     const wrong = options[name] !== undefined && WRONG[name]?.(options[name])
     if (wrong) throw new Rejected(`${name} ${wrong}, not ${options[name]}`)

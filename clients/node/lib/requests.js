@@ -297,7 +297,7 @@ class Requests {
     await this.ready(entry.keyBytes, options, limit)
     if (this.serial) { // a put with the context of nothing would replace whatever has come since
       if (await this.replaceIfUnchanged(entry, data, options, limit)) return
-      throw new Rejected('the key has changed since the entry was read, and nothing was written: update() reads it again', CODES.CONFLICT)
+      throw new Rejected('nothing was written, because the key has changed since the entry was read: read it again, or use update()', CODES.CONFLICT)
     }
     const { good, expires } = await this.send(PUT, entry, data, options, limit)
     written(entry, data, good[api.PutResponse.context], expires)
@@ -316,18 +316,18 @@ class Requests {
     const stored = good[api.PutIfResponse.stored]
     if (stored) written(entry, data, good[api.PutIfResponse.context], expires, good[api.PutIfResponse.written_us])
     else if (unsure && !this.serial) { // there a repeat is answered as the first try was
-      throw new OutcomeUnknown('the value may be there: the answer to the first try was lost, and the key has changed since. ' +
-        'Read it to know', CODES.CONFLICT)
+      throw new OutcomeUnknown('the write may or may not have been applied: the response to the first attempt was lost, ' +
+        'and the key has changed since', CODES.CONFLICT)
     }
     return stored
   }
 
   /** @param {Entry} entry */
   own(entry) {
-    if (!(entry instanceof Entry)) throw new Rejected('only an entry that a read gave can be saved: put(key, value) stores a value')
+    if (!(entry instanceof Entry)) throw new Rejected('expected an entry returned by a read: use put(key, value) to store a plain value')
     const found = inside(entry)
     if (found.kind.store !== this.caller || found.kind.name !== this.name) {
-      throw new Rejected(`the entry was not read from table ${this.name} of this store: put(key, value) stores a value anywhere`)
+      throw new Rejected(`the entry was not read from table ${this.name} of this store: use put(key, value) to copy a value`)
     }
     return found
   }
@@ -382,8 +382,8 @@ class Requests {
   async onlySerial(call, key, options, limit) {
     if (!this.serial) await this.find(key, options, limit, true)
     if (this.serial) return
-    throw new Rejected(`${call} needs a serial table, and ${this.name} is none: \`ashlar table create NAME --resolver serial\` makes one, ` +
-      'once no node is of release 0.6 or older', CODES.UNSUPPORTED)
+    throw new Rejected(`${call} requires a serial table, and ${this.name} is not one: ` +
+      'create one with `ashlar table create NAME --resolver serial`', CODES.UNSUPPORTED)
   }
 
   /** @param {Buffer} key */

@@ -23,10 +23,10 @@ class Store {
   constructor(nodes, options) {
     check(options, 'connect')
     if (options.user !== undefined || options.password !== undefined) {
-      throw new Rejected('nodes have no users yet: a certificate lets a program in, see the option tls')
+      throw new Rejected('user names and passwords are not supported: authenticate with a client certificate, using the tls option')
     }
     const list = (typeof nodes === 'string' ? nodes.split(',') : nodes).map(one => one.trim()).filter(Boolean)
-    if (!list.length) throw new Rejected('no node is named: connect("HOST:PORT,..."), or set ASHLAR_ENDPOINTS')
+    if (!list.length) throw new Rejected('no nodes were specified: call connect("HOST:PORT,..."), or set ASHLAR_ENDPOINTS')
     const inMemory = list.length === 1 && list[0].startsWith(ADDRESS)
     const chosen = {
       ...options,
@@ -97,8 +97,8 @@ if (Symbol.asyncDispose) {
 
 /** @param {string | string[]} [nodes] @param {any} [options] */
 function connect(nodes, options = {}) {
-  const { ASHLAR_ENDPOINTS, ASHLAR_KEYS } = process.env
-  return new Store(nodes ?? (ASHLAR_ENDPOINTS || '127.0.0.1'), { ...options, tls: options.tls ?? (ASHLAR_KEYS || undefined) })
+  const { ASHLAR_ENDPOINTS, ASHLAR_TLS_DIR, ASHLAR_KEYS } = process.env
+  return new Store(nodes ?? (ASHLAR_ENDPOINTS || '127.0.0.1'), { ...options, tls: options.tls ?? (ASHLAR_TLS_DIR || ASHLAR_KEYS || undefined) })
 }
 
 module.exports = { Store, connect }

@@ -97,7 +97,7 @@ class Table {
   async #updateOnce(key, change, options, limit) {
     const entry = await this.#requests.read(key, options, limit)
     const value = await change(settled(entry, true))
-    if (value === undefined) throw new Rejected('the function that update() was given returned nothing: it must return the new value')
+    if (value === undefined) throw new Rejected('the function passed to update() returned nothing: it must return the new value')
     entry.value = value
     try {
       await this.#requests.write(entry, encoded(entry), options, limit)
@@ -116,7 +116,7 @@ class Table {
     return this.#requests.within('create', 'write', options, async limit => {
       await this.#requests.onlySerial('create', entry.keyBytes, options, limit)
       if (await this.#requests.replaceIfUnchanged(entry, data, options, limit, true)) return entry
-      throw new KeyTaken('the key has a value, and nothing was written', CODES.CONFLICT)
+      throw new KeyTaken('the key already exists, so nothing was written', CODES.CONFLICT)
     })
   }
 
@@ -209,7 +209,7 @@ class Table {
   /** @param {ListOptions & { after?: string }} options */
   async page(options) {
     check(options, 'page')
-    if (options?.limit === undefined) throw new Rejected('page needs the option limit: how many entries a page has')
+    if (options?.limit === undefined) throw new Rejected('page requires the limit option, which is the number of entries per page')
     return this.#requests.told('page', () => new Cursor(this.#requests, options).page(options.after))
   }
 
@@ -238,7 +238,7 @@ class Table {
       const versions = (await this.#requests.find(bytes, options, limit))[api.GetResponse.values]
       const kinds = versions.map(one => String(one[api.VersionValue.kind] ?? 'plain'))
       if (kinds.length > 1 || (kinds.length && kinds[0] !== kind)) {
-        throw new Rejected(`the key holds ${kinds.join(' and ')}, not one ${kind}`, CODES.CONFLICT)
+        throw new Rejected(`the key holds ${kinds.join(' and ')}, not a ${kind}`, CODES.CONFLICT)
       }
       return versions[0]?.[api.VersionValue.value]
     }

@@ -54,8 +54,8 @@ class Tables {
    */
   unsafe(table, overwrites) {
     if (this.serial.has(table)) return undefined // nothing is written twice there
-    if (this.latestWins.get(table)) return 'the latest write wins in this table, so a repeat could replace a newer value'
-    return overwrites ? 'without the right to read, a repeat could replace a newer value' : undefined
+    if (this.latestWins.get(table)) return 'it was not retried, because in a last_write_wins table a retry could overwrite a newer value'
+    return overwrites ? 'it was not retried, because without the read permission a retry could overwrite a newer value' : undefined
   }
 }
 

@@ -11,8 +11,8 @@ const { Rejected } = require('./errors.js')
 /** @param {unknown} value @param {string} wanted */
 function another(value, wanted) {
   const type = value === null ? 'null' : Array.isArray(value) ? 'an array' : typeof value
-  return new Rejected(`the value is ${type} where the table has ${wanted}: open it with the option values: ` +
-    "'text' for strings, 'json' for what JSON.stringify takes, or { encode, decode }")
+  return new Rejected(`the value is ${type}, but the table was opened for ${wanted}: open it with values: ` +
+    "'text' for strings, 'json' for anything that JSON.stringify accepts, or { encode, decode }")
 }
 
 /** @type {{ [name: string]: Values<any> }} */
@@ -48,14 +48,14 @@ function valuesOf(kind = 'bytes') {
     return {
       encode(value) {
         const data = encode(value)
-        if (!(data instanceof Uint8Array)) throw new Rejected('encode of the option values gave no bytes')
+        if (!(data instanceof Uint8Array)) throw new Rejected('values.encode must return a Uint8Array')
         return Buffer.from(data)
       },
       decode: data => decode(Buffer.from(data))
     }
   }
   const known = typeof kind === 'string' && Object.hasOwn(KNOWN, kind) ? KNOWN[kind] : undefined
-  if (!known) throw new Rejected(`values: ${String(kind)} is neither 'bytes', 'text', 'json' nor { encode, decode }`)
+  if (!known) throw new Rejected(`values must be 'bytes', 'text', 'json' or { encode, decode }, not ${String(kind)}`)
   return known
 }
 
@@ -67,7 +67,7 @@ function valuesOf(kind = 'bytes') {
 function keyBytes(key) {
   if (typeof key === 'string') return Buffer.from(key)
   if (key instanceof Uint8Array) return Buffer.from(key)
-  throw new Rejected(`a key is text or bytes, not ${typeof key}`)
+  throw new Rejected(`a key must be a string or a Uint8Array, not ${typeof key}`)
 }
 
 module.exports = { valuesOf, keyBytes }

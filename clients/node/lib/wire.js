@@ -146,7 +146,7 @@ class Reader {
   bytes() {
     const size = this.number()
     const at = this.at
-    if (size < 0 || at + size > this.data.length) throw new Damaged('a damaged answer')
+    if (size < 0 || at + size > this.data.length) throw new Damaged('malformed response')
     this.at += size
     return this.data.subarray(at, at + size)
   }
@@ -196,7 +196,7 @@ class Reader {
       }
       default: {
         const size = OTHERS.get(type)
-        if (size === undefined || this.at + size > this.data.length) throw new Damaged(`type ${type} in an answer`)
+        if (size === undefined || this.at + size > this.data.length) throw new Damaged(`malformed response: unknown field type ${type}`)
         this.at += size
         return undefined
       }
@@ -231,7 +231,7 @@ function read(data) {
   } catch (why) {
     if (!(why instanceof RangeError || why instanceof Damaged)) throw why
   }
-  throw new Damaged('a damaged answer')
+  throw new Damaged('malformed response')
 }
 
 /**

@@ -1,4 +1,4 @@
-"""The client library of Ashlar, a distributed key-value store.
+"""The Python client for Ashlar, a distributed key-value store.
 
     import ashlar
     cups = ashlar.connect("n1,n2,n3").table("cups", values="text")

@@ -46,7 +46,7 @@ def ask(node: str, store: "Union[Pool, Streams]", frame: bytes, until: float) ->
                 while len(data) < 4 or len(data) < 4 + int.from_bytes(data[:4], "big"):
                     more = plug.recv(65536)
                     if not more or len(data) > 1 << 20:
-                        raise codec.BadFrame("no whole answer came")
+                        raise codec.BadFrame("the response was incomplete")
                     data += more
                 return codec.answer(data[4:], 1)
             except (OSError, codec.BadFrame) as why:
@@ -92,8 +92,8 @@ def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replic
         for node in ports:
             left = int((until - time.monotonic()) * 1000)
             if left <= 0:
-                raise OutcomeUnknown("the table may be there, or come yet", 0, tries) if landed else Unavailable(
-                    "the table was not made in time: admin= or ASHLAR_ADMIN names the nodes' ports for operators", 0, tries)
+                raise OutcomeUnknown("the request timed out, and the table may or may not have been created", 0, tries) if landed else Unavailable(
+                    "the table was not created before the timeout: check that admin= or ASHLAR_ADMIN lists the nodes' admin addresses", 0, tries)
             try:
                 good, bad = ask(node, store, codec.frame(call, 1, *fields, codec.i32(timeout_at, left)), until)
             except OSError as failure:

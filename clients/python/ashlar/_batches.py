@@ -179,6 +179,6 @@ def item_error(item: Fields, batch: Batch, unknown: bool) -> Tuple[bool, AshlarE
 def summary(failed: Dict[bytes, AshlarError], count: int) -> AshlarError:
     """One error for all items: the one that says least about what is stored."""
     worst = max(failed.values(), key=lambda one: (isinstance(one, OutcomeUnknown), isinstance(one, Unavailable), isinstance(one, NotAuthorized)))
-    out = type(worst)(f"{len(failed)} of {count} keys failed, see `failed` of this error; the first: {worst.args[0]}", worst.code)
+    out = type(worst)(f"{len(failed)} of {count} keys failed (see error.failed), for example: {worst.args[0]}", worst.code)
     out.failed = {key_text(key): one for key, one in failed.items()}
     return out

@@ -251,12 +251,12 @@ class Cache:
         """A page that is too large for the cache is still served. Any other refusal is the program's to hear."""
         if not is_too_large(why):
             raise why
-        self.warn("a value is not cached in table %s: %s", why)
+        self.warn("a value was not cached in table %s: %s", why)
 
     def carry_on(self, why: AshlarError) -> None:
         if time.monotonic() >= self.hurried_until:
             self.hurried_until = time.monotonic() + HURRIED_FOR
-        self.warn("the cache in table %s is unavailable, and the application carries on without it: %s", why)
+        self.warn("the cache in table %s is unavailable, and the application continues without it: %s", why)
 
     def warn(self, message: str, why: AshlarError) -> None:
         if time.monotonic() >= self.quiet_until.get(message, 0.0):

@@ -48,7 +48,7 @@ class Calls(Generic[V]):
     def __init__(self, core: Core, table: str, values: Any, merge: Union[ANY_MERGE, Literal["latest"], None], timeout: Optional[float],
                  consistency: Optional[Consistency]) -> None:
         if not (merge is None or merge == "latest" or callable(merge)):
-            raise Rejected("merge= is a function that makes one value of a list, or \"latest\"")
+            raise Rejected("merge= must be \"latest\" or a function that merges a list of siblings into one value")
         self.core, self.table, self.merge = core, table, merge
         self.dump, self.load = both_ways(values)
         self._name = text(TABLE, table.encode())
@@ -134,7 +134,7 @@ class Calls(Generic[V]):
         try:
             good = yield from self.core.call(Try(b"settle", self.table, before, api.SETTLE_REQUEST_OPTIONS), key, limits)
         except AshlarError as why:
-            unknown = OutcomeUnknown(f"the write may be there, and cannot be settled: {why.args[0]}", why.code, why.tries)
+            unknown = OutcomeUnknown(f"the write may or may not have been applied, and settling it failed: {why.args[0]}", why.code, why.tries)
             unknown._settle = lambda again, timeout: self.core.run(self.settle(key, rid, self.limits(timeout, None), again))
             raise unknown from None
         if error:
@@ -192,7 +192,7 @@ class Calls(Generic[V]):
         yield from self.ready(entry.key_bytes, limits)
         if self.serial:  # a put with the context of nothing would replace whatever has come since
             if not (yield from self.replace_if_unchanged(entry, data, ttl, limits)):
-                raise Rejected("the key has changed since the entry was read, and nothing was written: update() reads it again", CONFLICT)
+                raise Rejected("nothing was written, because the key has changed since the entry was read: read it again, or use update()", CONFLICT)
             return
         good = yield from self.send(request, entry.key_bytes, limits)
         entry._saved(data, good.get(api.PUT_RESPONSE_CONTEXT, b""), ttl)
@@ -216,9 +216,9 @@ class Calls(Generic[V]):
 
     def mine(self, entry: Entry[V]) -> None:
         if not isinstance(entry, Entry):
-            raise Rejected(f"an entry is wanted, as get() gives it, not {type(entry).__name__}")
+            raise Rejected(f"expected an entry returned by get(), not {type(entry).__name__}")
         if entry._calls.core is not self.core or entry._calls.table != self.table:
-            raise Rejected(f"the entry was not read from table {self.table!r} of this store: put() stores a value anywhere")
+            raise Rejected(f"the entry was not read from table {self.table!r} of this store: use put() to copy a value")
 
     def save(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         self.mine(entry)
@@ -240,7 +240,7 @@ class Calls(Generic[V]):
         if stored:
             entry._saved(data, good.get(api.PUT_IF_RESPONSE_CONTEXT, b""), ttl, good.get(api.PUT_IF_RESPONSE_WRITTEN_US))
         elif request.landed and not self.serial:  # there a repeat is answered as the first try was
-            raise OutcomeUnknown("the value may be there: the answer to the first try was lost, and the key has changed since")
+            raise OutcomeUnknown("the write may or may not have been applied: the response to the first attempt was lost, and the key has changed since")
         return stored
 
     def update(self, key: Key, change: Change, ttl: Optional[Ttl], timeout: Optional[float],
@@ -258,15 +258,15 @@ class Calls(Generic[V]):
                 yield pause
         finally:
             contender.leave()
-        raise Unavailable(f"other updates of the key came first ({contender.conflicts} conflicts), and nothing was written: "
-                          "try later, or with a longer timeout", CONFLICT)
+        raise Unavailable(f"the update timed out after {contender.conflicts} conflicts with other writes to the key, and nothing was written: "
+                          "try again later, or use a longer timeout", CONFLICT)
 
     def update_once(self, key: Key, change: Change, ttl: Optional[Ttl], limits: Limits) -> Steps[Optional[Entry[V]]]:
         """Returns None if another write came first."""
         entry = yield from self.read(key_bytes(key), limits)
         value = change(self.settled(entry, latest=True))
         if value is None:
-            raise Rejected("the function that update() was given returned None: it must return the new value")
+            raise Rejected("the function passed to update() returned None: it must return the new value")
         entry.value = value
         try:
             yield from self.write(entry, self.dump(value), ttl, limits)
@@ -281,14 +281,14 @@ class Calls(Generic[V]):
         if not self.serial:
             yield from self.glance(key, limits)
         if not self.serial:
-            raise Rejected(f"{call} needs a serial table, and {self.table!r} is none: `ashlar table create NAME --resolver serial` makes one, "
-                           "once no node is of release 0.6 or older", UNSUPPORTED)
+            raise Rejected(f"{call} requires a serial table, and {self.table!r} is not one: "
+                           "create one with `ashlar table create NAME --resolver serial`", UNSUPPORTED)
 
     def create(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         data, limits, entry = self.dump(value), self.limits(timeout, consistency), Entry(self, key_bytes(key), [], b"")
         yield from self.only_serial("create", entry.key_bytes, limits)
         if not (yield from self.replace_if_unchanged(entry, data, ttl, limits, only_serial=True)):
-            raise KeyTaken("the key has a value, and nothing was written", CONFLICT)
+            raise KeyTaken("the key already exists, so nothing was written", CONFLICT)
         return entry
 
     def remove(self, what: Union[Key, Entry[V]], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[bool]:
@@ -330,7 +330,7 @@ class Calls(Generic[V]):
     def operate(self, key: Key, steps: Sequence[bytes], limits: Limits) -> Steps[Optional[int]]:
         """Of a counter gives the sum, where the node tells it."""
         if not 1 <= len(steps) <= 100:
-            raise Rejected(f"{len(steps)} steps at once: a node takes 1 to 100")
+            raise Rejected(f"a CRDT operation must have 1 to 100 changes, not {len(steps)}")
         raw = key_bytes(key)
         before = b"".join((self._name, text(PUT.key, raw), text(PUT.value, MARK + varint(len(steps)) + b"".join(steps)), i64(PUT.ttl, 0)))
         request = Try(b"put", self.table, before, PUT.options, OPERATION, new_id(), flag(api.PUT_REQUEST_OPERATION, True))
@@ -346,7 +346,7 @@ class Calls(Generic[V]):
         try:
             return int((yield from self.merged("counter", key, path, limits, WRITE)))
         except AshlarError as why:
-            raise OutcomeUnknown(f"the number was added, but the sum cannot be read: {why.args[0]}", why.code, why.tries) from why
+            raise OutcomeUnknown(f"the counter was changed, but its new value could not be read: {why.args[0]}", why.code, why.tries) from why
 
     def merged(self, kind: str, key: Key, path: Path, limits: Limits, end_of: int = READ) -> Steps[Any]:
         """The value of a counter, a set, a register or a map, or of such a field of a map. `end_of` a write: who gives the read up
@@ -355,7 +355,7 @@ class Calls(Generic[V]):
         found, whole = entry._versions, "map" if path else kind
         other = [kind for kind in (one.get(api.VERSION_VALUE_KIND, b"plain").decode() for one in found) if kind != whole]
         if other or len(found) > 1:
-            raise Rejected(f"the key holds {' and '.join(other) or 'several values'}, no {whole}")
+            raise Rejected(f"the key holds {' and '.join(other) or 'several values'}, not a {whole}")
         if not found:
             return nothing(kind)
         if not path:
@@ -381,11 +381,11 @@ def whole_seconds(name: str, given: Ttl) -> int:
     """Of a time that cannot be for ever."""
     seconds = seconds_of(given)
     if not 0 < seconds < 1 << 40:
-        raise Rejected(f"{name} is {given}: give seconds from now, more than 0")
+        raise Rejected(f"{name} must be a positive number of seconds, not {given}")
     return math.ceil(seconds)
 
 
 def checked(timeout: float) -> float:
     if not 0 < timeout <= LIMIT_MAX:
-        raise Rejected(f"timeout is {timeout} s: at most {LIMIT_MAX:g}, and more than 0")
+        raise Rejected(f"timeout must be more than 0 and at most {LIMIT_MAX:g} seconds, not {timeout}")
     return timeout

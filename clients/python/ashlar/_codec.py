@@ -73,7 +73,7 @@ def _read(data: bytes, at: int, kind: int) -> Tuple[Any, int]:
         kind, size = data[at], _whole(data[at + 1:at + 5], "big")
         at += 5
         if size > len(data) - at:
-            raise BadFrame("a list longer than the answer")
+            raise BadFrame("malformed response: a list is longer than the frame")
         items = []
         for _ in range(size):
             item, at = _struct(data, at) if kind == STRUCT else _read(data, at, kind)
@@ -85,14 +85,14 @@ def _read(data: bytes, at: int, kind: int) -> Tuple[Any, int]:
         key, value, size = data[at], data[at + 1], _whole(data[at + 2:at + 6], "big")
         at += 6
         if size > len(data) - at:
-            raise BadFrame("a map longer than the answer")
+            raise BadFrame("malformed response: a map is longer than the frame")
         for _ in range(size):
             _, at = _read(data, at, key)
             _, at = _read(data, at, value)
         return None, at
     if kind in (BYTE, DOUBLE, I16):
         return None, at + {BYTE: 1, DOUBLE: 8, I16: 2}[kind]
-    raise BadFrame(f"a field of type {kind} in the answer")
+    raise BadFrame(f"malformed response: unknown field type {kind}")
 
 
 def _struct(data: bytes, at: int) -> Tuple[Fields, int]:
@@ -134,17 +134,17 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
     try:
         named = 8 + _whole(data[4:8], "big")
         if data[:3] != b"\x80\1\0" or _whole(data[named:named + 4], "big") != number:
-            raise BadFrame("the answer to another call")
+            raise BadFrame("received the response to a different request")
         result, end = _struct(data, named + 4)
     except (IndexError, struct.error, RecursionError):
-        raise BadFrame("a damaged answer") from None
+        raise BadFrame("malformed response") from None
     if end != len(data):
-        raise BadFrame("a damaged answer")
+        raise BadFrame("malformed response")
     if data[3] == 3:  # Thrift's own exception: the node does not know the call
         return None, failure(api.ERROR_UNSUPPORTED, b"the node runs an older release that does not support this call: " + result.get(1, b""), True)
     good, bad = result.get(0), result.get(1)
     if not isinstance(good if bad is None else bad, dict):
-        raise BadFrame("an answer without a result")
+        raise BadFrame("malformed response: it has no result")
     return good, bad
 
 

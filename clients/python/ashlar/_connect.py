@@ -26,7 +26,7 @@ def addresses_of(nodes: Nodes, usual: int = PORT) -> List[str]:
         bare = one.endswith("]") if one.startswith("[") else ":" not in one
         host, _, port = (f"{one}:{usual}" if bare else one).rpartition(":")
         if not host or not port.isdigit() or not 0 < int(port) < 65536 or ":" in host and not host.startswith("["):
-            raise Rejected(f"{one!r} is no node: write host, host:port or [v6 address]:port, several with commas")
+            raise Rejected(f"{one!r} is not a valid node address: use host, host:port or [IPv6 address]:port, separated by commas")
         found.append(f"{host}:{port}")
     return list(dict.fromkeys(found))
 
@@ -42,7 +42,7 @@ class Keys:
         try:
             self.context()
         except OSError as why:
-            raise Rejected(f"no keys in {folder}: {why}. `ashlar keys client NAME` makes such a folder") from why
+            raise Rejected(f"cannot load the TLS certificates in {folder}: {why}. Create such a directory with `ashlar cert client NAME`") from why
 
     def files(self) -> List[str]:
         both = [[os.path.join(self.folder, name) for name in names] for names in self.FILES]
@@ -63,15 +63,15 @@ class Keys:
         except OSError as why:
             if not made:
                 raise
-            log.warning("the certificates in %s cannot be read, and those before them stay in use: %s", self.folder, why)
+            log.warning("the certificates in %s cannot be read, so the previous ones remain in use: %s", self.folder, why)
             return made[1]
         self.made = now, context
         return context
 
 
 def context(tls: Tls) -> Callable[[], Optional[ssl.SSLContext]]:
-    """Asked for each new connection. A folder that `ashlar keys client` made becomes what Python wants."""
-    given = tls or os.environ.get("ASHLAR_KEYS") or None
+    """Asked for each new connection. A folder that `ashlar cert client` made becomes what Python wants."""
+    given = tls or os.environ.get("ASHLAR_TLS_DIR") or os.environ.get("ASHLAR_KEYS") or None
     if isinstance(given, (str, os.PathLike)):
         return Keys(os.fspath(given)).context
     made = given

@@ -38,7 +38,7 @@ def keep_alive(plug: socket.socket) -> None:
 
 def sentence(why: BaseException) -> str:
     if isinstance(why, (BlockingIOError, TimeoutError, socket.timeout, Late)):
-        return "no answer in time"
+        return "timed out waiting for a response"
     return (why.strerror if isinstance(why, OSError) and not isinstance(why, ssl.SSLError) else "") or str(why) or type(why).__name__
 
 
@@ -156,7 +156,7 @@ class Connection:
             try:
                 self.late(why, until)
             except Late:
-                raise codec.BadFrame("no answer in time") from None
+                raise codec.BadFrame("timed out waiting for a response") from None
         data = self.read(until)
         self.until = until
         return codec.answer(data[4:], number), len(data)
@@ -185,20 +185,20 @@ class Connection:
                 pieces = [b"".join(pieces)]
                 wanted += int.from_bytes(pieces[0][:4], "big")
                 if wanted > codec.ANSWER_MAX:
-                    raise codec.BadFrame(f"an answer of {wanted} bytes")
+                    raise codec.BadFrame(f"malformed response: it claims to have {wanted} bytes")
             if size > wanted:
-                raise codec.BadFrame("more than an answer")
+                raise codec.BadFrame("unexpected data after the response")
             if size == wanted and wanted > 4:
                 return b"".join(pieces)
             if time.monotonic() > until:
-                raise codec.BadFrame("no answer in time")
+                raise codec.BadFrame("timed out waiting for a response")
             try:
                 data = self.plug.recv(1 << 20)
             except (BlockingIOError, socket.timeout) as why:
                 try:
                     self.late(why, until)
                 except Late:
-                    raise codec.BadFrame("no answer in time") from None
+                    raise codec.BadFrame("timed out waiting for a response") from None
             pieces.append(data)
             size += len(data)
         raise codec.BadFrame("the node closed the connection")

@@ -37,7 +37,7 @@ async def first_to_connect(addresses: List[Address]) -> socket.socket:
     """Starts the next address when the previous one fails or stays silent, and returns the first socket that connects."""
     untried = list(addresses)
     attempts: List["asyncio.Future[socket.socket]"] = []
-    failure: BaseException = OSError("the name has no address")
+    failure: BaseException = OSError("the host name has no address")
     try:
         while untried or attempts:
             if untried:

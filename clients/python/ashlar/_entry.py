@@ -32,12 +32,12 @@ def seconds_of(given: Ttl) -> float:
 def ttl_seconds(ttl: Ttl) -> int:
     seconds = math.ceil(seconds_of(ttl))
     if seconds < 0:
-        raise Rejected(f"ttl is {ttl}: give seconds from now, or 0 for a value that never expires")
+        raise Rejected(f"ttl must be a positive number of seconds, or 0 for no expiry, not {ttl}")
     return seconds
 
 
 class Entry(Generic[V]):
-    """A key and its value. It remembers which value was read, so that `table.save(entry)` replaces exactly that one."""
+    """A key and its value. It carries the causal context of the read, so `table.save(entry)` replaces exactly the version that was read."""
 
     __slots__ = ("key_bytes", "_calls", "_context", "_versions", "_value")
 
@@ -50,7 +50,7 @@ class Entry(Generic[V]):
 
     @property
     def key(self) -> str:
-        """As text. `key_bytes` has it as bytes."""
+        """The key as text. `key_bytes` has it as bytes."""
         return key_text(self.key_bytes)
 
     @property
@@ -58,16 +58,16 @@ class Entry(Generic[V]):
         return bool(self._versions)
 
     def __bool__(self) -> bool:
-        """Whether there is a value, even one that is empty."""
+        """Whether the key exists, even if its value is empty."""
         return self.exists
 
     def value_or(self, default: W) -> Union[V, W]:
-        """The value, or `default` where nothing is."""
+        """The value, or `default` if the key does not exist."""
         return self.value if self.exists else default  # type: ignore[return-value]
 
     @property
     def value(self) -> Optional[V]:
-        """None where nothing is. If several values were written at the same time: what the table's `merge` makes of them."""
+        """The value, or None if the key does not exist. Siblings are resolved with the table's `merge`."""
         if self._value is NOT_YET:
             self._value = self._calls.settled(self)
         value: Optional[V] = self._value
@@ -79,17 +79,17 @@ class Entry(Generic[V]):
 
     @property
     def siblings(self) -> List[V]:
-        """The different values that were found: more than one if they were written at the same time."""
+        """The distinct values that were read. There are several after concurrent writes."""
         return [self._calls.load(version[VALUE]) for version in self._versions]
 
     @property
     def written(self) -> Optional[datetime]:
-        """When, by the clock of a node; of siblings the latest."""
+        """When the value was written, by a node's clock. With siblings, the latest of their times."""
         return max((EPOCH + timedelta(microseconds=one[WRITTEN]) for one in self._versions if WRITTEN in one), default=None)
 
     @property
     def expires(self) -> Optional[datetime]:
-        """None: never."""
+        """When the value expires, or None if it has no TTL."""
         end = self._end()
         return EPOCH + timedelta(microseconds=end) if end else None
 

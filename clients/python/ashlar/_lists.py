@@ -19,7 +19,7 @@ ASKED_MAX = 2**31 - 1  # entries; a node gives as many as its pages have
 
 
 class Page(Generic[V]):
-    """Some `entries`. `next` is text for the `after` of the page behind them, fit for a URL; None: there is none."""
+    """One page of `entries`. `next` is a URL-safe token to pass as `after` for the following page, or None on the last page."""
 
     __slots__ = ("entries", "next")
 
@@ -54,7 +54,7 @@ class Cursor(Generic[V]):
     def __init__(self, calls: Calls[V], keys: Range, limit: Optional[int], timeout: Optional[float], consistency: Optional[Consistency],
                  keys_only: bool = False) -> None:
         if limit is not None and not (isinstance(limit, int) and limit > 0):
-            raise Rejected(f"limit is {limit!r}: give a number of entries, more than 0")
+            raise Rejected(f"limit must be a positive integer, not {limit!r}")
         self.calls, self.keys, self.left, self.keys_only = calls, keys, limit, keys_only
         self.timeout, self.consistency = timeout, consistency
         self.place, self.ended = b"", keys.below is not None and keys.below <= keys.first
@@ -88,7 +88,7 @@ class Cursor(Generic[V]):
 def page(cursor: Cursor[V], after: Optional[str]) -> Steps[Page[V]]:
     if after:
         if not re.fullmatch(r"[\w-]+", after, re.ASCII) or len(after) % 4 == 1:
-            raise Rejected("after is not the `next` of a page")
+            raise Rejected("after must be the `next` token of a page")
         cursor.place = base64.urlsafe_b64decode(after + "==")
     entries: List[Entry[V]] = []
     while not cursor.ended:
@@ -107,13 +107,13 @@ def remove_all(cursor: Cursor[V]) -> Steps[int]:
     """Each key with the context that the list has for it: what others write meanwhile stays."""
     calls, keys, removed = cursor.calls, cursor.keys, 0
     if not (keys.prefix or keys.first or keys.below):
-        raise Rejected("remove_all needs a prefix or a range: `ashlar table drop` removes a whole table")
+        raise Rejected("remove_all requires a prefix or a range: to remove a whole table, use `ashlar table drop`")
     try:
         while not cursor.ended:
             for entry in (yield from cursor.scan()):
                 removed += yield from calls.remove_read(entry, calls.limits(cursor.timeout, cursor.consistency))
     except AshlarError as why:
         if removed:
-            why.args = (f"{removed} keys are removed, and the same call removes the others: {why.args[0]}",)
+            why.args = (f"{removed} keys were removed before the call failed; call it again to remove the rest: {why.args[0]}",)
         raise
     return removed

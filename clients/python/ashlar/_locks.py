@@ -61,7 +61,7 @@ class Lease:
     def lock(self, wait: Optional[Ttl]) -> Steps[None]:
         seconds = 2 * self.ttl if wait is None else seconds_of(wait)
         if not seconds >= 0:
-            raise Rejected(f"wait is {wait}: give seconds, or 0 for one try")
+            raise Rejected(f"wait must be a positive number of seconds, or 0 for a single attempt, not {wait}")
         end, pause, looks = self.clock() + seconds, PAUSE_MIN, False
         while True:
             failure: Optional[AshlarError] = None
@@ -75,16 +75,16 @@ class Lease:
                         self.token = entry._versions[0][WRITTEN]
                         return
                     if self.until:
-                        failure = Unavailable(f"the answer took longer than the ttl of {self.ttl} s")
+                        failure = Unavailable(f"the response took longer than the lock's TTL of {self.ttl} s")
             except (Unavailable, OutcomeUnknown) as why:
                 failure = why
                 if isinstance(why, OutcomeUnknown):
                     self.unknown = why
             left = end - self.clock()
             if left <= 0 and failure:
-                raise Unavailable(f"the lock was not taken within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries)
+                raise Unavailable(f"the lock was not acquired within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries)
             if left <= 0:
-                raise KeyTaken(f"somebody else holds the lock, after {seconds:g} s of waiting: try later, or with a longer wait", CONFLICT)
+                raise KeyTaken(f"another client still holds the lock after {seconds:g} s: try again later, or use a longer wait", CONFLICT)
             yield min(random.uniform(0, pause), left)
             pause, looks = min(2 * pause, PAUSE_MAX), True
 
@@ -110,9 +110,9 @@ class Lease:
             if not until:
                 entry = yield from self.calls.read(self.key, self.limits(self.until - self.clock()))
                 if self.is_mine(entry):  # by a renewal whose answer was lost
-                    self.context, self.why = entry._context, "the answer to a renewal was lost"
+                    self.context, self.why = entry._context, "the response to a renewal was lost"
                 else:
-                    self.until, self.why = 0.0, "it was removed, or has expired at the nodes"
+                    self.until, self.why = 0.0, "it was removed or has expired"
             elif self.held:  # who has seen it lost must not see it held again
                 self.until, self.why = until, ""
         except AshlarError as why:
@@ -129,18 +129,18 @@ class Lease:
                 if removed or not self.is_mine(entry := (yield from self.calls.read(self.key, limits))):
                     break
         except AshlarError as why:  # the program's work is done, and it could do nothing about this
-            log.warning("a lock in table %s may be left, and ends within %d s: %s", self.calls.table, self.ttl, why)
+            log.warning("a lock in table %s could not be released, and will expire within %d s: %s", self.calls.table, self.ttl, why)
             removed = True
         if not (held and removed):
-            why_not = "it was removed, or has expired at the nodes" if held else self.why or "the program did not run in time to renew it"
-            raise LockLost(f"the lock with a ttl of {self.ttl} s was lost before its release, and somebody else may have held it: {why_not}")
+            why_not = "it was removed or has expired" if held else self.why or "the process was paused or too busy to renew it in time"
+            raise LockLost(f"the lock with a TTL of {self.ttl} s was lost before it was released, so another client may have held it: {why_not}")
 
 
 class Lock:
-    """A lock that is held. A thread renews it until release(), which the end of a `with` block calls.
+    """A lock that has been acquired. A thread renews it until release(), which is called at the end of a `with` block.
 
-    token  is higher than that of every earlier holder: let what the lock protects refuse lower ones
-    lost   is set when the lock has ended without a release
+    token  a fencing token, higher than that of any earlier holder. The protected resource should reject lower ones
+    lost   a threading.Event that is set if the lock is lost
     """
 
     def __init__(self, lease: Lease, run: Run) -> None:
@@ -164,7 +164,7 @@ class Lock:
 
     @property
     def held(self) -> bool:
-        """False from the moment in which somebody else could have it."""
+        """False as soon as another client could have acquired the lock."""
         return self._lease.held
 
     def _keep(self) -> None:
@@ -176,7 +176,7 @@ class Lock:
                 self.lost.set()
 
     def release(self) -> None:
-        """Raises LockLost if it was not held all the time."""
+        """Releases the lock. Raises LockLost if it was not held throughout."""
         self._over.set()
         try:
             self._run(self._lease.release())
@@ -204,7 +204,7 @@ def in_background(work: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
 
 
 class TaskLock:
-    """As ashlar.Lock, for asyncio: a task renews it, and `lost` is an asyncio.Event."""
+    """The asyncio form of ashlar.Lock. A task renews it, and `lost` is an asyncio.Event."""
 
     def __init__(self, lease: Lease, run: RunTask) -> None:
         self._lease, self._run, self._over = lease, run, asyncio.Event()
@@ -226,7 +226,7 @@ class TaskLock:
 
     @property
     def held(self) -> bool:
-        """False from the moment in which somebody else could have it."""
+        """False as soon as another client could have acquired the lock."""
         return self._lease.held
 
     async def _keep(self) -> None:
@@ -241,7 +241,7 @@ class TaskLock:
                 self.lost.set()
 
     async def release(self) -> None:
-        """Raises LockLost if it was not held all the time. The release goes on if the calling task is cancelled."""
+        """Releases the lock, even if the calling task is cancelled. Raises LockLost if it was not held throughout."""
         self._over.set()
         self._keeper.cancel()
         await asyncio.shield(in_background(self._release()))
@@ -255,7 +255,7 @@ class TaskLock:
 
 
 class Locking:
-    """What lock() gives with asyncio: for `async with`, or for `await`."""
+    """The result of lock() with asyncio. Use it in `async with`, or await it."""
 
     def __init__(self, take: Callable[[], Awaitable[TaskLock]]) -> None:
         self._take = take

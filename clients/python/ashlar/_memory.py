@@ -93,14 +93,14 @@ class Place:
     def table(self, wanted: Fields) -> Table:
         name = wanted[TABLE].decode()
         if name not in self.tables:
-            raise Refused(NOT_FOUND, f"there is no table {name}: create_table(\"{name}\") makes it")
+            raise Refused(NOT_FOUND, f"table {name} does not exist: create it with create_table(\"{name}\")")
         return self.tables[name]
 
     def entry(self, wanted: Fields, at: int, value: bytes = b"") -> Tuple[Table, bytes]:
         """`at`: where the request has its key."""
         table, key = self.table(wanted), wanted[at]
         if not key:
-            raise Refused(INVALID_REQUEST, "the key is empty; a key has at least 1 byte")
+            raise Refused(INVALID_REQUEST, "the key must not be empty")
         if len(key) + len(value) > self.entry_bytes:
             raise Refused(INVALID_REQUEST, f"key and value have {len(key) + len(value)} bytes together, over the limit of {self.entry_bytes} "
                                            "(limits.entry_bytes): if your nodes allow more, connect to memory://?entry_bytes=N")
@@ -125,16 +125,16 @@ class Place:
         given = settings[b"group-by"]
         separator = bytes([int(given, 16)]) if re.fullmatch(rb"0x[0-9a-fA-F]{2}", given) else given
         if len(separator) != 1:
-            raise Refused(INVALID_REQUEST, "group_by is one byte, as / or 0x00")
+            raise Refused(INVALID_REQUEST, "group_by must be a single byte, such as / or 0x00")
         return self.make(wanted[api.SET_TABLE_REQUEST_NAME].decode(), settings.get(b"resolver", b"").decode(), int(settings.get(b"ttl", b"0s")[:-1]), separator)
 
     def make(self, name: str, resolver: str, ttl: int, separator: bytes) -> Fields:
         if not re.fullmatch(r"[a-z0-9_-]{1,48}", name):
-            raise Refused(INVALID_REQUEST, "a table name has 1 to 48 of the characters a-z, 0-9, _ and -")
+            raise Refused(INVALID_REQUEST, "a table name must consist of 1 to 48 of the characters a-z, 0-9, _ and -")
         if resolver not in RESOLVERS:
-            raise Refused(INVALID_REQUEST, f"there is no resolver {resolver}: {', '.join(RESOLVERS[1:])}")
+            raise Refused(INVALID_REQUEST, f"unknown resolver {resolver}: use one of {', '.join(RESOLVERS[1:])}")
         if name in self.tables:
-            raise Refused(CONFLICT, f"the table {name} is there")
+            raise Refused(CONFLICT, f"table {name} already exists")
         if len(self.tables) >= TABLES_MAX:
             raise Refused(INVALID_REQUEST, f"there are {len(self.tables)} tables, the limit is {TABLES_MAX}")
         self.tables[name] = Table(resolver, ttl, separator)
@@ -153,7 +153,7 @@ class Place:
         if life > TTL_MAX * 1_000_000:
             raise Refused(INVALID_REQUEST, "the time of a touch must not exceed 1,000 years")
         if table.resolver in ("crdt", "serial"):
-            raise Refused(UNSUPPORTED if table.resolver == "serial" else INVALID_REQUEST, f"a table with the resolver {table.resolver} takes no touch")
+            raise Refused(UNSUPPORTED if table.resolver == "serial" else INVALID_REQUEST, f"a table with the resolver {table.resolver} does not support touch")
         now = int(time.time() * 1e6)
         expiring = [one for one in cell.alive() if one.expires]
         if any(one.expires < now + life for one in expiring):
@@ -164,11 +164,11 @@ class Place:
         now = int(time.time() * 1e6)
         if expires:
             if expires <= now:
-                raise Refused(INVALID_REQUEST, "expires_us has passed")
+                raise Refused(INVALID_REQUEST, "expires_us is in the past")
             return expires
         seconds = table.ttl if ttl is None else ttl
         if seconds > TTL_MAX:
-            raise Refused(INVALID_REQUEST, "the time to live must lie between 0 (never expires) and 1,000 years")
+            raise Refused(INVALID_REQUEST, "the TTL must be between 0 (never expires) and 1,000 years")
         return now + seconds * 1_000_000 if seconds else 0
 
     def write(self, table: Table, key: bytes, value: Optional[bytes], context: bytes, end: int) -> bytes:
@@ -186,7 +186,7 @@ class Place:
         if table.resolver == "crdt" and value.startswith(MARK):
             return self.operate(table, key, value)
         if wanted.get(api.PUT_REQUEST_OPERATION):
-            raise Refused(INVALID_REQUEST, "the table's values do not merge: create_table(..., resolver=\"crdt\") makes one whose do")
+            raise Refused(INVALID_REQUEST, "this is not a CRDT table: create one with create_table(..., resolver=\"crdt\")")
         end = self.end(table, wanted.get(api.PUT_REQUEST_TTL_S), wanted.get(api.PUT_REQUEST_EXPIRES_US))
         return {api.PUT_RESPONSE_CONTEXT: self.write(table, key, value, wanted.get(api.PUT_REQUEST_CONTEXT, b""), end)}
 
@@ -282,5 +282,5 @@ def place_of(nodes: Any) -> Optional[Place]:
         return None
     given = one.partition("?entry_bytes=")[2] or str(ENTRY_BYTES)
     if not (re.fullmatch(r"[0-9]+", given) and int(given) in ENTRY_BYTES_RANGE):
-        raise Rejected(f"entry_bytes is {given!r}: give a number of bytes from {ENTRY_BYTES_RANGE[0]} to {ENTRY_BYTES_RANGE[-1]}")
+        raise Rejected(f"entry_bytes must be from {ENTRY_BYTES_RANGE[0]} to {ENTRY_BYTES_RANGE[-1]}, not {given!r}")
     return PLACES.setdefault(one, Place(int(given)))

@@ -50,7 +50,7 @@ def steps_of(data: bytes) -> List[Step]:
     for _ in range(varint()):
         path = tuple(sized() for _ in range(varint()))
         if len(path) > 8 or not all(0 < len(name) < 256 for name in path):
-            raise Refused(INVALID_REQUEST, "a path has 1 to 8 names of 1 to 255 bytes")
+            raise Refused(INVALID_REQUEST, "a path must have 1 to 8 names, each of 1 to 255 bytes")
         verb, at = data[at], at + 1
         number = varint() if verb == 1 else 0
         out.append(Step(path, verb, (number >> 1) ^ -(number & 1) if verb == 1 else sized() if verb < 5 else None))
@@ -66,11 +66,11 @@ def changed(before: Leaves, steps: List[Step], number: int) -> Leaves:
     for path, verb, argument in steps:
         kind = "map" if path else VERBS[verb]
         if (kind_of(out) or kind) != kind:
-            raise Refused(INVALID_REQUEST, f"the key holds a {kind_of(out)}, no {kind}")
+            raise Refused(INVALID_REQUEST, f"the key holds a {kind_of(out)}, not a {kind}")
         if verb == 1:
             total = out.get((path, "counter", b""), (0, 0))[1] + argument
             if not -MOST - 1 <= total <= MOST:
-                raise Refused(INVALID_REQUEST, "the counter would leave 64 bits")
+                raise Refused(INVALID_REQUEST, "the counter would overflow 64 bits")
             out[path, "counter", b""] = number, total
         elif verb == 2:
             out[path, "set", argument] = number, None

@@ -114,7 +114,7 @@ class Nodes:
             self.told[node] = now + 60
             self.said.add(node)
             # One of several addresses of a name is often none: localhost may be ::1, too.
-            log.log(logging.INFO if node in self.names and node not in self.known else logging.WARNING, "node %s fails: %s", node, why)
+            log.log(logging.INFO if node in self.names and node not in self.known else logging.WARNING, "node %s is failing: %s", node, why)
 
     def opening(self, node: str) -> float:
         """Seconds that a call waits for a connection. It goes on without the call."""
@@ -127,13 +127,13 @@ class Nodes:
         """A call there ended before the node was late. Where all are so short, nobody else finds out that it hangs."""
         now = self.clock()
         if now - self.silent.setdefault(node, now) >= PATIENCE:
-            self.failed(node, "no answer in time", silent=True)
+            self.failed(node, "timed out waiting for a response", silent=True)
 
     def answered(self, node: str) -> None:
         self.silent.pop(node, None)
         if self.resting.pop(node, None) and node in self.said:
             self.said.discard(node)
-            log.info("node %s answers again", node)
+            log.info("node %s is responding again", node)
 
 
 __all__ = ["NEVER", "PATIENCE", "Nodes", "log", "readable"]

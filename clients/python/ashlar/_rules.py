@@ -27,7 +27,7 @@ READ, WRITE, OPERATION, OVERWRITE = 0, 1, 2, 3
 LATER, ELSEWHERE = (UNAVAILABLE, TIMED_OUT, OVERLOADED), (IO, CORRUPT, CLOSED)
 REPEATS = 1000.0      # that a store may have under way or behind it without a success; each success gives back a tenth
 LATER_MIN, LATER_MAX = 1.0, 60.0  # seconds until a ring that is not whole is asked for again
-TOO_LATE = "its time was over before it could be sent"
+TOO_LATE = "the timeout expired before the request could be sent"
 TAIL = 0.1            # seconds that an answer may take to travel, beyond what the node was told
 TOUCH_SINCE = 7       # the first API version with touches
 HELLO = codec.text(api.HELLO_REQUEST_CLIENT, b"ashlar-python " + VERSION.encode()) + codec.i32(api.HELLO_REQUEST_API_VERSION, api.API_VERSION)
@@ -38,7 +38,7 @@ ACHIEVED = {b"get": api.GET_RESPONSE_ACHIEVED, b"scan": api.SCAN_RESPONSE_ACHIEV
 
 
 class Event(NamedTuple):
-    """One try of a call, for `on_call`: for metrics and traces. It has no key and no value."""
+    """One attempt of a call, as passed to the `on_call` hook. It contains no key or value."""
 
     call: str
     table: str
@@ -51,7 +51,7 @@ class Event(NamedTuple):
 
 
 class Call(NamedTuple):
-    """A whole call of the program, for `around`: for traces. It has no key and no value."""
+    """A whole call with all its attempts, as passed to the `around` hook. It contains no key or value."""
 
     name: str   # get, put, update, ...: each page of a scan is a `scan`
     table: str
@@ -75,7 +75,7 @@ class Elsewhere(Lost):
 def given_up(request: Optional[Try], why: BaseException) -> None:
     """The program ended the call itself. Of a write that was sent, the cause of its exception says so."""
     if request and request.kind and why.__cause__ is None:
-        unknown = why.__cause__ = OutcomeUnknown("the write may be there, or come yet: the call was given up")
+        unknown = why.__cause__ = OutcomeUnknown("the write may or may not have been applied: the call was cancelled")
         unknown._settle = request.settle
 
 
@@ -169,7 +169,7 @@ class Core(Nodes):
             raise Lost(codec.refusal(bad)[1], False, failure=bad)
         assert good is not None
         if not good.get(api.HELLO_RESPONSE_EPOCH):
-            raise Lost("the node is in no ring yet", False)
+            raise Lost("the node has not joined a cluster yet", False)
         (self.without_touch.add if good.get(api.HELLO_RESPONSE_API_VERSION, 0) < TOUCH_SINCE else self.without_touch.discard)(node)
         self.batch_max = good.get(api.HELLO_RESPONSE_BATCH_MAX) or self.batch_max
         self.frame_max = good.get(api.HELLO_RESPONSE_FRAME_BYTES_MAX) or self.frame_max
@@ -274,38 +274,38 @@ class Core(Nodes):
             if wait > 0:
                 yield wait
                 if self.closed:
-                    raise self.failure("the store was closed meanwhile", code, request.landed, tries) from None
+                    raise self.failure("the store was closed during the call", code, request.landed, tries) from None
             if request.settle and not request.landed:  # a busy key may have forgotten requests as old as this one by now
                 request.rid = new_id()
 
     def over(self, code: int, left: float, request: Try, key: Optional[bytes]) -> str:
         """Why there is no other try; empty if there is one."""
         if code > 0 and code not in LATER and code not in ELSEWHERE:
-            return "the node refused"
+            return "the node rejected the request"
         if request.landed and request.kind == OPERATION and (key is None or self.ring.place(key) is None):
-            return "the answer was lost, and no node would know the operation again"
+            return "the response was lost, and no node is certain to recognise a retry of this CRDT operation"
         unsafe = request.landed and request.table not in self.serial  # there nothing is written twice
         if unsafe and request.kind == WRITE and self.latest_wins.get(request.table):
-            return "the latest write wins in this table, so a repeat could replace a newer value"
+            return "it was not retried, because in a last_write_wins table a retry could overwrite a newer value"
         if unsafe and request.kind == OVERWRITE:
-            return "without the right to read, a repeat could replace a newer value"
+            return "it was not retried, because without the read permission a retry could overwrite a newer value"
         if self.closed:
-            return "the store was closed meanwhile"
+            return "the store was closed during the call"
         if left <= 0.01:
-            return "no answer in time" if code < 0 else "no success in time"
+            return "timed out waiting for a response" if code < 0 else "no attempt succeeded before the timeout"
         return ""
 
     def spend(self) -> str:
         """Takes one of the store's repeats, or says that there is none. Not for who waits as told: one table at its limit would use up all."""
         if self.budget < 1:
-            return "too many calls fail: no more repeats for now"
+            return "retries are suspended because too many calls are failing"
         self.budget -= 1
         return ""
 
     def failure(self, why: str, code: int, landed: str, tries: List[Tuple[str, str]]) -> AshlarError:
         code = max(code, 0)
         if landed:
-            return OutcomeUnknown(f"the write may be there, or come yet: {why}", code, tries)
+            return OutcomeUnknown(f"the write may or may not have been applied: {why}", code, tries)
         if code and code not in LATER and code not in ELSEWHERE and code != NO_SPACE:
             return rejection(tries[-1][1], code, tries[:-1])
         return Unavailable(why, code, tries)
@@ -322,7 +322,7 @@ class Core(Nodes):
         """Logs the current exception, at most once a minute for each hook. It must not fail a call whose write may have been applied."""
         if self.clock() >= self.hooks_quiet_until.get(hook, 0.0):
             self.hooks_quiet_until[hook] = self.clock() + 60
-            log.exception("the %s hook raised an exception, and the call went on without it", hook)
+            log.exception("the %s hook raised an exception, and the call continued without it", hook)
 
     # The ring.
 

@@ -222,7 +222,7 @@ class Pool:
             else:
                 connection.close()
                 peer.drop_idle()
-            raise Lost("no answer in time", True) from None
+            raise Lost("timed out waiting for a response", True) from None
         except BaseException as why:  # also a KeyboardInterrupt: the answer is still to come, and would be taken for the next one
             used = connection and connection.user is request
             if connection and used:
@@ -311,7 +311,7 @@ class Pool:
                 peer.parked.append(made)  # connecting may take longer than this call
             else:
                 made.close()
-            raise Lost("no connection in time", False) from None
+            raise Lost("timed out while connecting", False) from None
         except (OSError, codec.BadFrame) as why:
             made.close()
             if isinstance(why, OSError) and why.errno is None:

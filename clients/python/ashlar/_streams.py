@@ -69,7 +69,7 @@ class Connection(asyncio.Protocol):
             elif number in self.given_up:
                 self.given_up.discard(number)
             elif not call:
-                return self.end("the answer to another call")
+                return self.end("received the response to a different request")
         if at < size:
             self._rest += data[at:]
             self._wanted = 4 + int.from_bytes(data[at:at + 4], "big") if size - at >= 4 else 4
@@ -110,11 +110,11 @@ class Connection(asyncio.Protocol):
                 return
             now, quiet = time.monotonic() + 0.001, max(self.heard, sent) + silence
             if now >= quiet:
-                self.end("no answer in time")
+                self.end("timed out waiting for a response")
             elif now < end:
                 timer = loop.call_later(min(quiet, end) - now, late)
             else:
-                call.set_exception(Lost("no answer in time", True))
+                call.set_exception(Lost("timed out waiting for a response", True))
         try:
             return codec.answer(await call, number)
         except codec.BadFrame as why:
@@ -125,7 +125,7 @@ class Connection(asyncio.Protocol):
             if self.waiting.pop(number, None):
                 self.given_up.add(number)
                 if self.asked > self.heard and time.monotonic() - self.asked >= silence:
-                    self.end("no answer in time")  # to any of the calls that were given up one after the other
+                    self.end("timed out waiting for a response")  # to any of the calls that were given up one after the other
 
 
 class Peer:
@@ -278,7 +278,7 @@ class Streams:
                 timer.cancel()
             connection = self.pick(peer, request)
             if connection is None and time.monotonic() >= request.end:
-                raise Lost(f"{self.most} connections with {CALLS_MAX} calls each are in use (connections={self.most})", False, busy=True)
+                raise Lost(f"all {self.most} connections are busy with {CALLS_MAX} calls each (connections={self.most})", False, busy=True)
             if not (request.landed and request.kind == OPERATION) and self.core.is_resting(request.node):
                 self.give_place(peer)
                 raise Elsewhere
@@ -292,7 +292,7 @@ class Streams:
             if ready:
                 await asyncio.wait([ready], timeout=max(min(until, request.began + request.opening) - time.monotonic(), 0.001))
                 if not ready.done():
-                    raise Lost("no connection in time", False)
+                    raise Lost("timed out while connecting", False)
                 if ready.cancelled():
                     raise Lost(CLOSED, False, busy=True)
                 failure = ready.result()

@@ -31,7 +31,7 @@ def key_bytes(key: Key) -> bytes:
         return key.encode("utf-8", "surrogateescape")
     if isinstance(key, bytes):
         return key
-    raise Rejected(f"a key is text or bytes, not {type(key).__name__}")
+    raise Rejected(f"a key must be str or bytes, not {type(key).__name__}")
 
 
 def level(consistency: Optional[Consistency]) -> bytes:
@@ -43,7 +43,7 @@ def level(consistency: Optional[Consistency]) -> bytes:
                             codec.i32(api.CONSISTENCY_REPLICAS, consistency))
     if consistency in LEVELS:
         return codec.nested(api.REQUEST_OPTIONS_CONSISTENCY, codec.i32(api.CONSISTENCY_LEVEL, LEVELS[str(consistency)]))
-    raise Rejected(f"consistency is {consistency!r}: give the number of replicas that must answer, or one of {', '.join(LEVELS)}")
+    raise Rejected(f"consistency must be a number of replicas or one of {', '.join(LEVELS)}, not {consistency!r}")
 
 
 ONE, ANY = level("one"), level("any")
@@ -63,14 +63,14 @@ def both_ways(values: Any) -> Tuple[Callable[[Any], bytes], Callable[[bytes], An
         return dump, values.loads
     if isinstance(values, tuple) and len(values) == 2 and all(map(callable, values)):
         return values[0], values[1]
-    raise Rejected("values= is \"text\", a module with dumps and loads such as json, or two functions: to bytes, and back")
+    raise Rejected("values= must be \"text\", a module with dumps and loads such as json, or a pair of functions (encode, decode)")
 
 
 def _only(kind: type) -> Callable[[Any], Any]:
     def check(value: Any) -> Any:
         if not isinstance(value, kind):
-            raise Rejected(f"a value of this table is {kind.__name__}, not {type(value).__name__}: "
-                           "open the table with values=\"text\", values=json or two functions to store others")
+            raise Rejected(f"a value for this table must be {kind.__name__}, not {type(value).__name__}: "
+                           "open the table with values=\"text\", values=json or values=(encode, decode) to store other types")
         return value
     return check
 
@@ -101,7 +101,7 @@ def step(verb: str, argument: Union[Data, int, None], path: Path = ()) -> bytes:
     out = varint(len(path)) + b"".join(map(sized, path)) + bytes((VERBS[verb],))
     if verb == "increment":
         if not isinstance(argument, int) or not -2**63 <= argument < 2**63:
-            raise Rejected("a counter takes whole numbers of 64 bits")
+            raise Rejected("the amount added to a counter must be a 64-bit integer")
         return out + varint(argument * 2 if argument >= 0 else -argument * 2 - 1)
     return out if argument is None else out + sized(argument)  # type: ignore[arg-type]
 

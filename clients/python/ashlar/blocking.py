@@ -1,4 +1,4 @@
-"""The client for programs with threads, or with none."""
+"""The blocking client, which is safe to use from several threads."""
 from __future__ import annotations
 
 import contextlib
@@ -24,7 +24,7 @@ End = Optional[Key]
 
 
 class Merging:
-    """A value that merges, or a field of a map: `path` leads there. Steps are sent at once, or gathered to be sent together."""
+    """A CRDT, or a field of a CRDT map. Each change is sent immediately, except inside Map.together()."""
 
     __slots__ = ("_table", "_key", "_path", "_gathered")
 
@@ -46,10 +46,10 @@ class Merging:
 
 
 class Counter(Merging):
-    """A number that several clients change at once without losing anything."""
+    """A CRDT counter. Concurrent changes from any number of clients all count."""
 
     def add(self, amount: int = 1, *, timeout: Seconds = None, consistency: Level = None) -> int:
-        """Gives the sum. In a block of `together` 0: nothing is added yet."""
+        """Adds `amount` and returns the new value. Inside Map.together() it returns 0, because nothing has been sent yet."""
         if self._gathered is not None:
             self._gathered.append(step("increment", amount, self._path))
             return 0
@@ -60,7 +60,7 @@ class Counter(Merging):
 
 
 class Set(Merging):
-    """A set of texts: an element stays if one client adds it while another removes it."""
+    """A CRDT set of strings. If one client adds an element while another removes it, the element stays."""
 
     def add(self, *elements: Data, timeout: Seconds = None, consistency: Level = None) -> None:
         self._change("add", elements, timeout, consistency)
@@ -73,7 +73,7 @@ class Set(Merging):
 
 
 class Register(Merging, Generic[V]):
-    """A value of which the latest stays, whoever writes at the same time."""
+    """A CRDT register. Of concurrent assignments, the latest one wins."""
 
     def assign(self, value: V, *, timeout: Seconds = None, consistency: Level = None) -> None:
         self._change("assign", [self._table._calls.dump(value)], timeout, consistency)
@@ -84,7 +84,7 @@ class Register(Merging, Generic[V]):
 
 
 class Map(Merging):
-    """Fields that merge each on its own. Fields of different kinds may have the same name."""
+    """A CRDT map, whose fields merge independently. Fields of different types can have the same name."""
 
     def counter(self, field: str) -> Counter:
         return Counter(self._table, self._key, (*self._path, field), self._gathered)
@@ -99,55 +99,56 @@ class Map(Merging):
         return Map(self._table, self._key, (*self._path, field), self._gathered)
 
     def clear(self, field: str, *, timeout: Seconds = None, consistency: Level = None) -> None:
-        """Removes all that the field holds."""
+        """Removes the field, whatever its type."""
         self.map(field)._change("clear", [None], timeout, consistency)
 
     @contextlib.contextmanager
     def together(self, *, timeout: Seconds = None, consistency: Level = None) -> Iterator["Map"]:
-        """`with table.map("ann").together() as ann:` sends all changes of `ann` at the end of the block, as one."""
+        """`with table.map("ann").together() as ann:` sends all changes to `ann` as one operation when the block ends."""
         steps: List[bytes] = []
         yield Map(self._table, self._key, self._path, steps)
         if steps:
             self._table._run(self._table._calls.operate(self._key, steps, self._limits(timeout, consistency)))
 
     def value(self, *, timeout: Seconds = None, consistency: Level = None) -> "dict[str, dict[str, Any]]":
-        """As `{"counters": {"visits": 1}, "registers": {"name": "Ann"}, "sets": {"tags": {"new"}}, "maps": {...}}`."""
+        """Returns the map as `{"counters": {"visits": 1}, "registers": {"name": "Ann"}, "sets": {"tags": {"new"}}, "maps": {...}}`."""
         return dict(self._read("map", timeout, consistency))
 
 
 class Table(Generic[V]):
-    """All calls. Each takes `timeout` (seconds for the whole call, repeats included) and `consistency`."""
+    """A table. Each method accepts `timeout` (seconds for the whole call, including retries) and `consistency`."""
 
     def __init__(self, pool: Pool, calls: "Calls[V]", around: Optional[Around] = None) -> None:
         self._run, self._calls = within(pool.run, calls.core, around, calls.table), calls
 
     def get(self, key: Key, *, touch: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
-        """The entry, also where nothing is: then `entry.exists` is false and `entry.value` None.
+        """Reads a key. If it does not exist, `entry.exists` is false and `entry.value` is None.
 
-        `touch`: seconds or a timedelta that what is found shall live at least, from now on."""
+        `touch` (seconds or a timedelta) extends the value's TTL to at least that long from now."""
         return self._run(self._calls.get(key, touch, timeout, consistency))
 
     def put(self, key: Key, value: V, *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> None:
-        """Replaces what is there now. `ttl`: seconds or a timedelta until it expires, 0 for never; else as the table says."""
+        """Replaces the key's current value. `ttl` is in seconds or a timedelta, 0 means no expiry, and the default is the table's TTL."""
         self._run(self._calls.put(key, value, ttl, timeout, consistency))
 
     def save(self, entry: Entry[V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> None:
-        """Writes `entry.value`. It replaces exactly what was read: what others wrote since then stays beside it, to be merged.
-        In a serial table it is Rejected then."""
+        """Writes `entry.value` in place of the version that was read. A concurrent write is kept as a sibling, except in a serial table,
+        where the save raises Rejected instead."""
         self._run(self._calls.save(entry, ttl, timeout, consistency))
 
     def update(self, key: Key, change: Callable[[Optional[V]], V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None,
                consistency: Level = None) -> Entry[V]:
-        """Reads, changes and saves: `change` gets the value, or None, and returns the new one. In a serial table it is called
-        again whenever somebody else was faster."""
+        """Reads the key, calls `change` with its value (or None), and saves the result. In a serial table, `change` is called again
+        after each conflict with another write."""
         return self._run(self._calls.update(key, change, ttl, timeout, consistency))
 
     def save_if_unchanged(self, entry: Entry[V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> bool:
-        """Saves if nobody wrote since the entry was read, and says whether. Of two at the same time both may win, except in a serial table."""
+        """Saves the entry if the key has not changed since it was read, and returns whether it did. This is an atomic compare-and-set
+        only in a serial table; in other tables, two concurrent calls can both succeed."""
         return self._run(self._calls.save_if_unchanged(entry, ttl, timeout, consistency))
 
     def create(self, key: Key, value: V, *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
-        """In a serial table: stores it where nothing is. Of any number of clients one succeeds, and the others get KeyTaken."""
+        """Creates a key in a serial table, or raises KeyTaken if it exists. Exactly one of several concurrent calls succeeds."""
         return self._run(self._calls.create(key, value, ttl, timeout, consistency))
 
     def increment(self, key: Key, by: int = 1, *, min: Optional[int] = None, max: Optional[int] = None, ttl: Optional[Ttl] = None,
@@ -159,38 +160,39 @@ class Table(Generic[V]):
         return self._run(_increment.increment(self._calls, key, by, min, max, ttl, self._calls.limits(timeout, consistency)))
 
     def lock(self, key: Key, ttl: Ttl, *, wait: Optional[Ttl] = None, timeout: Seconds = None) -> Lock:
-        """In a serial table: `with table.lock("invoice-7", ttl=30) as lock:`. It is renewed until it is released, and free `ttl` seconds
-        after its holder has died. KeyTaken if somebody else still holds it after `wait` seconds, by default twice the ttl."""
+        """Acquires a lock in a serial table: `with table.lock("invoice-7", ttl=30) as lock:`. The lock is renewed until it is
+        released, and expires within `ttl` seconds if its holder dies. Raises KeyTaken if another client still holds it after `wait`
+        seconds, which defaults to twice the TTL."""
         lease = Lease(self._calls, key, ttl, timeout)
         return Lock.take(lease, wait, self._run)
 
     def remove(self, what: Union[Key, Entry[V]], *, timeout: Seconds = None, consistency: Level = None) -> bool:
-        """Of a key removes what is there now, of an entry exactly what was read. Says whether something was there."""
+        """Removes a key's current value, or the version that an entry was read from. Returns whether there was a value."""
         return self._run(self._calls.remove(what, timeout, consistency))
 
     def remove_many(self, keys: Iterable[Key], *, timeout: Seconds = None, consistency: Level = None) -> int:
-        """Removes what is there under each key, and says under how many there was something. `timeout` is for each key."""
+        """Removes the keys, and returns how many of them existed. `timeout` applies to each key."""
         return self._run(_batches.remove_many(self._calls, keys, timeout, consistency))
 
     def get_many(self, keys: Iterable[Key], *, timeout: Seconds = None, consistency: Level = None) -> "list[Entry[V]]":
-        """The entries of any number of keys, in their order."""
+        """Reads any number of keys, and returns their entries in the same order."""
         return self._run(_batches.get_many(self._calls, keys, timeout, consistency))
 
     def put_many(self, items: Items[V], *, ttl: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> None:
-        """Puts any number of values: a dict, or pairs of key and value. Each stands for itself; the error has those that `failed`."""
+        """Writes a dict, or (key, value) pairs. The batch is not atomic: after an error, `error.failed` lists the keys that failed."""
         self._run(_batches.put_many(self._calls, items, ttl, timeout, consistency))
 
     def scan(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, reverse: bool = False, limit: Optional[int] = None,
              timeout: Seconds = None, consistency: Level = None) -> Iterator[Entry[V]]:
-        """All entries whose key begins so, from `from_key` on and below `to_key`; at most `limit`. Those of one group come in the order
-        of their keys, or in `reverse`. `timeout` is for each page that a node sends."""
+        """Iterates over up to `limit` entries whose keys have the prefix and lie from `from_key` (inclusive) to `to_key` (exclusive).
+        Within one key group they are sorted by key, descending with `reverse`. `timeout` applies to each page fetched from a node."""
         cursor = Cursor(self._calls, range_of(prefix, from_key, to_key, reverse), limit, timeout, consistency)
         while not cursor.ended:
             yield from self._run(cursor.scan())
 
     def keys(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, reverse: bool = False, limit: Optional[int] = None,
              timeout: Seconds = None, consistency: Level = None) -> Iterator[str]:
-        """The keys alone, as scan() finds them: their values stay where they are."""
+        """Like scan(), but yields only the keys and does not transfer the values."""
         cursor = Cursor(self._calls, range_of(prefix, from_key, to_key, reverse), limit, timeout, consistency, keys_only=True)
         while not cursor.ended:
             for entry in self._run(cursor.scan()):
@@ -198,16 +200,17 @@ class Table(Generic[V]):
 
     def page(self, prefix: Key = b"", *, limit: int, after: Optional[str] = None, from_key: End = None, to_key: End = None,
              reverse: bool = False, timeout: Seconds = None, consistency: Level = None) -> Page[V]:
-        """`limit` entries as scan() finds them, fewer only at the end. `after`: the `next` of the page before, of the same list."""
+        """Returns `limit` entries of a scan, or fewer on the last page. Pass the previous page's `next` as `after` to continue."""
         return self._run(_lists.page(Cursor(self._calls, range_of(prefix, from_key, to_key, reverse), limit, timeout, consistency), after))
 
     def count(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, timeout: Seconds = None, consistency: Level = None) -> int:
-        """How many keys scan() would find. It reads them all, without their values."""
+        """Counts the keys that scan() would return. It has to list them all, but does not transfer the values."""
         return self._run(_lists.count(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
 
     def remove_all(self, prefix: Key = b"", *, from_key: End = None, to_key: End = None, timeout: Seconds = None,
                    consistency: Level = None) -> int:
-        """Removes what scan() finds, and says how many keys. What others write meanwhile stays. `timeout` is for each key."""
+        """Removes the entries that scan() would return, and returns their number. Concurrent writes survive, except in a
+        last_write_wins table. `timeout` applies to each key."""
         return self._run(_lists.remove_all(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
 
     def __getitem__(self, key: Key) -> V:
@@ -240,7 +243,7 @@ class Table(Generic[V]):
 
 
 class Store:
-    """The cluster. One for the whole program, for any number of threads, and after a fork. It connects at the first call."""
+    """A client for one cluster. It connects on first use, can be shared by all threads, and remains usable after a fork."""
 
     def __init__(self, nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = None, datacentre: str = "", connections: int = 64,
                  tls: Tls = None, on_call: Optional[Callable[[Event], Any]] = None, trace: Optional[Callable[[], Optional[str]]] = None,
@@ -265,29 +268,28 @@ class Store:
               timeout: Seconds = None, consistency: Level = None) -> Table[Any]: ...
 
     def table(self, name: str, values: Any = None, merge: Any = None, *, timeout: Seconds = None, consistency: Level = None) -> Any:
-        """A table. Its values are bytes, or with `values` text ("text"), whatever a module such as json reads and writes, or
-        what two functions make of bytes. `merge` makes one value of a list of them, if several were written at the same time;
-        "latest": the last one counts."""
+        """Opens a table. Values are bytes unless `values` is "text", a module such as json, or a pair of functions (encode, decode).
+        `merge` resolves siblings: it is either a function from a list of values to one value, or "latest"."""
         level = self._level if consistency is None else consistency
         return Table(self._pool, Calls(self._core, name, values, merge, timeout, level), self._around)
 
     def ping(self, *, timeout: Seconds = None) -> bool:
-        """True, once a node has answered. Else an error, as any call: for a health check."""
+        """Returns True if any node responds, and otherwise raises an error like any other call. Use it for health checks."""
         calls: Calls[bytes] = Calls(self._core, "", None, None, timeout, None)
         return self._pool.run(self._core.ping(calls.limits(None, None)))
 
     def create_table(self, name: str, *, resolver: str = "", replicas: int = 0, ttl: Optional[Ttl] = None, admin: Nodes = None,
                      timeout: float = 10.0, group_by: str = "") -> bool:
-        """Makes a table unless it is there. False: it was, and stays as it is. `resolver`: "crdt" for values that merge,
-        "serial" for one winner. `group_by`: "/" lets what stands before it place a key.
+        """Creates a table. If it already exists, returns False and leaves it unchanged. `resolver` can be "crdt" or "serial", among
+        others. With `group_by="/"`, the part of a key before the first "/" is its partition key.
 
-        `admin`: the nodes' ports for operators ("n1:7312,n2:7312"). Else ASHLAR_ADMIN, else port 7312 of the nodes."""
+        `admin` lists the nodes' admin addresses ("n1:7312,n2:7312"). It defaults to ASHLAR_ADMIN, or else port 7312 on the nodes."""
         if not self._pool.run(_admin.may_create(self._core, name, resolver, ttl, timeout)):
             return False
         return _admin.create_table(self._pool, name, resolver, replicas, ttl, admin, timeout, group_by)
 
     def close(self) -> None:
-        """Ends calls that are under way, and all connections. A program may as well just end."""
+        """Aborts calls in progress and closes all connections. A program can also exit without calling this."""
         self._pool.close()
 
     def __enter__(self) -> "Store":
@@ -301,17 +303,17 @@ def connect(nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = N
             tls: Tls = None, on_call: Optional[Callable[[Event], Any]] = None,
             trace: Optional[Callable[[], Optional[str]]] = None, around: Optional[Around] = None,
             addresses: Optional[Mapping[str, str]] = None) -> Store:
-    """The store that these nodes belong to: "n1,n2:7311", or a list. Without any: ASHLAR_ENDPOINTS, else this machine.
+    """Returns a client for the cluster of these nodes: "n1,n2:7311", or a list. The default is ASHLAR_ENDPOINTS, or else 127.0.0.1.
 
-    timeout      seconds for a whole call, its repeats included; at most 60
-    consistency  how many replicas must answer: "one", "quorum", "all", "local_quorum", ... or a number; else as each table says
-    datacentre   whose nodes to ask first; else that of the first node that answers
-    connections  most connections to a node; more threads wait for one
-    tls          an ssl.SSLContext, or the folder that `ashlar keys client` made; else ASHLAR_KEYS
-    on_call      is told of each try, with an ashlar.Event
+    timeout      seconds for a whole call, including retries; at most 60
+    consistency  "one", "quorum", "all", "local_quorum", ... or a number of replicas; defaults to each table's setting
+    datacentre   the data centre whose nodes are tried first; defaults to that of the first node that responds
+    connections  the maximum number of connections to each node; further threads wait for a free one
+    tls          an ssl.SSLContext, or a directory created by `ashlar cert client`; defaults to ASHLAR_TLS_DIR
+    on_call      called with an ashlar.Event after each attempt, for metrics
     trace        returns the `traceparent` of the current trace, or None
-    around       gives a context manager for each whole call, of which it is told with an ashlar.Call: for traces
-    addresses    where the program reaches a node that calls itself otherwise: {"10.0.0.1:7311": "localhost:17311"}
+    around       called with an ashlar.Call, and returns a context manager that wraps the whole call, for tracing
+    addresses    maps advertised node addresses to reachable ones: {"10.0.0.1:7311": "localhost:17311"}
     """
     return Store(nodes, timeout=timeout, consistency=consistency, datacentre=datacentre, connections=connections, tls=tls,
                  on_call=on_call, trace=trace, around=around, addresses=addresses)

@@ -1,6 +1,6 @@
-"""Sessions of Django in an Ashlar table: SESSION_ENGINE = "ashlar.django".
+"""Stores Django sessions in an Ashlar table: SESSION_ENGINE = "ashlar.django".
 
-ASHLAR_SESSIONS in the settings may name the table ("sessions" by default), the nodes, and whatever else `ashlar.connect` takes.
+The ASHLAR_SESSIONS setting is a dict that takes `table` ("sessions" by default), `nodes` and the options of `ashlar.connect`.
 """
 # Django has no types, and need not be there to check these.
 # mypy: no-warn-unused-ignores
@@ -120,4 +120,4 @@ class SessionStore(SessionBase):  # type: ignore
 
     @classmethod
     def clear_expired(cls) -> None:
-        """The nodes do that."""
+        """Does nothing, because sessions expire by their TTL."""

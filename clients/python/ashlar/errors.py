@@ -1,4 +1,4 @@
-"""The errors, by what a program does next. None of them tells a key or a value."""
+"""The library's exceptions, grouped by what the caller should do next. Their messages never contain keys or stored values."""
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
@@ -24,11 +24,11 @@ CLOSED = api.ERROR_CLOSED
 
 
 class AshlarError(Exception):
-    """Every failure of this library.
+    """The base class of the library's errors.
 
-    code    the node's number for it (ERROR_* of the API), 0 if no node said why
-    tries   each node that was asked, and what it said
-    failed  after get_many and put_many: the keys, and why
+    code    the API's error code (ERROR_*), or 0 if no node returned one
+    tries   each node that was tried, with its error
+    failed  after a batch call, the keys that failed and their errors
     """
 
     def __init__(self, why: str, code: int = 0, tries: Sequence[Tuple[str, str]] = ()) -> None:
@@ -37,7 +37,7 @@ class AshlarError(Exception):
         self.failed: Dict[str, AshlarError] = {}
 
     def __str__(self) -> str:
-        """The sentence, then what each node said, once."""
+        """The message, followed by each distinct error from a node."""
         said: Dict[str, int] = {}
         for node, why in self.tries:
             said[f"{node}: {why}"] = said.get(f"{node}: {why}", 0) + 1
@@ -46,15 +46,15 @@ class AshlarError(Exception):
 
 
 class Rejected(AshlarError):
-    """The request can never succeed as it is: show the sentence to a person."""
+    """The request was refused, and retrying it unchanged will not help."""
 
 
 class NotAuthorized(Rejected):
-    """The program's user lacks a right or a certificate: the sentence says which, and the command that helps."""
+    """The client lacks a permission or a certificate. The message says which, and the command that provides it."""
 
 
 class KeyTaken(Rejected):
-    """The key of a `create` has a value, or somebody else holds a lock."""
+    """The key of a `create` already exists, or another client holds the lock."""
 
 
 class OutOfBounds(Rejected):
@@ -81,17 +81,17 @@ class Unavailable(AshlarError):
 
 
 class OutcomeUnknown(AshlarError):
-    """The write may be there, or come yet: read the key, or put it again. In a serial table settle() tells."""
+    """The write may have been applied, or may still be. In a serial table, call settle(); otherwise read the key or write it again."""
 
     value: Optional[int] = None  # the result of an increment, once settle() has returned True
     _settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None
 
     def settle(self, *, timeout: Optional[float] = None) -> Any:
-        """True: the write was made. False: it was not, and never will be. With asyncio, await it.
+        """Returns True if the write was applied, and False if it was not and never will be. With asyncio, await the result.
 
-        Where that cannot be found out, the error is another OutcomeUnknown."""
+        Raises another OutcomeUnknown if the outcome cannot be determined."""
         if not self._settle:
-            raise Rejected("only the write of one key in a serial table can be settled: read the key to know", UNSUPPORTED)
+            raise Rejected("only a single-key write to a serial table can be settled: read the key instead", UNSUPPORTED)
         return self._settle(self, timeout)
 
     def __reduce__(self) -> Any:
@@ -100,18 +100,18 @@ class OutcomeUnknown(AshlarError):
 
 
 class LockLost(AshlarError):
-    """A lock has ended before it was released: somebody else may have held it meanwhile."""
+    """A lock expired or was removed before it was released, so another client may have held it in the meantime."""
 
 
 class SiblingsError(AshlarError):
-    """Several values were written at the same time, and the table has no `merge`.
+    """The key has several concurrent values (siblings), and the table was opened without `merge`.
 
-    `entry.siblings` has them. Set `entry.value` to what they make together, and save the entry.
+    They are in `entry.siblings`. To resolve them, set `entry.value` and save the entry.
     """
 
     def __init__(self, entry: "Entry[Any]") -> None:
-        super().__init__(f"the key has {len(entry.siblings)} values that were written at the same time: "
-                         "settle them with table.save(error.entry), or open the table with merge=")
+        super().__init__(f"the key has {len(entry.siblings)} concurrent values (siblings): "
+                         "set error.entry.value and call table.save(error.entry), or open the table with merge=")
         self.entry = entry
 
     @property

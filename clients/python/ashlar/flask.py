@@ -1,4 +1,4 @@
-"""Sessions of Flask in an Ashlar table. The browser holds only the session ID.
+"""Stores Flask sessions in an Ashlar table. The browser holds only the session ID.
 
     app.session_interface = ashlar.flask.Sessions()
 """

@@ -1,4 +1,4 @@
-"""Sessions of Starlette and FastAPI in an Ashlar table. The browser holds only the session ID.
+"""Stores Starlette and FastAPI sessions in an Ashlar table. The browser holds only the session ID.
 
     app.add_middleware(ashlar.starlette.SessionMiddleware)
 
