@@ -83,7 +83,7 @@ class Image(unittest.TestCase):
 
         again = self.container("other-name", volume=node.volume).start("--set", "log.level=debug").wait_ready()
         self.assertEqual(self.ok(again, "ashlar", "get", "greeting"), "good morning")
-        self.assertIn("the last stop was clean", again.log())
+        self.assertIn("the last shutdown was clean", again.log())
         self.assertRegex(self.ok(again, "ashlar", "config", "show", "log.level"), "debug +command line")
         self.assertEqual(again.stop(), (0, ""))
 
@@ -98,12 +98,12 @@ class Image(unittest.TestCase):
             self.assertRegex(shown, r"%s +%s " % (setting, value))
         self.ok(node, *self.image["Healthcheck"]["Test"][1:])
         self.assertEqual(node.stop(), (0, ""))
-        self.assertNotIn("of memory, and", node.log(), "the node itself finds that its settings fit")
+        self.assertNotIn("of memory, but", node.log(), "the node itself finds that its settings fit")
 
     def test_with_keys_its_own_command_and_health_check_use_them(self):
         keys = self.workspace.file("keys")
         for words in (["init"], ["node", "node"]):
-            self.assertEqual(Cli(endpoints="127.0.0.1:1")("keys", *words, "--dir", keys).returncode, 0)
+            self.assertEqual(Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", keys).returncode, 0)
         bundle = "/etc/ashlar/node.pem"
         for settings in ({"ASHLAR_SECURITY_MODE": "required", "ASHLAR_SECURITY_BUNDLE": bundle}, {}):
             with self.subTest(settings):
@@ -216,7 +216,7 @@ class Docker(unittest.TestCase):
         self.ok(*run[:-1], "--read-only", "--memory", "256m", "--health-interval", "1s", run[-1])
         self.wait_healthy()
         self.assertEqual(self.ok("docker", "exec", "ashlar", "ashlar", "get", "greeting"), "good morning")
-        self.assertIn("the last stop was clean", self.ok("docker", "logs", "ashlar"))
+        self.assertIn("the last shutdown was clean", self.ok("docker", "logs", "ashlar"))
         self.assertRegex(self.ok("docker", "exec", "ashlar", "ashlar", "config", "show"), r"memtable_bytes +8 ?MiB ", "it has found Docker's limit")
 
 

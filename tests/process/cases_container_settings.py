@@ -83,7 +83,7 @@ class Addresses(unittest.TestCase):
     def test_the_annotated_example_lets_the_caches_follow_the_memory(self):
         self.start({CONFIG: source("configs/ashlar.yaml")}, "ASHLAR_NODE_MEMORY_BYTES=256MiB")
         self.assertRegex(self.run_in("ashlar", "config", "show").stdout, r"memtable_bytes +8 ?MiB ")
-        self.assertNotIn("the settings allow", self.log())
+        self.assertNotIn("the settings may use", self.log())
 
     def test_no_port_is_opened_against_the_configuration(self):
         for listen, ports in (("{admin: '127.0.0.1:7312'}", {7311, 7315}), ("{clients: '0.0.0.0:7311', insecure_without_tls: yes-i-know}", {7311})):
@@ -137,7 +137,7 @@ class CertManager(unittest.TestCase):
                 workspace.file(folder + "/ca.crt", read(own.certificate))
         daemon = workspace.daemon().start(**{one["name"]: re.sub("^/", workspace.file("pod/"), one["value"]) for one in pod["env"]})
         cli = Cli(daemon)
-        self.assertEqual(cli("--keys", secret("shop", own, "shop"), "put", "k", "v").stderr, b"")
-        refused = cli("--keys", secret("payroll", other, "payroll"), "get", "k")
+        self.assertEqual(cli("--tls-dir", secret("shop", own, "shop"), "put", "k", "v").stderr, b"")
+        refused = cli("--tls-dir", secret("payroll", other, "payroll"), "get", "k")
         self.assertEqual((refused.returncode != 0, refused.stdout), (True, b""))
         self.assertIn(b"certificate", refused.stderr)

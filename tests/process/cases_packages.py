@@ -256,7 +256,7 @@ class Author(Packages):
         root.install([*debs(PACKAGES, "ashlar-server"), mine])
         root.write("/etc/ashlar/conf.d/mine.yaml", "failure_detector: {use: fixed_timeout}\n")
         root.start()
-        self.assertIn("time-outs are fixed", root.log())
+        self.assertIn("using fixed timeouts", root.log())
         self.assertEqual(root.stop(), 0)
 
 
@@ -294,7 +294,7 @@ class Systemd(Packages):
         self.assertEqual(does("systemctl", "is-active", "ashlard"), "active\n")
         wait_until("the journal to have the second start", lambda: starts() >= 2)
         self.assertEqual(starts(), 2, "once more")
-        self.assertIn("the last stop was clean", does("journalctl", "--unit", "ashlard", "--output", "cat"))
+        self.assertIn("the last shutdown was clean", does("journalctl", "--unit", "ashlard", "--output", "cat"))
         self.assertEqual(does("ashlar", "get", "greeting"), "good morning")
         does("dpkg", "--remove", "ashlar-server")
         self.assertNotEqual(booted("systemctl", "is-active", "ashlard").returncode, 0)

@@ -89,13 +89,13 @@ class Service(unittest.TestCase):
             facts = dict(line.rstrip("\n").split(":\t", 1) for line in status if ":\t" in line)
         self.assertNotEqual(facts["Uid"].split()[0], "0")
         self.assertEqual((int(facts["CapBnd"], 16), facts["NoNewPrivs"], facts["Seccomp"]), (0, "1", "2"))
-        wait_until("its health", lambda: "serving: every level is served" in self.fact("StatusText"))
+        wait_until("its health", lambda: "serving: all consistency levels are available" in self.fact("StatusText"))
         self.assertEqual(self.machine("stat", "-c", "%U %a", "/var/lib/ashlar").stdout, "ashlar 700\n")
 
     def test_the_journal_has_levels_and_fields(self):
         self.start()
         self.assertEqual(self.ashlar("table", "create", "orders").returncode, 0)
-        self.wait_journal(r"^table 'orders' made, id \d+\n$", "ASHLAR_TABLE=orders", "ASHLAR_NODE=machine")
+        self.wait_journal(r"^table 'orders' created, id \d+\n$", "ASHLAR_TABLE=orders", "ASHLAR_NODE=machine")
         self.wait_journal("serving after", "PRIORITY=6", "ASHLAR_CLUSTER=ashlar")
         self.assertEqual(self.ashlar("table", "drop", "orders", "--yes").returncode, 0)
 
@@ -119,7 +119,7 @@ class Service(unittest.TestCase):
         mistake = CONFIG + ":2: unknown setting limits.idle_timeuot (did you mean limits.idle_timeout?)"
         wait_until("its line in the status", lambda: mistake in self.told())
         self.machine("kill", "-HUP", self.fact("MainPID"))
-        wait_until("its word", lambda: "a restart would be refused: " + mistake in self.fact("StatusText"))
+        wait_until("its word", lambda: "a restart would fail: " + mistake in self.fact("StatusText"))
         self.serves()
 
     def secured(self, bundle):
@@ -129,9 +129,9 @@ class Service(unittest.TestCase):
         """Makes an authority and the keys of this node in /root/keys."""
         self.machine("rm", "-rf", "/root/keys")
         for words in ("init",), ("node", "machine", "--address", "127.0.0.1"):
-            made = self.ashlar("keys", *words, "--dir", "/root/keys")
+            made = self.ashlar("cert", *words, "--dir", "/root/keys")
             self.assertEqual(made.returncode, 0, made.stderr)
-        return "--keys", "/root/keys/client-admin"
+        return "--tls-dir", "/root/keys/client-admin"
 
     def test_its_keys_are_a_file_that_others_cannot_read(self):
         client, own = self.client_with_keys(), "/etc/ashlar/node.pem"
@@ -305,7 +305,7 @@ class Service(unittest.TestCase):
         self.assertEqual(self.machine("systemctl", "stop", "ashlard").returncode, 0)
         self.assertEqual((self.fact("Result"), self.fact("ExecMainStatus")), ("success", "0"))
         self.start()
-        self.wait_journal("the last stop was clean", "--lines=20")
+        self.wait_journal("the last shutdown was clean", "--lines=20")
 
     def refused(self, *words):
         """Stays down after one try, and its status says why."""
@@ -330,7 +330,7 @@ class Service(unittest.TestCase):
         self.drop_in("RestartSec=100ms\n")
         self.configure("listen:\n  clients: 10.9.9.9:7311\n  insecure_without_tls: yes-i-know\n")
         self.machine("systemctl", "start", "--no-block", "ashlard")
-        wait_until("its word", lambda: "cannot start yet, will try again: " in self.fact("StatusText"))
+        wait_until("its word", lambda: "cannot start yet, will retry: " in self.fact("StatusText"))
         self.assertIn("10.9.9.9:7311", self.fact("StatusText"))
         self.assertEqual(self.fact("ActiveState"), "activating")
         self.machine("ip", "address", "add", "10.9.9.9/32", "dev", "lo")
