@@ -1,8 +1,8 @@
-"""Checks the code map: each function named in a table of docs/architecture.md is in the file beside it.
+"""Checks the code map: each function named in a table of docs/internals/code.md is in the file beside it.
 
 usage: code_map.py SOURCE_ROOT
 
-Looks at every table with the columns `file` (relative to kernel/) and `function` (one or more of `function` and
+Looks at every table with the columns `File` (relative to kernel/) and `Function` (one or more of `function` and
 `Class::function`). Prints each miss and exits 1 if there is one, or no such table.
 """
 import pathlib
@@ -10,7 +10,7 @@ import re
 import sys
 from collections.abc import Iterator
 
-PAGE = "docs/architecture.md"
+PAGE = "docs/internals/code.md"
 # Comments and literals, which may hold braces and names.
 NOT_CODE = re.compile(
     r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])+'|^[ \t]*\#(?:[^\n]*\\\n)*[^\n]*""", re.S | re.M
@@ -47,9 +47,9 @@ def rows(page: str) -> Iterator[tuple[int, str, list[str]]]:
         cells = [cell.strip() for cell in line.strip().strip("|").split("|")] if line.startswith("|") else []
         if not cells or not columns:
             columns = cells
-        elif {"file", "function"} <= set(columns) and not set(line) <= set("|-: "):
+        elif {"File", "Function"} <= set(columns) and not set(line) <= set("|-: "):
             row = dict(zip(columns, cells))
-            yield number, row.get("file", "").strip("`"), re.findall(r"`([^`]+)`", row.get("function", ""))
+            yield number, row.get("File", "").strip("`"), re.findall(r"`([^`]+)`", row.get("Function", ""))
 
 
 def misses(root: pathlib.Path) -> Iterator[str]:
@@ -67,7 +67,7 @@ def misses(root: pathlib.Path) -> Iterator[str]:
             if not any(known == function or known.endswith("::" + function) for known in there):
                 yield f"{PAGE}:{number}: kernel/{name} neither defines nor declares {function}"
     if checked == 0:
-        yield f"{PAGE}: has no table with the columns `file` and `function`"
+        yield f"{PAGE}: has no table with the columns `File` and `Function`"
 
 
 def main() -> None:

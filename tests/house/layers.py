@@ -73,7 +73,7 @@ def check_kernel(root):
         relative = path.relative_to(root)
         module = relative.parts[1]
         if module not in LAYERS:
-            violation(relative, f"'{module}' has no layer: give it one in tests/house/layers.py and docs/architecture.md")
+            violation(relative, f"'{module}' has no layer: give it one in tests/house/layers.py and docs/internals/code.md")
             continue
         for include in includes_of(path):
             name = include[1:-1]
