@@ -10,12 +10,25 @@ import subprocess
 import sys
 import threading
 import unittest
+from unittest import mock
 
 from client import admin
 from cluster import QUICK, Cluster
 from harness import PATIENCE_S, ROOT, Workspace, clean_environment, closed_port, wait_until
 
 PYTHON = os.path.join(ROOT, "clients", "python")
+RELEASE = "bcba4cb4"  # the last one whose caches have no atomic increment
+
+# Calls the released library's cache: the arguments are the key prefix, a method and its arguments as JSON.
+RELEASED_CACHE = """
+import json, sys
+import ashlar, ashlar._cache
+cache = ashlar._cache.Cache(ashlar.connect(timeout=30), "exact", sys.argv[1])
+try:
+    print(getattr(cache, sys.argv[2])(*json.loads(sys.argv[3])))
+except Exception as why:
+    print("raises", type(why).__module__)
+"""
 
 
 def setUpModule():
@@ -124,6 +137,61 @@ class Framework:
             list(threads.map(lambda at: self.cache.set("page", at), range(16)))
         self.assertTrue(self.cache.delete("page"))
 
+    def exact(self, **options):
+        """Makes self.cache one in the serial table, and returns the list to which its calls are added."""
+        calls = []
+        self.cache = self.opened(table="exact", on_call=lambda event: event.attempt == 1 and calls.append(event.call), **options)
+        self.addCleanup(self.cache.clear)
+        return calls
+
+    def test_in_a_serial_table_an_increment_is_one_request_and_keeps_the_expiry(self):
+        calls = self.exact()
+        self.cache.set("hits", 5, 3600)
+        stored = self.cache._cache.table
+        expires = stored.get(self.prefix + "hits").expires
+        self.assertEqual([self.increase("hits", 1), repr(self.cache.get("hits"))], [6, "6"])
+        calls.clear()
+        self.assertEqual([self.increase("hits", -10), self.increase("hits", 4)], [-4, 0])
+        self.assertEqual(calls, ["increment"] * 2)
+        self.assertEqual([self.cache.get("hits"), stored.get(self.prefix + "hits").expires], [0, expires])
+
+    def test_in_a_serial_table_other_numbers_are_incremented_too(self):
+        self.exact()
+        for before, amount in ((1.5, 1), (1, 0.5), (True, 1), (2**63 - 1, 1), (2**70, -1), (1, 2**70)):
+            self.cache.set("number", before)
+            self.assertEqual([repr(self.increase("number", amount)), self.cache.get("number")], [repr(before + amount), before + amount])
+        self.cache.set("number", "5")
+        self.assertRaises(TypeError, self.increase, "number", 1)
+        self.assertEqual(self.cache.get("number"), "5")
+
+    def test_without_the_atomic_increment_on_the_nodes(self):
+        from ashlar import _increment, errors
+        calls = self.exact()
+        self.cache.set("hits", 5)
+        with mock.patch.object(_increment, "Try", side_effect=errors.Rejected("an older node", errors.UNSUPPORTED)) as refused:
+            self.assertEqual([self.increase("hits", 1), self.increase("hits", 1)], [6, 7])
+        self.assertEqual((refused.call_count, calls.count("put_if")), (1, 2))
+
+    def test_the_released_library_shares_a_serial_table(self):
+        """It cannot read a counter in decimal form, but then it fails instead of returning a wrong value."""
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, "clients/python"], capture_output=True, check=False)
+        if archive.returncode:
+            self.skipTest("this clone has no commit %s: git fetch --unshallow brings it" % RELEASE)
+        subprocess.run(["tar", "-x", "-C", workspace.path], input=archive.stdout, check=True)
+
+        def released(method, *arguments):
+            environment = clean_environment(PYTHONPATH=workspace.file("clients/python"), ASHLAR_ENDPOINTS=cluster.daemons[0].endpoint)
+            return subprocess.run([sys.executable, "-c", RELEASED_CACHE, self.prefix, method, json.dumps(arguments)], capture_output=True, text=True,
+                                  timeout=PATIENCE_S, check=True, env=environment).stdout.strip()
+        self.exact()
+        self.cache.set("hits", 78)
+        self.assertEqual([released("increase", "hits", 1), self.increase("hits", 1)], ["79", 80])
+        self.assertEqual([released("get", "hits", None), released("increase", "hits", 1), self.cache.get("hits")], ["raises zlib", "raises zlib", 80])
+        self.exact(atomic_incr=False)
+        self.assertEqual([self.increase("hits", 1), released("increase", "hits", 1), self.cache.get("hits")], [81, "82", 82])
+
     def test_a_node_is_killed(self):
         rounds, failures, over = [], [], threading.Event()
 
@@ -214,6 +282,12 @@ class DjangoCache(Framework, unittest.TestCase):
         cache._cache.quiet_until.clear()
         asyncio.run(use())
 
+    def test_in_a_serial_table_a_missing_key_is_not_incremented(self):
+        self.exact()
+        self.assertRaises(ValueError, self.cache.incr, "none")
+        self.assertRaises(ValueError, asyncio.run, self.cache.adecr("none"))
+        self.assertNotIn("none", self.cache)
+
     def test_the_backends_of_all_threads_share_their_connections(self):
         self.assertIs(self.opened()._cache, self.cache._cache)
 
@@ -244,6 +318,8 @@ class FlaskCache(Framework, unittest.TestCase):
         cache = self.opened(table="exact")
         with concurrent.futures.ThreadPoolExecutor(8) as threads:
             self.assertEqual(sorted(threads.map(cache.inc, ["new"] * 8)), list(range(1, 9)))
+        entry = cache._cache.table.get(self.prefix + "new")
+        self.assertEqual([cache.dec("new", 3), round((entry.expires - entry.written).total_seconds(), -2)], [5, 300])
 
     def test_the_settings_of_flask_caching_2_5(self):
         """It passes ignore_delete_many_errors to every backend, and assigns CACHE_SERIALIZER."""

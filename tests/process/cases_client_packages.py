@@ -80,6 +80,22 @@ await visits.together(it => it.add(2))
 console.log(await visits.value())  // 2
 """
 
+# An increment by a number is refused rather than rounded. The shared cases use bigints.
+SAFE_INTEGERS = """
+import { connect, OutOfBounds } from 'ashlar'
+
+const counters = connect(undefined, { timeout: 30_000 }).table('counters')
+const most = Number.MAX_SAFE_INTEGER
+const refusal = (call: Promise<unknown>) => call.catch(why => why instanceof OutOfBounds ? why.value : why.name)
+console.log(await counters.increment('a', most - 1), await counters.increment('a'))  // 9007199254740990 9007199254740991
+console.log(await refusal(counters.increment('a')), await refusal(counters.increment('a', 1, { min: 0 })))  // Overflow Overflow
+console.log(await refusal(counters.increment('a', 1, { max: 5 })), await counters.increment('a', 2n))  // 9007199254740991 9007199254740993n
+console.log(await refusal(counters.increment('a', 1, { max: 5 })), await refusal(counters.increment('a', 1n, { max: 5 })))  // Overflow 9007199254740993n
+console.log(await counters.increment('a', -3), await counters.increment('b', -most), await refusal(counters.increment('b', -1)))  // 9007199254740990 -9007199254740991 Overflow
+console.log(await refusal(counters.increment('c', 0.5)), await refusal(counters.increment('c', most + 1)))  // Rejected Rejected
+console.log(await refusal(counters.increment('c', 1, { max: 2n ** 60n })), (await counters.get('c')).exists)  // Rejected false
+"""
+
 # Bundlers take the entry `module`. In what they make `require` fails for Node.js's own modules: the library must have been given them all.
 AS_BUNDLED = """
 import { connect } from 'ashlar'
@@ -233,6 +249,7 @@ class Packages(Project):
         with Operator(cls.daemon.admin_port) as operator:
             operator.create_table(admin.CreateTableRequest(name="playground"))
             operator.create_table(admin.CreateTableRequest(name="hits", resolver="crdt"))
+            operator.create_table(admin.CreateTableRequest(name="counters", resolver="serial"))
 
     def test_node(self):
         if not shutil.which("npm"):
@@ -250,7 +267,7 @@ class Packages(Project):
         self.assertEqual(self.run_in(folder, "node", "--conditions=module", "--input-type=module", "-e", AS_BUNDLED), "function []\n")
         found = examples("node", "js|ts")
         self.assertGreater(len(found), 3)
-        found.append(TOGETHER)
+        found += [TOGETHER, SAFE_INTEGERS]
         for at, example in enumerate(found):
             with open(os.path.join(folder, "example%d.ts" % at), "w", encoding="utf-8") as file:
                 file.write(example)
@@ -265,7 +282,7 @@ class Packages(Project):
         else:  # none of them has a type but this
             for at, example in enumerate(found):
                 with open(os.path.join(folder, "example%d.js" % at), "w", encoding="utf-8") as file:
-                    file.write(example.replace("<string[]>", ""))
+                    file.write(example.replace("<string[]>", "").replace(": Promise<unknown>", ""))
         for at, example in enumerate(found):
             with self.subTest(example):
                 self.assertEqual(self.run_in(folder, "node", "example%d.js" % at).splitlines(), printed(example))
@@ -417,14 +434,15 @@ class Tls(Project):
         cls.addClassCleanup(cls.workspace.close)
         for folder, words in (("keys", ["init"]), ("keys", ["node", "n1"]), ("keys", ["client", "app"]), ("others", ["init"]),
                               ("others", ["client", "app"])):
-            subprocess.run([ASHLAR, "keys", *words, "--dir", cls.workspace.file(folder)], check=True, capture_output=True)
+            subprocess.run([ASHLAR, "cert", *words, "--dir", cls.workspace.file(folder)], check=True, capture_output=True)
         cls.daemon = cls.workspace.daemon("n1", security__mode="required", security__bundle=cls.workspace.file("keys/node-n1.pem")).start()
 
     def check(self, folder, *program):
         right, others = (self.workspace.file(name + "/client-app") for name in ("keys", "others"))
         self.assertEqual(self.run_in(folder, *program, right), "5000\n")
+        self.assertEqual(self.run_in(folder, *program, ASHLAR_TLS_DIR=right, ASHLAR_KEYS=others), "5000\n")
         self.assertEqual(self.run_in(folder, *program, ASHLAR_KEYS=right), "5000\n")
-        self.assertRegex(self.run_in(folder, *program), "^Rejected .*ashlar keys client")
+        self.assertRegex(self.run_in(folder, *program), "^Rejected .*ashlar cert client")
         self.assertRegex(self.run_in(folder, *program, others), "^Unavailable .*(certificate|authority)")
 
     @unittest.skipUnless(shutil.which("node"), "there is no node here: tools/setup npm installs it")

@@ -104,6 +104,25 @@ class Serial(WithSerialTable):
         self.assertEqual(len(there), len(set(there)))
         self.assertGreater(len(made), len(unknown) + 10)
 
+    def test_increments_of_all_libraries_count_once(self):
+        told = self.all_at_once(lambda program, _: program.ask("many", calls=[{"do": "increment", "key": "limited", "max": "30"}] * 40))
+        answers = sum(told, [])
+        self.assertEqual(sorted(int(one["ok"]) for one in answers if "ok" in one), list(range(1, 31)))
+        self.assertEqual({(one["error"], one["value"]) for one in answers if "ok" not in one}, {("out_of_bounds", "30")})
+
+    def test_an_increment_while_no_majority_answers_is_settled(self):
+        def check(name, program):
+            key = "counted-" + name
+            program.ask("increment", key=key, by="5")
+            for number in {0, 1, 2} - {self.leader(key)}:
+                self.cluster.pause(number)
+            said = program.told({"do": "increment", "key": key, "timeout_ms": 2000})
+            self.cluster.heal()
+            self.assertIn(said.get("error"), ("outcome_unknown", "unavailable"), said)
+            result = said["error"] == "outcome_unknown" and program.ask("settle")
+            self.assertIn((result, program.ask("get", key=key)["value"]), (("6", "6"), (False, "5")))
+        self.each(check)
+
     def test_a_write_while_no_majority_answers_is_settled(self):
         def check(name, program):
             key = "settled-" + name
