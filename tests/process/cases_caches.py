@@ -285,7 +285,7 @@ class DjangoCache(Framework, unittest.TestCase):
     def test_in_a_serial_table_a_missing_key_is_not_incremented(self):
         self.exact()
         self.assertRaises(ValueError, self.cache.incr, "none")
-        self.assertRaises(ValueError, asyncio.run, self.cache.adecr("none"))
+        self.assertRaises(ValueError, asyncio.run, self.cache.aincr("none", -1))
         self.assertNotIn("none", self.cache)
 
     def test_the_backends_of_all_threads_share_their_connections(self):
