@@ -265,7 +265,7 @@ void describe_update(Verb& update) {
 
 void add_put(Verb& ashlar) {
     describe_put(ashlar.verb("put", "Store a value, replacing the current one"));
-    describe_update(ashlar.verb("update", "Update a CRDT: a counter, set, register or map"));
+    describe_update(ashlar.verb("update", "Increment a counter in a serial table, or update a CRDT"));
 
     Verb& remove = ashlar.verb("remove", "Remove a key, or all keys with a prefix");
     auto& asked = remove.does<Remove>(run);
