@@ -32,19 +32,20 @@ const char* usage =
     "usage: ashlar-sim [--plugin KIND_NAME.so [--set NAME=VALUE]...]\n"
     "                  [--seed N] [--seeds N] [--jobs N] [--engine NAME] [--resolver NAME] [--partitioner NAME|any]\n"
     "                  [--nodes N|any] [--scales] [--days N] [--rights] [--serial] [--without FAULT] [--seconds N]\n"
-    "                  [--machines] [--groups] [--sabotage N] [--twice] [--shrink] [--verbose]\n"
-    "Runs seeds N, N+1, ... of 60 virtual seconds each: of one machine, or of a cluster with --nodes.\n"
-    "--plugin: with a plugin of yours in the place of ours of its kind; --set: a setting of it.\n"
-    "--scales: of a cluster whose size follows a load that rises and falls; --days: so often.\n"
-    "--rights: of a cluster with users whose rights change.\n"
-    "--serial: of a cluster with a serial table, whose histories must be linearizable.\n"
-    "--counters: like --serial, and crowds of clients also increment counters.\n"
-    "--machines: of a cluster whose machines run two nodes each, which fail together.\n"
-    "--groups: of a cluster whose keys are in groups, with lists and touches.\n"
-    "ASHLAR_SIM_HALF=1 or 2 takes only that half of them.\n"
-    "--jobs runs them on so many processes; a seed that fails, crashes or has no end does not stop the others.\n"
-    "--twice runs each again and compares the traces. --shrink looks for a smaller recipe that still fails.\n"
-    "--without (several times if need be) switches off a kind of fault:\n ";
+    "                  [--counters] [--machines] [--groups] [--sabotage N] [--twice] [--shrink] [--verbose]\n"
+    "Runs a deterministic simulation of 60 virtual seconds for each seed: of one node, or of a cluster with --nodes.\n"
+    "  --plugin    uses this plugin instead of the built-in one of its kind; --set gives it a setting\n"
+    "  --scales    simulates autoscaling under a load that rises and falls, --days times\n"
+    "  --rights    adds users whose permissions change\n"
+    "  --serial    uses a serial table, and checks that its histories are linearizable\n"
+    "  --counters  does the same, and lets crowds of clients increment counters\n"
+    "  --machines  runs two nodes on each machine, which fail together\n"
+    "  --groups    uses key groups, prefix scans and touches\n"
+    "  --jobs      runs the seeds in this many processes; a seed that fails, crashes or hangs does not stop the others\n"
+    "  --twice     runs each seed again and compares the traces\n"
+    "  --shrink    looks for a smaller configuration in which the seed still fails\n"
+    "ASHLAR_SIM_HALF=1 or 2 runs only that half of the seeds.\n"
+    "--without, which may be repeated, disables one of these kinds of fault:\n ";
 
 bool parse(int count, char** given, Asked& asked) {
     std::vector<std::string> words(given + 1, given + count);
