@@ -39,7 +39,9 @@ void add_data_examples(Verb& ashlar) {
     ashlar.verb("get").examples = {"ashlar get greeting", "ashlar get ann -t carts --level one --json"};
     ashlar.verb("put").examples = {"ashlar put greeting 'good morning'", "ashlar put session:42 ann --ttl 30m",
                                    "ashlar put 14C ann -t seats --if-absent"};
-    ashlar.verb("update").examples = {"ashlar update visits -t counters --increment 1",
+    ashlar.verb("update").examples = {"ashlar update teapot -t stock --increment -1 --min 0",
+                                      "ashlar update ann -t quotas --increment 1 --max 100 --ttl 1m",
+                                      "ashlar update visits -t counters --increment 1",
                                       "ashlar update ann -t carts --add teapot"};
     ashlar.verb("remove").examples = {"ashlar remove greeting", "ashlar remove ann/ --prefix -t orders"};
     ashlar.verb("exists").examples = {"ashlar exists greeting --quiet"};
