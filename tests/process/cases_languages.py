@@ -118,7 +118,7 @@ class Languages(unittest.TestCase):
         self.build(folder, program, compile_it, without, environment)
         done = start(self.right, "127.0.0.1")
         self.assertEqual(done.returncode, 0, done.stderr[-3000:])
-        self.assertRegex(done.stdout, "^rejected: %d .*no certificate was shown.*ashlar cert client" % constants.ERROR_NOT_AUTHORIZED)
+        self.assertRegex(done.stdout, "^rejected: %d .*no certificate was presented.*ashlar cert client" % constants.ERROR_NOT_AUTHORIZED)
 
     def asked(self, daemon):
         """How many bytes a node has received from clients, without their handshakes."""

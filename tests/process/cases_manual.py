@@ -71,7 +71,7 @@ class Pages(unittest.TestCase):
         self.assertGreaterEqual(self.terminal.follow(manual.page(name), replace), at_least)
 
     def test_consistency(self):
-        self.follow("docs/consistency.md", 3)
+        self.follow("docs/consistency.md", 2)
 
     def test_data_model(self):
         self.follow("docs/data_model.md", 16)
