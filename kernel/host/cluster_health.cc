@@ -15,7 +15,7 @@ std::string levels(const char* what, const std::vector<Level>& refused) {
     std::vector<std::string> names;
     for (Level level : refused)
         names.emplace_back(level == Level::one ? "one" : level == Level::quorum ? "quorum" : "all");
-    return kit::text(what, " at ", kit::joined(names));
+    return kit::text(what, names.size() == 1 ? " at level " : " at levels ", kit::joined(names));
 }
 
 /// The consistency levels that are refused for at least some keys.
