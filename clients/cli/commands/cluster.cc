@@ -135,8 +135,8 @@ void print_hot_keys(const thrift::ChangeRingResponse& ring, Session& session) {
         const bool whole = !hot.key_goes_on || hot.key.size() > shown;
         session.out.line("hot key: '" + preview(hot.key, shown) + (whole ? "" : "...") + "' in table " +
                          escape(hot.table) + " receives " + std::to_string(hot.share_milli / 10) +
-                         " % of the requests to its partition, which receives " +
-                         std::to_string(hot.partition_milli / 10) + " % of the requests to " + nodes +
+                         "% of the requests to its partition, which receives " +
+                         std::to_string(hot.partition_milli / 10) + "% of the requests to " + nodes +
                          ". Moving it to another node would not help");
     }
 }
@@ -146,7 +146,7 @@ std::string received(const thrift::PlannedNode& node) {
 }
 
 std::string disk_used(const thrift::PlannedNode& node, std::int64_t bytes) {
-    return node.disk_bytes == 0 ? "-" : std::to_string(bytes * 100 / node.disk_bytes) + " %";
+    return node.disk_bytes == 0 ? "-" : std::to_string(bytes * 100 / node.disk_bytes) + "%";
 }
 
 std::string moved(const thrift::ChangeRingResponse& ring) {

@@ -57,7 +57,7 @@ std::vector<std::string> simulated_settings(const RingSimulation& wanted) {
 
 std::string share_text(double ppm) {
     char text[32];
-    std::snprintf(text, sizeof text, ppm < 10'000 && ppm > 0 ? "%.2f %%" : "%.1f %%", ppm / 10'000);
+    std::snprintf(text, sizeof text, ppm < 10'000 && ppm > 0 ? "%.2f%%" : "%.1f%%", ppm / 10'000);
     return text;
 }
 

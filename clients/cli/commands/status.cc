@@ -173,7 +173,7 @@ void print_nodes(const thrift::StatusResponse& status, Output& out) {
         std::string state = node.state + (node.member || status.epoch == 0 ? "" : ", not in the ring");
         // Rounded up: what is not done is never shown as done.
         if (node.refilling_milli > 0)
-            state += ", " + std::to_string((node.refilling_milli + 9) / 10) + " % left to rebuild";
+            state += ", " + std::to_string((node.refilling_milli + 9) / 10) + "% left to rebuild";
         const std::string heard = node.heard_ms_ago < 0 ? "not yet"
                                   : self                ? "this node"
                                                         : std::to_string(node.heard_ms_ago) + " ms ago";

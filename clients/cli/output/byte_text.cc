@@ -223,7 +223,7 @@ std::string grouped(std::int64_t number) {
 
 std::string percent(std::int32_t ppm) {
     const std::int32_t tenths = (ppm + 500) / 1000;
-    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " %";
+    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + "%";
 }
 
 std::string byte_size(double bytes) {
