@@ -16,7 +16,7 @@ inline bool believed(const PeerRecord& known) {
     return known.own.state == PeerState::alive || known.own.state == PeerState::slow;
 }
 
-/// Fills Known::accusers of each peer with the believed nodes that report it, if their entry is newer than
+/// Fills PeerRecord::accusers of each peer with the believed nodes that report it, if their entry is newer than
 /// `fresh_from`.
 void gather_accusers(Roster& roster, Instant fresh_from);
 

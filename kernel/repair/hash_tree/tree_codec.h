@@ -22,7 +22,7 @@ struct ValidityStamp {
     Sequence applied = 0;    ///< of the engine
     WallTime at{0};          ///< now: no earlier than the time of the record
     std::uint64_t ways = 0;  ///< how entries are hashed (ways_of)
-    std::uint32_t full = 0;  ///< Forest::full
+    std::uint32_t full = 0;  ///< HashTrees::full
 };
 
 /// Identifies how entries are hashed: the version of the hash, and each resolver's tag and capabilities, by plugin

@@ -1,5 +1,5 @@
 // Memory of memtables that were let go, kept for the next ones: fresh memory costs a page fault for every 4 KiB that is
-// first written, which is more than all else a write does in the engine (docs/performance.md).
+// first written, which is more than all else a write does in the engine.
 //
 // Any thread. The guard is only tried: who finds it taken goes to the allocator, so nobody waits.
 #pragma once

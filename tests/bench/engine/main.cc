@@ -1,7 +1,7 @@
 // bench-engine: a storage engine through its contract beside RocksDB or LevelDB, on the disk of --dir.
 //
 // Both stores get the same keys, values, sizes and order of work, in turns, and each rests until its compactions are
-// done before the other's turn. See docs/performance.md for how to read the figures.
+// done before the other's turn. See docs/internals/benchmarks.md for how to read the figures.
 #include <sys/resource.h>
 
 #include <algorithm>
