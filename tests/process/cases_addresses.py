@@ -109,7 +109,7 @@ class Addresses(unittest.TestCase):
         keys = self.workspace.file("keys")
         cli = Cli(endpoints="127.0.0.1:1")
         for words in ["init"], *(["node", "n%d" % number] for number in (1, 2, 3)):
-            self.assertEqual(cli("keys", *words, "--dir", keys).returncode, 0)
+            self.assertEqual(cli("cert", *words, "--dir", keys).returncode, 0)
         self.net("back")
         self.machines(3)
         hosts = [("10.77.1.%d" % number, "n%d" % number) for number in (1, 2, 3)]
@@ -120,7 +120,7 @@ class Addresses(unittest.TestCase):
             with self.subTest(mode):
                 nodes = [self.node(number, hosts, **(wrong if number == 1 else {}), security__mode=mode, node__data_directory=keys + mode + str(number),
                                    **({"security__bundle": "%s/node-n%d.pem" % (keys, number)} if mode == "required" else {})) for number in (1, 2, 3)]
-                words = ["--keys", keys + "/client-admin"] if mode == "required" else []
+                words = ["--tls-dir", keys + "/client-admin"] if mode == "required" else []
                 wait_until("status to name it", lambda words=words: "n1 cannot be reached at 10.77.1.9:7314" in self.ask(2, *words, "status").stdout)
                 for node in nodes:
                     node.kill()

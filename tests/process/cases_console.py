@@ -428,7 +428,7 @@ class Visiting(unittest.TestCase):
         _, browser, _ = self.visit("--waiting", "1", "--scale", "auto")
         # Until a load is chosen it rises and falls by itself.
         browser.until("3 nodes serving", "h1", 4 * PATIENCE_S)
-        for load, nodes, why in (("max", "4 nodes serving", "takes in n4"), ("min", "3 nodes serving", "n4 leaves")):
+        for load, nodes, why in (("max", "4 nodes serving", "adding n4"), ("min", "3 nodes serving", "removing n4")):
             browser.run("const load = document.querySelector('#load'); load.value = load.%s; load.oninput({target: load})" % load)
             # Only the last lines stay: this one comes first.
             browser.until(why, ".log", 4 * PATIENCE_S)
@@ -455,7 +455,7 @@ class Visiting(unittest.TestCase):
         browser.until("Killing n", ".lead")
         # Before the page has heard of the first click.
         browser.run("for (let i = 0; i < 2; ++i) document.querySelector('#stone-n2').dispatchEvent(new MouseEvent('click', {detail: 1}))")
-        browser.until("n2 is dead. The others answer")
+        browser.until("n2 is down. The other nodes keep serving requests")
         browser.until("2 nodes serving", "h1")
         browser.until("Start n2", ".orders")
         if SHOTS:
@@ -464,7 +464,7 @@ class Visiting(unittest.TestCase):
             browser.shot(os.path.join(SHOTS, "playground.png"))
         browser.until("0 writes", ".facts")
         browser.click(".orders button:last-child")
-        browser.until("n2 is back")
+        browser.until("n2 was restarted")
         browser.until("3 nodes serving", "h1")
         browser.open(link.replace("playground", "keys"))
         browser.until("Look up")

@@ -56,13 +56,13 @@ class OlderCopy(unittest.TestCase):
         def gave_up():
             """Where no other could answer in time it begins, and stands aside once they do: then the next start is refused."""
             node.launch()
-            wait_until("an end, or its word", lambda: not node.alive() or READY.search(node.log()) and "older copy" in node.log())
+            wait_until("an end, or its word", lambda: not node.alive() or READY.search(node.log()) and "outdated copy" in node.log())
             return not node.alive() or node.terminate() is None
         wait_until("a refusal", gave_up)
         code, said = node.process.returncode, node.log()
         node.check_reports()
         self.assertEqual(code, 1, said)
-        self.assertIn("older copy", said)
+        self.assertIn("outdated copy", said)
         self.assertIn("empty data directory", said)
 
     def test_one_write_more_makes_a_copy_an_older_one(self):
@@ -132,10 +132,10 @@ class OlderCopy(unittest.TestCase):
         self.cluster.restart(2)
         for number in (0, 1):
             self.cluster.resume(number)
-        wait_until("its word", lambda: "older copy" in (self.cluster.status(2).problem or ""))
+        wait_until("its word", lambda: "outdated copy" in (self.cluster.status(2).problem or ""))
         with self.cluster.store(2) as store, self.assertRaises(StoreError) as refusal:
             store.get(GetRequest(table="default", key=b"-"))
-        self.assertIn("older copy", refusal.exception.detail)
+        self.assertIn("outdated copy", refusal.exception.detail)
         self.cluster.terminate(2)
         self.refused()
 
@@ -209,8 +209,8 @@ class SeveralOlderCopies(unittest.TestCase):
     def test_that_start_together_answer_for_nothing_until_they_were_compared(self):
         self.launch(0, 1, 2)
         for number in (0, 1):  # at the start, or a moment later if the third was slow to begin
-            self.daemons[number].wait_told("older copy")
-        self.assertNotIn("older copy", self.daemons[2].log())
+            self.daemons[number].wait_told("outdated copy")
+        self.assertNotIn("outdated copy", self.daemons[2].log())
         wait_until("all that was written", self.all_is_read)
         wait_until("nothing to tell", lambda: not any(status.problem or status.warnings for status in self.cluster.statuses()))
 
@@ -219,7 +219,7 @@ class SeveralOlderCopies(unittest.TestCase):
         put(self.cluster, 0, [b"meanwhile"])
         self.launch(2)
         for number in (0, 1):
-            self.daemons[number].wait_told("older copy")
+            self.daemons[number].wait_told("outdated copy")
         wait_until("all that was written", self.all_is_read)
         with self.cluster.store(2) as store:
             self.assertEqual(lost(store, [b"meanwhile"], TWO)[:5], [])
@@ -239,7 +239,7 @@ class Clone(unittest.TestCase):
                 place in (operator.status(admin.StatusRequest()).problem or "") for place in places))
         wait_until("the node's word", lambda: all(place in (cluster.status(2).problem or "") for place in places))
         for daemon in (clone, cluster.daemons[2]):
-            daemon.wait_told("another process runs with the identity of this node")
+            daemon.wait_told("another process is running with the identity of this node")
 
     def see_it_through(self, cluster, clone):
         """Nothing the node acknowledges beside its clone is lost, nor does any client of the cluster notice."""
@@ -284,7 +284,7 @@ class Clone(unittest.TestCase):
                         said = operator.status(admin.StatusRequest()).problem or ""
                     return said if "another process" in said else None
                 problems.append(wait_until("its word", problem))
-            self.assertEqual(sum("serves no requests" in problem for problem in problems), 1, problems)
+            self.assertEqual(sum("is not serving requests" in problem for problem in problems), 1, problems)
 
     def test_so_does_a_copy_that_was_made_while_the_node_ran(self):
         with Workspace() as workspace:

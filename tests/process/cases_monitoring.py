@@ -390,7 +390,7 @@ class LoadBalancer(unittest.TestCase):
         self.addCleanup(workspace.close)
         keys = workspace.file("keys")
         for words in ("init",), ("node", "node1", "--address", "127.0.0.1"), ("node", "node2", "--address", "127.0.0.1"):
-            subprocess.run([ASHLAR, "keys", *words, "--dir", keys], check=True, capture_output=True)
+            subprocess.run([ASHLAR, "cert", *words, "--dir", keys], check=True, capture_output=True)
         nodes = [workspace.daemon(name, listen__http="127.0.0.1:0", security__mode="required", security__bundle="%s/node-%s.pem" % (keys, name)).start()
                  for name in ("node1", "node2")]
         lines = re.search(r"^ +listen ashlar\n(.*?)^$", manual_section("operations", "Monitor a cluster"), re.M | re.S).group(0)
@@ -407,7 +407,7 @@ class LoadBalancer(unittest.TestCase):
         self.addCleanup(balancer.kill)
 
         def put():
-            return subprocess.run([ASHLAR, "--keys", keys + "/client-admin", "put", "greeting", "good morning", "-e", "127.0.0.1:%d" % port], capture_output=True).returncode == 0
+            return subprocess.run([ASHLAR, "--tls-dir", keys + "/client-admin", "put", "greeting", "good morning", "-e", "127.0.0.1:%d" % port], capture_output=True).returncode == 0
 
         wait_until("a put", put)
         self.assertEqual(nodes[0].terminate(), 0)

@@ -23,7 +23,7 @@ SETTINGS = {"partitioner__equal_partitions__partitions": "64", **QUICK}
 
 
 def keys(workspace, *words):
-    subprocess.run([command_of(BUILD), "keys", *words, "--dir", workspace.file("keys")], check=True, capture_output=True,
+    subprocess.run([command_of(BUILD), "cert", *words, "--dir", workspace.file("keys")], check=True, capture_output=True,
                    timeout=PATIENCE_S)
 
 
@@ -67,7 +67,7 @@ class SecureCluster(Cluster):
     def renew(self, *words):
         """As an operator does; applications come again with their new files."""
         before = [len(daemon.log()) for daemon in self.daemons]
-        done = self.command()("keys", "renew", *words, "--dir", self.workspace.file("keys"))
+        done = self.command()("cert", "renew", *words, "--dir", self.workspace.file("keys"))
         if done.returncode:
             raise AssertionError(done.stderr.decode())
         for daemon, old in zip(self.daemons, before):
@@ -208,7 +208,7 @@ class Nodes(UnderLoad):
 
         def left():
             """Who lacks the files of the last step."""
-            return command.json("keys", "status", "--dir", folder)[1]["left"]
+            return command.json("cert", "status", "--dir", folder)[1]["left"]
 
         with Store(first.client_port, tls=stolen) as thief:
             self.under_load(cluster, lambda: renew("--all"))
@@ -217,7 +217,7 @@ class Nodes(UnderLoad):
             with cluster.store(0):
                 wait_until("all but the thief", lambda: len(left()) == 1)
             self.assertRegex(left()[0], r"^client admin \(uses an older file, connected\)$")
-            refused = command("keys", "renew", "--authority", "--dir", folder)
+            refused = command("cert", "renew", "--authority", "--dir", folder)
             self.assertEqual(refused.returncode, 1)
             self.assertIn("client admin (uses an older file, connected)", refused.stderr.decode())
             for _ in "the new one signs", "the old one goes":
