@@ -130,7 +130,7 @@ class Calls:
         self.store.put_if(PutIfRequest(table="default", key=self.prefix + b"new", value=b"1", expected=b"", expires_us=later))
         self.assertEqual([self.get(key).values[0].expires_us for key in (b"one", b"many", b"new")], [later] * 3)
         self.assertEqual(answer.items[1].error_code, constants.ERROR_INVALID_REQUEST)
-        self.assertIn("it has passed", answer.items[1].detail)
+        self.assertIn("that is in the past", answer.items[1].detail)
 
     def scan_all(self, **more):
         found, page, pages = [], None, 0

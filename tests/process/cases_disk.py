@@ -219,7 +219,7 @@ class FullDisk(unittest.TestCase):
             else:
                 os.remove(spare)
             wait_until("writes to come back by themselves", lambda: self.takes(store))
-            wait_until("a line about that", lambda: "there is room on the disk again" in daemon.log())
+            wait_until("a line about that", lambda: "the disk has free space again" in daemon.log())
         daemon.kill()
         daemon.start()
         with Store(daemon.client_port) as store:
@@ -275,7 +275,7 @@ class Gone(unittest.TestCase):
                         store.put(PutRequest(table="default", key=b"lost", value=b"v", overwrite=True))
                     self.assertIn(daemon.data, refused.exception.detail)
                     with Operator(daemon.admin_port) as operator:
-                        wait_until("status to say so", lambda operator=operator: "removed or moved away" in operator.status(
+                        wait_until("status to say so", lambda operator=operator: "removed or moved" in operator.status(
                             admin.StatusRequest()).state)
                     self.assertEqual(store.get(GetRequest(table="default", key=b"k")).values[0].value, b"v", "reads go on")
                     if back is None:
@@ -317,7 +317,7 @@ class Gone(unittest.TestCase):
                     store.put(PutRequest(table="default", key=b"behind", value=b"v", overwrite=True))
                     self.assertTrue([name for name in os.listdir(engine) if name.startswith("log-")], "it has noticed by itself")
                 except StoreError as refusal:
-                    self.assertIn("was removed while the node writes to it", refusal.detail)
+                    self.assertIn("was removed while the node was writing to it", refusal.detail)
 
                 def takes():
                     try:
@@ -344,7 +344,7 @@ class Gone(unittest.TestCase):
 
             def told():
                 with Operator(daemon.admin_port) as operator:
-                    return "removed or moved away" in operator.status(admin.StatusRequest()).state
+                    return "removed or moved" in operator.status(admin.StatusRequest()).state
             wait_until("status to say so", told)
             code, status = Cli(daemon).json("status")
             self.assertEqual(code, 1, "the verdict knows of it at once: %s" % status["verdict"])
@@ -546,7 +546,7 @@ class Mending(unittest.TestCase):
                 store.put(PutRequest(table="default", key=b"key", value=b"value", overwrite=True))
             remove_all(daemon.data)
             if is_known:
-                wait_until("the node to notice", lambda: "was removed or moved away" in daemon.log())
+                wait_until("the node to notice", lambda: "was removed or moved" in daemon.log())
             code, found = Cli(daemon).json("scrub")
             self.assertEqual((code, {bad["healing"] for bad in found["bad"]}), (1, {"kept"}), found)
             wait_until("its word", lambda: b"cannot be rewritten" in Cli(daemon)("status").stdout)

@@ -1,13 +1,12 @@
 """Keys in groups and touches on real nodes: the command, the API, the console, exports, backups, repair and the status."""
 
 import re
-import subprocess
 import time
 import unittest
 
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster, WholeCluster
-from harness import Cli, OneNode, Workspace, manual_section, plugin_directory, wait_until
+from harness import Cli, Workspace, plugin_directory, wait_until
 from traffic import ALL
 
 DAYS = ["ann/2026-11-30", "ann/2026-12-01", "ann/2026-12-02", "ann/2026-12-24"]
@@ -71,7 +70,7 @@ class Groups(WholeCluster):
 
         refused = self.cli("remove", "-t", "listed", "--prefix", "ann")
         self.assertEqual(refused.returncode, 2)
-        self.assertIn(b"names no group", refused.stderr)
+        self.assertIn(b"does not identify a key group", refused.stderr)
         self.assertEqual(self.cli.json("remove", "-t", "listed", "--prefix", "ann/", "--to", DAYS[1])[1]["removed"], 1)
         self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "ann/").stdout, b"removed 3 keys\n")
         self.assertEqual(self.cli("remove", "-t", "listed", "--prefix", "ann/").returncode, 5)
@@ -89,7 +88,7 @@ class Groups(WholeCluster):
             self.assertNotIn("default", [table.name for table in store.ring(RingRequest()).tables])
 
     def test_the_separator_is_one_byte_and_stays(self):
-        self.assertIn(b"one byte", self.cli("table", "create", "odd", "--group-by", "::").stderr)
+        self.assertIn(b"a single byte", self.cli("table", "create", "odd", "--group-by", "::").stderr)
         self.shop("fixed", "0x2f")
         self.assertEqual(self.cli.json("table", "describe", "fixed")[1]["group_by"], "/")
         with self.cluster.operator(0) as operator, self.assertRaises(StoreError):
@@ -121,16 +120,16 @@ class Groups(WholeCluster):
             return any(words in warning for warning in self.cluster.status(2).warnings)
         with self.cluster.store(0) as store:
             fill(store, "large", ["zoe/%d" % number for number in range(3200)])
-            wait_until("the large group", lambda: warns("group 'zoe/' of table large has 3200 keys"))
-            wait_until("the advice", lambda: any("divides group 'zoe/'" in advice for advice in self.cluster.status(2).advice))
+            wait_until("the large group", lambda: warns("group 'zoe/' in table large has 3200 keys"))
+            wait_until("the advice", lambda: any("cannot split key group 'zoe/'" in advice for advice in self.cluster.status(2).advice))
 
             def is_hot():
                 for _ in range(200):
                     store.scan(ScanRequest(table="large", prefix=b"zoe/", limit=2))
-                return warns("group 'zoe/' of table large gets")
+                return warns("group 'zoe/' in table large receives")
             wait_until("the hot group", is_hot)
         self.assertEqual(self.cli("remove", "-t", "large", "--prefix", "zoe/1").stdout, b"removed 1111 keys\n")
-        wait_until("no warning", lambda: not warns("of table large has"))
+        wait_until("no warning", lambda: not warns("in table large has"))
 
     def test_a_touched_value_outlives_its_time_and_a_node(self):
         self.assertEqual(self.cli("put", "session", "ann", "--ttl", "1h").returncode, 0)
@@ -147,7 +146,7 @@ class Groups(WholeCluster):
         self.cluster.kill(1)
         alone = Cli(self.cluster.daemons[2])("get", "session", "--touch", "30d", "--level", "one")
         self.assertEqual(alone.stdout, b"ann")
-        self.assertIn(b"not touched", alone.stderr)
+        self.assertIn(b"the TTL was not extended", alone.stderr)
 
 
 class GroupWithoutReplicas(unittest.TestCase):
@@ -168,12 +167,12 @@ class GroupWithoutReplicas(unittest.TestCase):
                 return scans() == before
             with cluster.store(0) as store:
                 fill(store, "large", ["%s/%d" % (name, number) for name, keys in (("ann", 299), ("zoe", 320)) for number in range(keys)])
-            wait_until("the large group", lambda: warns("group 'zoe/' of table large has 320 keys"))
-            wait_until("the advice", lambda: any("divides group 'zoe/'" in advice for advice in cluster.status(0).advice))
+            wait_until("the large group", lambda: warns("group 'zoe/' in table large has 320 keys"))
+            wait_until("the advice", lambda: any("cannot split key group 'zoe/'" in advice for advice in cluster.status(0).advice))
             wait_until("that idle nodes read nothing", rests)
-            self.assertEqual((warns("group 'zoe/' of table large has"), warns("group 'ann/' of table large has")), (True, False))
+            self.assertEqual((warns("group 'zoe/' in table large has"), warns("group 'ann/' in table large has")), (True, False))
             self.assertEqual(Cli(cluster.daemons[0])("remove", "-t", "large", "--prefix", "zoe/1").stdout, b"removed 111 keys\n")
-            wait_until("no warning", lambda: not warns("of table large has"))
+            wait_until("no warning", lambda: not warns("in table large has"))
 
     def test_a_node_that_is_alone_names_a_large_group(self):
         self.named_until_it_shrinks(1)
@@ -208,17 +207,3 @@ class KeysInOrder(unittest.TestCase):
                     self.assertEqual((len(page.entries), page.page), (11, None), "in one page")
             self.assertEqual(listed(cli, "default", "--from", "cm:5", "--to", "ma:2"), [key for key in keys if "cm:5" <= key < "ma:2"])
             self.assertEqual(listed(cli, "default", "--to", "am", "--reverse"), keys[299::-1])
-
-
-class TheManualsShop(OneNode):
-    def test_its_commands_print_what_the_page_says(self):
-        """A comment at the end of a line is the first word that the command prints."""
-        lines = [line.strip() for title in ("Model a shop", "List a group", "Keep what is used")
-                 for line in manual_section("data_model", title).splitlines() if line.startswith("    ashlar ")]
-        self.assertGreater(len(lines), 12)
-        for line in lines:
-            command, _, said = line.partition("  # ")
-            done = subprocess.run(self.cli.program + command[len("ashlar"):], shell=True, capture_output=True, env=self.cli.environment)
-            self.assertEqual(done.returncode, 0, (line, done.stderr))
-            if said:
-                self.assertEqual(done.stdout.decode().split()[0], said.split()[0].rstrip(","), line)

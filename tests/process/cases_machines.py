@@ -52,7 +52,7 @@ class Machines(unittest.TestCase):
         code, plan = self.ashlar.json("cluster", "plan", *words)
         self.assertEqual(code, 0, plan)
         self.assertEqual(self.ashlar("cluster", "commit", plan["plan"]).returncode, 0)
-        self.wait_said("nothing moves", "cluster", "status")
+        self.wait_said("no rebalancing in progress", "cluster", "status")
         return plan
 
     def all_keys_are_read(self, options):
@@ -60,15 +60,15 @@ class Machines(unittest.TestCase):
             self.assertEqual(lost(store, KEYS, options), [])
 
     def test_a_machine_joins_and_another_leaves_as_a_whole(self):
-        self.assertIn("its 3 replicas on 2 machines (today 3)", self.said("cluster", "plan", "--leave", "machine:m3"))
-        self.assertIn("no member runs on a machine called m9", self.said("cluster", "plan", "--leave", "machine:m9"))
+        self.assertIn("its 3 replicas on only 2 machines (currently 3)", self.said("cluster", "plan", "--leave", "machine:m3"))
+        self.assertIn("the cluster has no machine named m9", self.said("cluster", "plan", "--leave", "machine:m9"))
         self.assertIn("n5 is up", self.said("cluster", "plan", "--dead", "machine:m3"))
-        self.assertIn("would stand in", self.said("cluster", "plan", "--rack", "n5=elsewhere"))
+        self.assertIn("would be in both", self.said("cluster", "plan", "--rack", "n5=elsewhere"))
         self.start(6)
-        self.wait_said("set up with 2 nodes, and only 1", "cluster", "plan", "--join", "machine:m4")
+        self.wait_said("configured to run 2 nodes, but only 1", "cluster", "plan", "--join", "machine:m4")
         self.start(7)
-        self.wait_said("machine:m4 waits to be taken in", "cluster", "status")
-        self.assertIn("then any 1 node, any 1 machine, no rack", self.said("cluster", "plan", "--join", "machine:m4"))
+        self.wait_said("machine:m4 is waiting to join", "cluster", "status")
+        self.assertIn("any 1 node, any 1 machine, no rack afterwards", self.said("cluster", "plan", "--join", "machine:m4"))
         plan = self.change("--join", "machine:m4")
         self.assertEqual([node["name"] for node in plan["nodes"] if node["machine"] == "m4"], ["n7", "n8"])
         self.change("--leave", "machine:m2")
@@ -86,7 +86,7 @@ class Machines(unittest.TestCase):
         self.cluster.terminate(0)
         self.start(0)
         self.wait_said("machine m3 is down (n5, n6)", "status")
-        self.assertRegex(self.said("status"), r"RACK +MACHINE +HEARD")
+        self.assertRegex(self.said("status"), r"RACK +MACHINE +LAST SEEN")
         self.wait_said("ashlar cluster plan --dead machine:m3", "cluster", "advice")
         with urllib.request.urlopen("http://127.0.0.1:%d/api/v1/ring" % self.cluster.daemons[0].http_port, timeout=PATIENCE_S) as page:
             ring = json.load(page)
@@ -99,5 +99,5 @@ class Machines(unittest.TestCase):
                 wait_until("m4 in the place of m3", lambda: self.machines() == ["m1", "m1", "m2", "m2", "m4", "m4"])
             finally:
                 autoscale.terminate()
-        self.wait_said("nothing moves", "cluster", "status")
+        self.wait_said("no rebalancing in progress", "cluster", "status")
         self.all_keys_are_read(level(constants.LEVEL_ALL, strict=True))

@@ -23,12 +23,12 @@ class BesideAnOlderNode(unittest.TestCase):
     def test_groups_and_touches_wait_for_its_upgrade(self):
         cluster = self.cluster()
         cli = Cli(cluster.daemons[0])
-        self.assertRegex(cli("table", "create", "carts", "--group-by", "/").stderr.decode(), "before 0.8.0.*n3")
+        self.assertRegex(cli("table", "create", "carts", "--group-by", "/").stderr.decode(), "requires version 0.8.0 or later.*n3")
         self.assertEqual(cli("put", "session", "ann", "--ttl", "1h").returncode, 0)
         for daemon in cluster.daemons:
             asked = Cli(daemon)("get", "session", "--touch", "1d")
             self.assertEqual(asked.stdout, b"ann")
-            self.assertIn(b"not touched", asked.stderr)
+            self.assertIn(b"the TTL was not extended", asked.stderr)
         self.assertEqual(cluster.terminate(2), 0)
         cluster.daemons[2].run_by(BUILD)
         cluster.heal()

@@ -52,7 +52,7 @@ class SerialTables(BesideTheLastRelease):
             done = seats.command(cluster.daemons[at])("update", "-t", "seats", "sold", "--increment", "1")
             return done.returncode, (done.stdout + done.stderr).decode()
 
-        for at, why in (0, "finish the upgrade"), (2, "older server"):
+        for at, why in (0, "finish the upgrade"), (2, "older version that does not support this call"):
             code, said = increment(at)
             self.assertEqual(code, 1)
             self.assertIn(why, said)
@@ -142,14 +142,14 @@ class Permissions(UnderLoad, BesideTheLastRelease):
             keys(workspace, "client", user)
 
         def run(number, build, user, line):
-            done = Cli(cluster.daemons[number], build=build)("--keys", workspace.file("keys/client-" + user), *line.split())
+            done = Cli(cluster.daemons[number], build=build)("--tls-dir" if build == NEW else "--keys", workspace.file("keys/client-" + user), *line.split())
             return done.returncode, (done.stdout + done.stderr).decode()
 
         def restrict():
             for number, build, line in ((0, NEW, "cluster grant admin admin"), (1, LATEST, "table grant default web read,write"),
                                         (0, LATEST, "table grant default reader read"), (1, NEW, "table grant default lost read"),
-                                        (1, NEW, "table grant default stolen read"), (1, NEW, "cluster alter --named-only --tables-named-only"),
-                                        (0, NEW, "keys revoke lost --dir " + workspace.file("keys")),
+                                        (1, NEW, "table grant default stolen read"), (1, NEW, "cluster alter --restricted --tables-restricted"),
+                                        (0, NEW, "cert revoke lost --dir " + workspace.file("keys")),
                                         (1, LATEST, "keys revoke stolen --dir " + workspace.file("keys"))):
                 code, said = run(number, build, "admin", line)
                 self.assertEqual(code, 0, (line, said))

@@ -75,7 +75,7 @@ class Repair(WholeCluster):
         for node in answer["nodes"]:
             self.assertEqual((node["kind"], node["state"], node["repair"]["partitions_failed"]), ("verify", "done", 0))
         self.assertGreater(sum(node["repair"]["partitions"] for node in answer["nodes"]), 0)
-        wait_until("words for it", lambda: b"all replicas are equal" in self.cli()("verify", "--table", "default").stdout)
+        wait_until("words for it", lambda: b"all replicas are in sync" in self.cli()("verify", "--table", "default").stdout)
 
     def test_each_partition_is_compared_once_when_all_nodes_are_asked(self):
         self.make_equal()
@@ -166,7 +166,7 @@ class Repair(WholeCluster):
         self.assertTrue(all(other["silent"] for node in answer["nodes"] for other in node["repair"]["replicas"]))
         done = self.cli()("repair")
         self.assertEqual(done.returncode, 4)
-        self.assertIn(b"was not asked", done.stdout)
+        self.assertIn(b"down, not compared", done.stdout)
 
     def test_a_node_of_another_epoch_is_compared_once_it_has_caught_up(self):
         self.cluster.pause(2)
@@ -195,7 +195,7 @@ class Repair(WholeCluster):
         self.assertEqual(self.cli()("errand", "ls").returncode, 0)
         self.assertNotIn(b"errand", self.cli()("--help").stdout + self.cli()("errand", "--help").stdout)
         late = self.cli(0)("job", "cancel", str(number))
-        self.assertEqual((late.returncode, b"had ended already: done" in late.stdout), (0, True), late)
+        self.assertEqual((late.returncode, b"had already ended: done" in late.stdout), (0, True), late)
         for verb in ("watch", "cancel"):
             done = self.cli()("job", verb, "7")
             self.assertEqual(done.returncode, 5)
@@ -226,7 +226,7 @@ class Repair(WholeCluster):
             try:
                 _, begun = self.cli(0).json("repair", "--no-wait")
                 number = str(begun["nodes"][0]["errand"])
-                is_cancelled = b"is cancelled" in self.cli(0)("job", "cancel", number).stdout
+                is_cancelled = b"was cancelled" in self.cli(0)("job", "cancel", number).stdout
             finally:
                 self.cluster.resume(2)
             self.cluster.wait_settled()
@@ -236,14 +236,14 @@ class Repair(WholeCluster):
         repair = watched["nodes"][0]["repair"]
         self.assertEqual((code, watched["nodes"][0]["state"]), (1, "cancelled"))
         self.assertLess(repair["partitions_done"], repair["partitions"])
-        self.assertIn(b"n1: it was cancelled", self.cli(0)("job", "watch", number).stdout)
+        self.assertIn(b"n1: the job was cancelled", self.cli(0)("job", "watch", number).stdout)
 
     def test_mistakes_are_refused_in_words(self):
         for arguments, code, word in (
                 (("verify", "--table", "nosuch"), 5, b"nosuch"),
                 (("repair", "--dc", "nosuch"), 2, b"nosuch"),
                 (("repair", "--range", "1..2"), 2, b"16 hex digits"),
-                (("repair", "--range", "0000000000000002..0000000000000001"), 1, b"before it begins"),
+                (("repair", "--range", "0000000000000002..0000000000000001"), 1, b"before its start"),
                 (("verify", "--dry-run"), 2, b"--dry-run"),
                 (("job", "watch", "x"), 2, b""),
                 (("job",), 2, b"")):
@@ -268,9 +268,9 @@ class Missed(WholeCluster):
             for at in range(600):
                 store.put(PutRequest(table="default", key=b"missed-%04d" % at, value=b"v" * 4000))
         wait_until("rounds that failed", lambda: self.cluster.counter(0, "repair_rounds_failed") > 0)
-        wait_until("words for it", lambda: "misses writes" in self.cluster.status(0).problem)
+        wait_until("words for it", lambda: "has missed writes" in self.cluster.status(0).problem)
         self.cluster.restart(2)
-        wait_until("nothing missed", lambda: "misses writes" not in (self.cluster.status(0).problem or ""))
+        wait_until("nothing missed", lambda: "has missed writes" not in (self.cluster.status(0).problem or ""))
         wait_until("equal replicas", lambda: Cli(self.cluster.daemons[0])("verify").returncode == 0)
 
 
@@ -315,7 +315,7 @@ class KeptTrees(WholeCluster):
         self.cluster.kill(0)
         self.cluster.restart(0)
         self.cluster.wait_settled()
-        wait_until("a line that says why", lambda: "hash trees must be rebuilt: the last stop was not clean" in
+        wait_until("a line that says why", lambda: "Merkle trees must be rebuilt: the last shutdown was not clean" in
                    self.cluster.daemons[0].log())
         self.verify()
         self.assertGreater(self.cluster.counter(0, "repair_scans"), 0)

@@ -45,7 +45,7 @@ class OtherReplicator(ChangingCluster):
         """Once all nodes have said whether they have the replicator, for which they are given two seconds."""
         def answer():
             told = self.told("--json", "cluster", "plan", *words)
-            return None if b"did not say whether" in told.stderr else told
+            return None if b"did not report whether" in told.stderr else told
         told = wait_until("an answer of every node", answer)
         self.assertEqual(told.returncode, 0, told.stderr.decode())
         return json.loads(told.stdout)
@@ -81,9 +81,9 @@ class OtherReplicator(ChangingCluster):
         self.wait_local(0, True)
         self.wait_local(2, True)
         self.restart(3)
-        wait_until("a line about it", lambda: "the cluster places its keys with datacentre_aware" in self.cluster.daemons[3].log())
+        wait_until("a line about it", lambda: "the cluster uses the replicator datacentre_aware" in self.cluster.daemons[3].log())
         self.restart(1)
-        self.assertNotIn("the cluster places its keys with", self.cluster.daemons[1].log())
+        self.assertNotIn("the cluster uses the replicator", self.cluster.daemons[1].log())
         self.assertIn("already", self.refusal("cluster", "plan", "--replicator", "datacentre_aware"))
 
         self.change("--replicator", "simple")
@@ -103,7 +103,7 @@ class OtherReplicator(ChangingCluster):
         def waiting(name, replicator):
             daemon = self.cluster.newcomer(name, **{**self.settings, "replicator__use": replicator}, cluster__join="manual",
                                            node__datacentre="dc1").start()
-            wait_until(name + " waits", lambda: name + " waits" in self.told("cluster", "status").stdout.decode())
+            wait_until(name + " waits", lambda: name + " is waiting to join" in self.told("cluster", "status").stdout.decode())
             return daemon
 
         daemons = [waiting("early", "simple")]
@@ -116,18 +116,18 @@ class OtherReplicator(ChangingCluster):
                     return {node.name for node in operator.status(admin.StatusRequest()).nodes}
             wait_until("it knows the members", lambda known=known: {"n1", "n2", "n3", "n4"} <= known())
         for daemon in daemons + self.cluster.daemons:
-            self.assertNotRegex(daemon.log(), r"node n[1-4] .* is refused")
+            self.assertNotRegex(daemon.log(), r"node n[1-4] .* is incompatible with cluster")
 
     def test_a_node_that_lacks_the_plugin_is_named(self):
-        self.assertIn("no plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
-        self.assertIn("changes nothing else", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))
+        self.assertIn("does not have the plugin replicator_nosuch.so", self.refusal("cluster", "plan", "--replicator", "nosuch"))
+        self.assertIn("cannot be combined with other changes", self.refusal("cluster", "plan", "--replicator", "datacentre_aware", "--leave", "n4"))
         poorer = shutil.copytree(plugin_directory(), self.cluster.workspace.file("poorer"))  # other cases need all of them
         os.remove(os.path.join(poorer, "replicator_datacentre_aware.so"))
         self.cluster.terminate(3)
         self.rewrite(3, r'"directory":"[^"]*"', '"directory":"%s"' % poorer)
         self.cluster.restart(3)
         self.cluster.wait_settled()
-        wait_until("n4 to be named", lambda: "n4 has no plugin replicator_datacentre_aware.so" in
+        wait_until("n4 to be named", lambda: "n4 does not have the plugin replicator_datacentre_aware.so" in
                    self.refusal("cluster", "plan", "--replicator", "datacentre_aware"))
         self.cluster.terminate(3)
-        wait_until("n4 is down", lambda: "n4 did not say whether" in self.refusal("cluster", "plan", "--replicator", "datacentre_aware"))
+        wait_until("n4 is down", lambda: "n4 did not report whether" in self.refusal("cluster", "plan", "--replicator", "datacentre_aware"))

@@ -174,7 +174,7 @@ class Calls(WithSeats):
         first, second, third = self.seats.owners(b"explained")
         # On a busy machine a node is taken for down now and then.
         wait_until("all to name the first owner", lambda: {self.seats.explain(b"explained", at)["leader"] for at in range(3)} == {"n%d" % (first + 1)})
-        wait_until("it in words", lambda: "its leader is n%d" % (first + 1) in self.ok("key", "explain", "--table", "seats", "explained"))
+        wait_until("it in words", lambda: "the key's leader is n%d" % (first + 1) in self.ok("key", "explain", "--table", "seats", "explained"))
         self.assertNotIn("leader", seats.Seats(self.cluster, "default").explain(b"explained"))
         self.cluster.kill(first)
         wait_until("the next one", lambda: self.seats.explain(b"explained", third)["leader"] == "n%d" % (second + 1))
@@ -203,7 +203,7 @@ class Repeats(WithSeats):
                 self.assertEqual(self.seats.values(b"again", at), there)
 
         answers_as_before([])
-        self.assertIn("another write", self.refusal(self.seats.put, b"again", b"not cat", options=named(replaced)).detail)
+        self.assertIn("a different write", self.refusal(self.seats.put, b"again", b"not cat", options=named(replaced)).detail)
         self.seats.put(b"again", b"dan")
         answers_as_before([b"dan"])
         for number in range(3):
@@ -231,11 +231,15 @@ class Repeats(WithSeats):
         self.seats.put(b"busy", b"old", options=named(old))
         for turn in range(80):
             self.seats.put(b"busy", b"%d" % turn)
+        # Replicas keep the dropped records of a busy key in memory, so only a restart of all of them loses the record.
+        for number in range(3):
+            self.cluster.kill(number)
+        self.cluster.heal()
         for call, request in (("put", PutRequest(key=b"busy", value=b"old", options=named(old, True))),
                               ("settle", SettleRequest(key=b"busy", request_id=old))):
             failure = self.refusal(self.seats.ask, 1, call, request)
             self.assertTrue(failure.may_have_landed, failure.detail)
-            self.assertIn("forgotten", failure.detail)
+            self.assertIn("older than the key's request history: read the key", failure.detail)
         self.assertEqual(self.seats.values(b"busy"), [b"79"])
 
 

@@ -165,8 +165,8 @@ class Disks(Changing):
         shutil.rmtree(node.data)
         os.rename(copy, node.data)
         node.launch()
-        wait_until("its end, or its word", lambda: not node.alive() or READY.search(node.log()) and "older copy" in node.log())
-        self.assertIn("older copy", node.log())
+        wait_until("its end, or its word", lambda: not node.alive() or READY.search(node.log()) and "outdated copy" in node.log())
+        self.assertIn("outdated copy", node.log())
         rivals.wait_served("beside the older copy")
 
         self.cluster.kill(leader)

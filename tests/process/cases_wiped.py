@@ -156,7 +156,7 @@ class Rot(unittest.TestCase):
             cluster.terminate(0)
             self.flip(self.largest_table(cluster, 0), 100)  # hints lie before all else
             cluster.restart(0)
-            wait_until("its word", lambda: "more may be pending than is counted" in (cluster.status(0).problem or ""))
+            wait_until("its word", lambda: "the count of pending hints may be too low" in (cluster.status(0).problem or ""))
             cluster.restart(2)
             wait_until("a block given up", lambda: cluster.counter(0, "blocks_discarded") > 0)
             with cluster.store(2) as store:

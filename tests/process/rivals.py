@@ -18,7 +18,8 @@ from thrift.transport.TTransport import TTransportException
 PASSING = (constants.ERROR_UNAVAILABLE, constants.ERROR_TIMED_OUT, constants.ERROR_OVERLOADED, constants.ERROR_CLOSED,
            constants.ERROR_NO_SPACE)
 # A key remembers only its last writes, and refuses older ids.
-TOO_OLD = re.compile("has forgotten|older than what the key remembers")
+# The last two are the wording of 0.8.0, whose nodes answer in mixed clusters.
+TOO_OLD = re.compile("older than the key's request history|has forgotten|older than what the key remembers")
 # Short, so that clients give up on a node that hangs, and what they have sent it arrives late.
 TIMEOUT_MS = 1000
 # How often a client asks what became of a write, before it leaves that unknown.

@@ -1,0 +1,143 @@
+"""Today's nodes beside those of 0.6.0, which lack several features, and of 0.2.0, which are rejected (see cases_mixed.py)."""
+
+import os
+
+import seats
+from cases_mixed import NEW, OLD, SMALL, V0_6, Mixed, load_tests  # noqa: F401
+from cases_tls_nodes import SecureCluster, UnderLoad, keys
+from client import *  # noqa: F403
+from harness import ROOT, Cli, Workspace, wait_until
+from traffic import ALL, TWO, missing, value_of
+
+TOO_OLD = os.path.join(ROOT, "build-released-0.2.0")
+
+
+class TooOld(Mixed):
+    old = TOO_OLD
+
+    def test_is_refused_with_the_way_out_which_works(self):
+        self.need(V0_6)
+        cluster = self.cluster(OLD, OLD, OLD)
+        keys = [b"kept-%03d" % number for number in range(100)]
+        self.fill(cluster, keys)
+        advice = "That node runs a release before 0.4.0: upgrade all such nodes to 0.6.0 first"
+        self.restart(cluster, 0, NEW)
+        wait_until("the advice in the log", lambda: advice in cluster.daemons[0].log())
+        wait_until("the advice in the status", lambda: advice in " ".join(Cli(cluster.daemons[0])("status").stdout.decode().split()))
+        with cluster.store(1) as store:
+            wait_until("the others to serve without it", lambda: not missing(store, keys, TWO))
+        for build in V0_6, NEW:
+            for number in range(3):
+                self.restart(cluster, number, build)
+                cluster.wait_settled()
+        with cluster.store(0) as store:
+            wait_until("all keys at all three", lambda: not missing(store, keys, ALL))
+
+    def restart(self, cluster, number, build):
+        self.assertEqual(cluster.terminate(number), 0)
+        cluster.daemons[number].run_by(build)
+        cluster.restart(number)
+
+
+class Repeats(Mixed):
+    old = V0_6
+
+    def test_records_are_written_once_the_last_node_is_upgraded_and_then_none_goes_back(self):
+        cluster = self.cluster(OLD, NEW, NEW)
+
+        def put(number):
+            options = RequestOptions(request_id=os.urandom(16), consistency=Consistency(level=constants.LEVEL_ALL))
+            with cluster.store(number) as store:
+                store.put(PutRequest(table="default", key=b"named", value=value_of(b"named"), overwrite=True, options=options))
+
+        def ledger_format(daemon):
+            with open(os.path.join(daemon.data, "ledger"), "rb") as ledger:
+                return int.from_bytes(ledger.read(12)[8:], "little")
+
+        for number in range(3):
+            put(number)
+        self.equal(cluster)
+        self.assertNotIn(700, map(ledger_format, cluster.daemons))
+        first = cluster.daemons[0]
+        self.assertEqual(cluster.terminate(0), 0)
+        first.run_by(NEW)
+        cluster.restart(0)
+        cluster.wait_settled()
+        wait_until("all to know of it", lambda: set(map(ledger_format, cluster.daemons)) == {700})
+        put(1)
+        self.assertEqual(cluster.terminate(0), 0)
+        first.run_by(self.old)
+        first.launch()
+        wait_until("an end", lambda: not first.alive())
+        self.assertRegex(first.log(), "has format 700, .*: use Ashlar 0.7.0 or later")
+
+
+class Serial(Mixed):
+    old = V0_6
+
+    def test_such_a_table_is_refused_until_the_last_node_is_upgraded(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        for daemon in cluster.daemons:
+            done = Cli(daemon)("table", "create", "seats", "--resolver", "serial")
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertRegex(done.stderr.decode(), "serial" if daemon.name == "n3" else r"n3\. Start them with 0\.8\.0 or later")
+        self.assertFalse(any(cluster.knows(number, "seats") for number in range(3)))
+        self.assertEqual(cluster.terminate(2), 0)
+        cluster.daemons[2].run_by(NEW)
+        cluster.restart(2)
+        cluster.wait_settled()
+        wait_until("all to know of it", lambda: Cli(cluster.daemons[0])("table", "create", "seats", "--resolver", "serial").returncode == 0)
+        cluster.wait_table("seats")
+        table = seats.Seats(cluster, "seats")
+        self.assertEqual([table.put_if(b"12A", b"%d" % at, at=at).stored for at in (2, 1, 0)], [True, False, False])
+
+
+class Keys(UnderLoad, Mixed):
+    old = V0_6
+
+    def test_are_renewed_and_of_another_authority_beside_a_node_that_needs_a_reload(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)
+        for daemon in cluster.daemons[1:]:
+            daemon.run_by(NEW)
+        cluster.reloaded = cluster.daemons[:1]
+        cluster.start()
+        self.under_load(cluster, lambda: cluster.renew("--all"))
+        for _ in "both are trusted", "the new one signs", "the old one goes":
+            self.under_load(cluster, lambda: cluster.renew("--authority", "--allow-missing"))
+        said = cluster.command()("cert", "status", "--dir", workspace.file("keys")).stdout.decode()
+        self.assertRegex(said, r"The clients of these nodes could not be listed:\s+n1 \(its version does not report clients; upgrade it\)")
+        cluster.wait_settled()
+
+    def test_rights_wait_for_the_last_node_and_released_clients_go_on_while_the_cluster_closes(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = SecureCluster(workspace, "required", build=V0_6, **SMALL)
+        for daemon in cluster.daemons[:2]:
+            daemon.run_by(NEW)
+        cluster.start()
+        keys(workspace, "client", "web")
+
+        def run(build, user, line):
+            done = Cli(cluster.daemons[0], build=build)("--tls-dir" if build == NEW else "--keys", workspace.file("keys/client-" + user), *line.split())
+            return done.returncode, (done.stdout + done.stderr).decode()
+
+        for line in "cluster grant admin admin", "table alter default --read-only":
+            code, said = run(NEW, "admin", line)
+            self.assertTrue(code and "n3" in said, said)
+        self.assertEqual(cluster.terminate(2), 0)
+        cluster.daemons[2].run_by(NEW)
+        cluster.restart(2)
+        cluster.wait_settled()
+
+        def close():
+            for line in "cluster grant admin admin", "table grant default web read,write", "cluster alter --restricted --tables-restricted":
+                for build, user, words in (NEW, "admin", line), (V0_6, "web", "put k v"):
+                    code, said = run(build, user, words)
+                    self.assertEqual(code, 0, said)
+
+        self.under_load(cluster, close)
+        self.assertEqual(run(V0_6, "web", "get k"), (0, "v"))
+        self.assertIn("ashlar cluster grant web admin", run(V0_6, "web", "table create mine")[1])
+        self.assertEqual(run(V0_6, "admin", "table create mine")[0], 0)
