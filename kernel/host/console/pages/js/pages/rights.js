@@ -74,13 +74,13 @@ function limits({tables}) {
   return [
     shown.length > 0 &&
       table(
-        heads([['Table'], ['Access'], ['Rate limit per node (req/s)'], ['Readers'], ['Writers']]),
+        heads([['Table'], ['Access control'], ['Rate limit per node (req/s)'], ['Readers'], ['Writers']]),
         shown.map(one =>
           h(
             'tr',
             {key: one.name},
             h('th', {scope: 'row'}, one.name),
-            cell('Access', one.closed ? 'restricted' : 'unrestricted'),
+            cell('Access control', one.closed ? 'restricted' : 'unrestricted'),
             cell('Rate limit per node (req/s)', one.requests_a_second ? count(one.requests_a_second) : 'no limit'),
             cell('Readers', names(one.readers)),
             cell('Writers', names(one.writers)),
