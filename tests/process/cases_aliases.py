@@ -111,12 +111,8 @@ class WithoutTls(Comparing, OneNode):
         self.assertEqual((done.returncode, done.stderr), (2, b"ashlar: --rate-limit was given twice\n"))
 
     def test_scaling_rules(self):
-        def wanted(words):
-            return [one["wanted"] for one in self.cli.json(*words)[1]["advice"]]
-
-        wait_until("advice", lambda: wanted(["cluster", "advice"]))
-        for words in spellings("cluster advice --least 5 --short-for 0s --ample-for=1h"):
-            self.assertEqual(wanted(words), [5])
+        for words in spellings("cluster advice --least 5 --short-for 47s --ample-for=1h --machine-time 0s"):
+            wait_until("advice by these rules", lambda: re.search(rb"from 1 to 5 nodes: .* advised after 47 s", self.cli(*words).stdout))
         for command in "advice", "autoscale --most 3":
             self.assertIn("at most 24 hours", self.same("cluster %s --short-for 25h" % command, 2)["error"]["detail"])
             self.assertIn("at most 48 hours", self.same("cluster %s --ample-for 49h" % command, 2)["error"]["detail"])
@@ -208,8 +204,9 @@ class WithTls(Comparing, WithUsers):
         restricted = self.workspace.file("restricted.json", json.dumps(saved))
         for line in "table alter default --named-only", "cluster alter --tables-named-only", "rights --apply " + restricted:
             for words in spellings(line):
-                self.assertEqual(self.cli(*words).returncode, 1, words)
+                self.assertEqual(self.cli(*words).returncode, 6, words)
             self.same(line + " --anyway",
                       after=lambda: (self.ok("table alter default --no-restricted"), self.ok("cluster alter --no-tables-restricted")))
-        self.assertEqual(self.cli("cluster", "revoke", "admin", "admin").returncode, 1)
+        self.ok("cluster alter --restricted --force")
+        self.assertEqual(self.cli("cluster", "revoke", "admin", "admin").returncode, 6)
         self.same("cluster revoke admin admin --anyway", before=lambda: self.does("node-node1.pem", "cluster grant admin admin"))

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shlex
 import signal
 
@@ -80,22 +81,22 @@ class Warnings(WithAuditFiles):
             for daemon in cluster.daemons:
                 def says():
                     status = json.loads(self.does("admin", "status --json", daemon=daemon))
-                    return status["health"] == health and words in " ".join(status["warnings"])
+                    return status["health"] == health and re.search(words, " ".join(status["warnings"]))
                 wait_until("%s to say %s %s" % (daemon.name, health, words), says)
 
         all_say("good")
-        for mode, health, words in ("both", "warning", "has security.mode both or off"), ("required", "good", ""):
+        for mode, health, words in ("both", "warning", "has security.mode set to both or off"), ("required", "good", ""):
             cluster.choose(1, mode)
             cluster.daemons[1].process.send_signal(signal.SIGHUP)
             all_say(health, words)
         wait_until("the last line", lambda: "security.mode is required (was both)" in self.text("n2"))
         self.assertIn(("", "the configuration was reloaded: security.mode is both (was required)"), self.lines("n2", "config"))
-        self.assertIn("n2 has security.mode both or off", self.lines("n1", "config")[0][1])
+        self.assertIn("n2 has security.mode set to both or off", self.lines("n1", "config")[0][1])
 
         path = self.workspace.file("n3.audit")
         os.remove(path)
         os.mkdir(path)
-        all_say("warning", "cannot be written")
+        all_say("warning", "cannot be written|n3 cannot write its audit file")
         os.rmdir(path)
         all_say("good")
 
@@ -116,7 +117,7 @@ class TableNames(WithUsers):
             self.does("admin", line)
         cluster.kill(1)
         cluster.kill(2)
-        wait_until("refusals", lambda: "wages are refused" in self.run_as("admin", "status")[1])
+        wait_until("refusals", lambda: "wages are failing" in self.run_as("admin", "status")[1])
         wait_until("not ready", lambda: ask(self.daemon.http_port, "/ready", tls=self.tls("admin"))[0] == 503)
         self.assertNotIn("wages", ask(self.daemon.http_port, "/ready", tls=self.tls("admin"))[2])
 
@@ -125,13 +126,13 @@ class RightsFiles(WithUsers):
     def test_are_read_as_editors_save_them_and_mistakes_name_their_place(self):
         self.one_node()
         good = '{\n  "cluster": {},\n  "tables": {\n    "default": {"readers": ["J\u00f6rg"]}\n  }\n}\n'
-        for wrong, words in [(good.replace("]}\n", "]},\n"), "line 4, column 37: JSON allows no comma before }"),
+        for wrong, words in [(good.replace("]}\n", "]},\n"), "line 4, column 37: JSON does not allow a comma before }"),
                              (good.replace("{},", "{}"), "line 3, column 3: invalid JSON"),
-                             (good.replace("{},", "{}, // none"), "line 2, column 18: JSON allows no comments"),
+                             (good.replace("{},", "{}, // none"), "line 2, column 18: JSON does not allow comments"),
                              (good[:-2], "line 5, column 4: the JSON ends too early"), (good + "}", "line 7, column 1: invalid JSON"),
                              (good.replace("]}\n", ']},\n    "default": {}\n'), "line 5, column 5: this member occurs twice"),
-                             (good.replace('"]', '", null]'), "table default: readers has null, which is no name"),
-                             (good.replace("rg", "rg,ann"), "which is no name")]:
+                             (good.replace('"]', '", null]'), "table default: readers contains null, which is not a valid name"),
+                             (good.replace("rg", "rg,ann"), "which is not a valid name")]:
             for ending in "\n", "\r\n":
                 self.cannot("admin", "acl --apply -", words, stdin=wrong.replace("\n", ending).encode())
         for encoding in "utf-8-sig", "utf-16":

@@ -79,7 +79,7 @@ class Advice(ScalingCluster):
         for daemon in self.cluster.daemons:
             wait_until("advice in the log", lambda daemon=daemon: " info " + enough in daemon.log())
             # Again only after another one, such as that a disk was slow for a while.
-            advised = [enough in line for line in daemon.log().splitlines() if re.search("enough: |would do, has|, has [0-9]|% busy", line)]
+            advised = [enough in line for line in daemon.log().splitlines() if re.search("enough: |scale (up|down) from|% busy", line)]
             self.assertNotIn((True, True), list(zip(advised, advised[1:])), daemon.log())
             wait_until("advice in the metrics", lambda daemon=daemon: metrics_have(
                 daemon, 'ashlar_nodes_wanted{datacentre=""} 3\n', 'ashlar_capacity_advice_info{datacentre="",state="steady"} 1\n'))
@@ -103,8 +103,8 @@ class Autoscale(ScalingCluster):
             raise AssertionError("%s\n%s" % (error, said())) from error
         traffic.join()
         self.assertEqual(traffic.errors, [])
-        self.assertIn("asks for node-1", said())
-        self.assertIn("takes in node-1", said())
+        self.assertIn("requesting node-1", said())
+        self.assertIn("adding node-1", said())
         home = self.workspace.file("nodes/node-1")
         wait_until("it leaves and is returned", lambda: self.members() == ["n1", "n2", "n3"] and not os.path.exists(home),
                    3 * PATIENCE_S)
@@ -113,7 +113,7 @@ class Autoscale(ScalingCluster):
     def test_a_dry_run_only_says_what_it_would_do(self):
         said = self.run_autoscale("--max-nodes", "9", "--min-nodes", "5", "--scale-up-after", "5s", "--machine-time", "0s", "--every", "1",
                                   "--add-command", "exit 1", "--dry-run")
-        wait_until("a sentence", lambda: "the cluster needs 5 nodes, has 3: asks for node-1 in rack " in said(), 2 * PATIENCE_S)
+        wait_until("a sentence", lambda: "the cluster needs 5 nodes and has 3: requesting node-1 in rack " in said(), 2 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
 
 
@@ -169,8 +169,8 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.end_autoscale()
         self.assertEqual(self.called(), ["add node-1 " + first] * 3 + ["add node-1 " + second, "remove node-1 " + second,
                                                                        "add node-2 " + third], said())
-        sentence = ("autoscale gets no nodes in racks %s, %s (node-1 does not wait to be taken in, 15 min after its command), "
-                    "and asks in the others first" % (first, second))
+        sentence = ("autoscale cannot start nodes in racks %s, %s (node-1 is still not waiting to join 15 min after its add command) "
+                    "and is trying the other racks first" % (first, second))
         self.assertIn(sentence + "\n", said())
         self.assertIn(sentence + "\n", self.ashlar("cluster", "advice"))
         self.assertIn(sentence + "\n", self.ashlar("status"))
@@ -193,7 +193,7 @@ class AutoscaleWithZonesThatFail(ScalingCluster):
         self.cluster.kill(0)
         said = self.start("3", "--replace-dead-after", "5s", LD_PRELOAD=self.clock)
         wait_until("the third zone", lambda: "add node-2 " + third in self.called(), 3 * PATIENCE_S)
-        wait_until("the nodes know it", lambda: "gets no nodes in racks" in self.ashlar("cluster", "status"))
+        wait_until("the nodes know it", lambda: "cannot start nodes in racks" in self.ashlar("cluster", "status"))
         self.end_autoscale()
         self.assertEqual(self.called()[:3], ["add node-1 " + first] * 3, said())
         said = self.start("3", "--replace-dead-after", "5s")  # a real node gets real minutes
@@ -220,16 +220,16 @@ class AutoscaleOfFourNodes(ScalingCluster):
             wait_until("all has moved", lambda: self.members() == ["n1", "n2", "node-1"], 3 * PATIENCE_S)
         except AssertionError as error:
             raise AssertionError("%s\n%s" % (error, said())) from error
-        self.assertIn("no advice while partitions move, and n3 is down.", said())
-        self.assertIn("lacks n3, which is down: asks for node-1 in rack ", said())
-        self.assertIn("n3 is down: takes in node-1 in its place.", said())
+        self.assertIn("no advice during rebalancing; n3 is down.", said())
+        self.assertIn("needs a replacement for n3, which is down: requesting node-1 in rack ", said())
+        self.assertIn("n3 is down: replacing it with node-1.", said())
         self.assertNotIn("node-2", said())
 
     def test_a_machine_that_people_named_is_theirs_to_stop(self):
         returned = self.workspace.file("returned")
         said = self.run_autoscale("--max-nodes", "9", "--scale-up-after", "5s", "--scale-down-after", "5s", "--machine-time", "0s", "--every", "1",
                                   "--remove-command", "touch " + shlex.quote(returned))
-        wait_until("one has left", lambda: "n4 has left\nn4 may be stopped\n" in said(), 3 * PATIENCE_S)
+        wait_until("one has left", lambda: "n4 has left the cluster\nn4 can now be stopped\n" in said(), 3 * PATIENCE_S)
         self.assertEqual(self.members(), ["n1", "n2", "n3"])
         self.assertFalse(os.path.exists(returned))
 
@@ -262,8 +262,8 @@ class AutoscaleInTwoDatacentres(ScalingCluster):
             raise AssertionError("%s\n%s" % (error, said())) from error
         self.assertEqual(traffic.errors, [])
         for centre in ("dc1", "dc2"):
-            self.assertIn("%s needs 2 nodes, has 1: asks for %s-1 in rack " % (centre, centre), said())
-            self.assertIn("1 node would do in %s: %s-1 leaves" % (centre, centre), said())
+            self.assertIn("%s needs 2 nodes and has 1: requesting %s-1 in rack " % (centre, centre), said())
+            self.assertIn("%s needs only 1 node: removing %s-1" % (centre, centre), said())
             wait_until("advice for " + centre, lambda centre=centre: centre + ": " in self.ashlar("cluster", "advice"))
         wait_until("both in the metrics", lambda: metrics_have(
             self.cluster.daemons[1], 'ashlar_nodes_wanted{datacentre="dc1"} 1\n', 'ashlar_nodes_wanted{datacentre="dc2"} 1\n'))

@@ -71,10 +71,10 @@ class Balance(unittest.TestCase):
         self.assertGreater(planned["load_busiest_now_milli"], 1250)
         self.assertLess(planned["load_busiest_then_milli"], 1100)
         self.ashlar("cluster", "commit", planned["plan"])
-        wait_until("nothing moves", lambda: "nothing moves" in self.ashlar("cluster", "status"), 4 * PATIENCE_S)
+        wait_until("nothing moves", lambda: "no rebalancing in progress" in self.ashlar("cluster", "status"), 4 * PATIENCE_S)
         # What was counted before is halved each minute.
-        wait_until("it has helped", lambda: "its share of the requests" in self.planned()["no_gain"], 4 * PATIENCE_S)
-        wait_until("words for it", lambda: "nothing to gain" in self.ashlar("cluster", "plan", "balance"))
+        wait_until("it has helped", lambda: "its fair share of requests" in self.planned()["no_gain"], 4 * PATIENCE_S)
+        wait_until("words for it", lambda: "rebalancing would not help" in self.ashlar("cluster", "plan", "balance"))
         traffic.join()
         self.assertEqual(traffic.errors, [])
 
@@ -96,8 +96,8 @@ class Balance(unittest.TestCase):
 
     def test_a_hot_key_is_named(self):
         self.cluster(1)
-        self.assertIn("two plans", self.ashlar("cluster", "plan", "balance", "--leave", "n1", code=2))
-        self.assertIn("nothing to gain", self.ashlar("cluster", "plan", "balance"))
+        self.assertIn("two separate plans", self.ashlar("cluster", "plan", "balance", "--leave", "n1", code=2))
+        self.assertIn("rebalancing would not help", self.ashlar("cluster", "plan", "balance"))
         stop = threading.Event()
 
         def hammer():
@@ -109,6 +109,6 @@ class Balance(unittest.TestCase):
         thread.start()
         self.addCleanup(thread.join)
         self.addCleanup(stop.set)
-        wait_until("its name", lambda: r"'cart\n7' of table default has 100 %" in self.ashlar("cluster", "status"))
+        wait_until("its name", lambda: r"'cart\n7' in table default receives 100%" in self.ashlar("cluster", "status"))
         wait_until("its name in a plan", lambda: [(key["key"], key["nodes"]) for key in self.planned()["hot_keys"]] ==
                    [("cart\n7", ["n1"])])

@@ -56,9 +56,9 @@ class Renewal(Certificates):
         advice = re.search(r"`ashlar cert (node [^`]+)`", "\n".join(status["warnings"]))
         self.keys(*shlex.split(advice.group(1)))
         shutil.copyfile(self.folder + "/node-node1.pem", installed)
-        wait_until("the new certificate", lambda: "renewed files are in use: the certificate of this node is a new one" in daemon.log())
+        wait_until("the new certificate", lambda: "loaded the renewed certificate files: this node has a new certificate" in daemon.log())
         self.assertEqual(client("--tls-dir", admin_keys, "get", "k").stdout, b"v")
-        self.assertNotIn("is not for", daemon.log())
+        self.assertNotIn("does not cover", daemon.log())
 
     def test_a_reload_says_what_is_new_and_which_addresses_are_gone(self):
         own = Authority(self.folder)
@@ -68,9 +68,9 @@ class Renewal(Certificates):
         with open(bundle, "w", encoding="ascii") as out:
             out.write(read(key) + read(certificate) + read(own.certificate))
         daemon.process.send_signal(signal.SIGHUP)
-        daemon.wait_told("is not for localhost, ::1, as the old one was", "`ashlar cert node node1 --renew --address localhost --address ::1`")
+        daemon.wait_told("does not cover localhost, ::1, which the old one did", "`ashlar cert node node1 --renew --address localhost --address ::1`")
         # A look at the files may have come before the reload.
-        new = "(the configuration was reloaded|renewed files are in use): the certificate of this node is a new one of 'ashlar authority'"
+        new = "(the configuration was reloaded|loaded the renewed certificate files): this node has a new certificate issued by 'ashlar authority'"
         wait_until("what is new", lambda: re.search(new, daemon.log()))
 
     def test_a_link_that_is_turned_to_new_files_is_followed(self):
@@ -103,10 +103,10 @@ class Renewal(Certificates):
         bundle, shop = own.bundle(), own.context(own.issue("shop"))
         daemon = self.node(security__bundle=bundle).start()
         own.bundle(path=bundle, begins="20900101000000Z")
-        daemon.wait_told("goes on with the old ones: the new certificate begins on 2090-01-01")
+        daemon.wait_told("keeps using the old ones: the new certificate is not valid until 2090-01-01")
         self.serial(daemon, shop)
         own.bundle(path=bundle)
-        daemon.wait_told("renewed files are in use")
+        daemon.wait_told("loaded the renewed certificate files")
 
 
 class Revocation(Certificates):
@@ -118,10 +118,10 @@ class Revocation(Certificates):
         with Store(daemon.client_port, tls=stolen) as open_one, Operator(daemon.admin_port, tls=stolen) as operator:
             open_one.get(GetRequest(table="default", key=b"k"))
             new.bundle(path=bundle)
-            wait_until("the new authority", lambda: "certificates of the authority 'ashlar authority'" in daemon.log())
-            self.assertIn("are not accepted any more", daemon.log())
+            wait_until("the new authority", lambda: "certificates from the CA 'ashlar authority'" in daemon.log())
+            self.assertIn("are no longer accepted", daemon.log())
             for ask in (lambda: open_one.get(GetRequest(table="default", key=b"k")), lambda: operator.status(admin.StatusRequest())):
-                with self.assertRaisesRegex(Exception, "this node has been given another authority"):
+                with self.assertRaisesRegex(Exception, "this node now trusts a different CA"):
                     ask()
         own = new.context(new.issue("shop"))
         with Store(daemon.client_port, tls=own) as store:
@@ -174,8 +174,8 @@ class Company(Certificates):
         own, other = Authority(self.folder), Authority(self.workspace.file("other"), "elsewhere")
         daemon = self.node(security__bundle=own.bundle(), listen__clients="127.0.0.7:0").start()
         client = Cli(endpoints="127.0.0.7:%d" % daemon.client_port, admin="127.0.0.1:1")
-        for authority, words in ((own, "its certificate is not for 127.0.0.7, but for node1, localhost, 127.0.0.1, ::1"),
-                                 (other, "its certificate is of the authority 'ashlar authority', which is none of those that --tls-dir has")):
+        for authority, words in ((own, "its certificate is not valid for 127.0.0.7, only for node1, localhost, 127.0.0.1, ::1"),
+                                 (other, "its certificate was issued by 'ashlar authority', which is not a trusted CA in --tls-dir")):
             key, certificate = authority.issue("shop")
             mounted = authority.at("mounted")
             os.mkdir(mounted)
@@ -220,7 +220,7 @@ class Folder(Certificates):
             for role, name in ("node", "node1"), ("client", "shop"):
                 line = {"serial": "4A", "role": role, "name": name, "until": time.strftime("%Y-%m-%d", time.gmtime()), "addresses": ["127.0.0.1"]}
                 issued.write(json.dumps(line) + "\n")
-        self.assertIn("Step 2 of 3", self.keys("renew", "--authority"))
+        self.assertIn("step 2 of 3", self.keys("renew", "--authority"))
         daemon = self.node(security__bundle=self.folder + "/node-node1.pem").start()
         self.assertEqual(Cli(daemon)("--tls-dir", self.folder + "/client-shop", "put", "k", "v").stderr, b"")
 

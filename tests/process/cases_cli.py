@@ -76,7 +76,7 @@ class Verbs(OneNode):
         self.assertEqual(self.cli("get", "cli-s", "--strict").returncode, 6)
         self.assertEqual({self.ok("get", "cli-s", "--sibling", n) for n in "12"}, {b"left", b"right"})
         self.assertEqual(self.ok("exists", "cli-s"), b"yes (2 siblings)\n")
-        said = next(line for line in shown.splitlines() if line.startswith("settle them all: ashlar "))
+        said = next(line for line in shown.splitlines() if line.startswith("to resolve them: ashlar "))
         self.ok(*(word.strip("'").replace("VALUE", "settled") for word in said.split("ashlar ")[1].split()))
         self.assertEqual(self.ok("get", "cli-s"), b"settled")
         self.ok("put", "cli-s", "beside", "--blind")

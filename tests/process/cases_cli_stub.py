@@ -142,7 +142,7 @@ class ExitCodes(unittest.TestCase):
     def test_an_empty_success_is_not_taken_for_an_answer(self):
         done = self.run_with("get", "k", get=lambda _: GetResponse())
         self.assertEqual(done.returncode, 1)
-        self.assertIn(b"empty answer", done.stderr)
+        self.assertIn(b"empty response", done.stderr)
 
     def test_a_server_of_another_kind_is_told_apart(self):
         listener = socket.socket()
@@ -160,7 +160,7 @@ class ExitCodes(unittest.TestCase):
         threading.Thread(target=serve, daemon=True).start()
         done = Cli(endpoints="127.0.0.1:%d" % listener.getsockname()[1])("get", "k")
         self.assertEqual(done.returncode, 3)
-        self.assertIn(b"not as Ashlar does", done.stderr)
+        self.assertIn(b"not in Ashlar's protocol", done.stderr)
 
     def test_options_reach_the_node(self):
         self.run_with("put", "k", "v", "--level", "quorum", "--owners-only", "--sync", "never", "--timeout", "1500ms", "--ttl", "1h", "-t", "t",
@@ -192,7 +192,7 @@ class Harness(unittest.TestCase):
                 self.assertEqual(refused.exception.type, TApplicationException.UNKNOWN_METHOD)
 
     def test_who_takes_ports_without_a_note_runs_alone_where_there_are_no_namespaces(self):
-        names = ["cases_manual.Readme", "cases_cli.ImportExport", "cases_playground.Playground", "cases_manual.Configurations"]
+        names = ["cases_manual.Readme", "cases_cli.ImportExport", "cases_playground.Playground", "cases_cluster.Serving"]
         self.assertEqual(in_turns(names, apart=["unshare"]), (names, []))
         self.assertEqual(in_turns(names, apart=[]), (names[1::2], names[::2]))
 

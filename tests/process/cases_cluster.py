@@ -141,7 +141,7 @@ class Failing(WholeCluster):
             # Another one may be slow, too.
             wait_until("the next node to answer", lambda: found() == (0, "n2", [layout["nodes"][0]["admin"]]))
             done = cli("status")
-            self.assertIn("did not answer: %s" % layout["nodes"][0]["admin"], done.stderr.decode())
+            self.assertIn("skipped %s (" % layout["nodes"][0]["admin"], done.stderr.decode())
         finally:
             self.cluster.resume(0)
 
@@ -202,7 +202,7 @@ class Failing(WholeCluster):
                     refusal = refused.exception
                     self.assertEqual(refusal.error_code, constants.ERROR_UNAVAILABLE, refusal.detail)
                     self.assertEqual((refusal.achieved.needed, refusal.achieved.replicas), (2, 3), refusal.detail)
-                    self.assertRegex(refusal.detail, r"2 must answer, 1 of 3")
+                    self.assertRegex(refusal.detail, r"2 required, 1 of 3")
         self.cluster.restart(1)
         self.cluster.restart(2)
         self.cluster.wait_settled()

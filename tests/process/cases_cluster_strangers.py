@@ -63,32 +63,32 @@ class Expecting(unittest.TestCase):
                 return cluster.status(0).problem
 
             seed.start()
-            self.assertIn("1 of 3 nodes (cluster.initial_size) are up (n1): waiting for the others to form the first ring", problem())
-            self.assertNotIn("no answer from cluster.seeds", problem())
+            self.assertIn("1 of 3 nodes (cluster.initial_size) are up (n1): waiting for the others before forming the ring", problem())
+            self.assertNotIn("no response from cluster.seeds", problem())
             tables = Cli(seed)("table", "list")
             self.assertEqual(tables.returncode, 4, "no ring is not a ring without tables")
             self.assertEqual(seed.terminate(), 0)
             # By a name, only its own voice tells.
             seed.start("--set", "cluster.seeds=localhost:" + port)
-            wait_until("it to know itself", lambda: "no answer from cluster.seeds" not in problem())
+            wait_until("it to know itself", lambda: "no response from cluster.seeds" not in problem())
             self.assertEqual(seed.terminate(), 0)
             seed.start("--set", "cluster.seeds=%s,%s" % (cluster.layout["nodes"][0]["background"], second))
-            self.assertIn("no answer from cluster.seeds (%s)" % second, problem())
+            self.assertIn("no response from cluster.seeds (%s)" % second, problem())
 
     def test_nodes_that_expect_different_numbers_name_each_other_and_form_once_they_agree(self):
         with Workspace() as workspace:
             first = node(workspace, "first", cluster__initial_size=2)
             second = node(workspace, "second", cluster__initial_size=3, cluster__seeds="127.0.0.1:%d" % first.background_port)
-            says(first, "expects 3 nodes, this node 2: set cluster.initial_size to the same number")
-            says(second, "expects 2 nodes, this node 3: set cluster.initial_size to the same number")
-            self.assertIn("cannot form the first ring: second (", first.log())
+            says(first, "expects 3 nodes, but this node expects 2. Set cluster.initial_size to the same value")
+            says(second, "expects 2 nodes, but this node expects 3. Set cluster.initial_size to the same value")
+            self.assertIn("cannot form the cluster: second (", first.log())
             self.assertEqual((status(first).epoch, status(second).epoch), (0, 0))
             self.assertEqual(second.terminate(), 0)
             second.settings["cluster.initial_size"] = 2
             second.start()
             wait_until("a ring of two", lambda: status(first).epoch == 1 and status(second).epoch == 1)
             late = node(workspace, "late", cluster__initial_size=2, cluster__seeds="127.0.0.1:%d" % first.background_port)
-            says(late, "the cluster has a ring of 2 nodes (epoch 1) and this node is not among them")
+            says(late, "this node is not a member of the cluster (2 nodes, epoch 1)")
 
     def test_nodes_that_share_a_name_make_no_ring_until_each_has_its_own(self):
         with Workspace() as workspace:
@@ -96,8 +96,8 @@ class Expecting(unittest.TestCase):
             seeds = "127.0.0.1:%d" % first.background_port
             second = node(workspace, "second", cluster__initial_size=2, node__name="node1", cluster__seeds=seeds)
             for daemon in (first, second):
-                says(daemon, "2 nodes are called node1 (")
-                says(daemon, "give each its own node.name")
+                says(daemon, "2 nodes are named node1 (")
+                says(daemon, "Give each node a unique node.name")
                 self.assertEqual(status(daemon).epoch, 0)
             self.assertEqual(second.terminate(), 0)
             second.settings["node.name"] = "node2"
@@ -122,7 +122,7 @@ class FewDescriptors(unittest.TestCase):
                     read_all(connection, 1)
                 resource.prlimit(node.process.pid, resource.RLIMIT_NOFILE, most)
             zmtp.dealer(node.background_port).close()
-            node.wait_told("hardly any file descriptors left")
+            node.wait_told("running out of file descriptors")
             self.assertEqual(node.terminate(), 0)
 
 
@@ -176,7 +176,7 @@ class Strangers(WholeCluster):
 
     def test_a_node_of_another_cluster(self):
         stranger = self.cluster.newcomer("stranger", cluster__name="foreign", cluster__initial_size=3).start()
-        self.is_refused(stranger, ("no answer from cluster.seeds", "cluster.name"), "foreign", "play")
+        self.is_refused(stranger, ("no response from cluster.seeds", "cluster.name"), "foreign", "play")
 
     def test_a_node_with_another_partitioner(self):
         stranger = self.cluster.newcomer("orderly", partitioner__use="ordered", cluster__initial_size=3).start()

@@ -164,7 +164,7 @@ class Elastic(ChangingCluster):
             wait_until("it is a member", lambda: operator.status(admin.StatusRequest()).epoch)
         # Until gossip says that n4 was a member it could still come back: nothing is forgotten so soon.
         wait_until("n1 has heard of it", lambda: self.told("cluster", "plan", "--join", "n4").returncode != 0)
-        self.assertIn("move away what is in its data_directory", self.refusal("cluster", "plan", "--join", "n4"))
+        self.assertIn("move the contents of its data_directory away", self.refusal("cluster", "plan", "--join", "n4"))
         newcomer.terminate()
         shutil.rmtree(newcomer.data)
         newcomer.start()
@@ -179,7 +179,7 @@ class Elastic(ChangingCluster):
         self.assertEqual(seen["plan"], "")
         self.assertEqual([node["name"] for node in seen["nodes"]], ["n1", "n2", "n3", "new1", "new2", "new3"])
         self.assertEqual(seen["survives_after"], {"nodes": 1, "racks": 1})
-        self.assertIn("at most 2 can leave", self.refusal("cluster", "simulate", "--today", "--leave", "3"))
+        self.assertIn("at most 2 of the 3 nodes can be removed", self.refusal("cluster", "simulate", "--today", "--leave", "3"))
 
     def test_every_node_says_which_one_a_move_waits_for_until_it_is_given_up(self):
         leaving = self.add_node("n4")
@@ -308,4 +308,4 @@ class Described(unittest.TestCase):
         self.assertLessEqual(found["moved_over_least_milli"], 1100)
 
     def test_what_cannot_be_is_refused(self):
-        self.assertIn("at most 2 can leave", self.simulate("--nodes", "3", "--leave", "3", code=1))
+        self.assertIn("at most 2 of the 3 nodes can be removed", self.simulate("--nodes", "3", "--leave", "3", code=1))

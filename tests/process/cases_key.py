@@ -46,7 +46,7 @@ class Explain(WholeCluster):
             got = self.get(number, b"equal", TWO)
             self.assertEqual((version["dot"], version["written_us"]), (got.values[0].dot, got.values[0].written_us))
         shown = self.cli(1)("key", "explain", "equal").stdout.decode()
-        for word in ("RANK", "owner", "alive", "1 value", "THROUGH", "HELD BY", "hints pending: 0", "nothing to repair"):
+        for word in ("RANK", " replica ", "alive", "1 value", "WRITER", "HELD BY", "hints pending: 0", "nothing to repair"):
             self.assertIn(word, shown)
         code, answer = self.explain(0, "nothing-here")
         self.assertEqual((code, [replica["said"] for replica in answer["replicas"]]), (5, ["nothing"] * 3))
@@ -67,7 +67,7 @@ class Explain(WholeCluster):
         self.assertEqual(self.of(answer, 0)["owes"], ["n3"])
         self.assertEqual([self.of(answer, number)["said"] for number in (0, 1)], ["entry", "entry"])
         shown = self.cli(1)("key", "explain", "owed").stdout.decode()
-        for word in ("owners that did not answer: n3 (unreachable)", "hints pending: 1, n1 to n3"):
+        for word in ("replicas that did not respond: n3 (unreachable)", "hints pending: 1, n1 for n3"):
             self.assertIn(word, shown)
         self.cluster.restart(2)
         self.cluster.wait_settled()
@@ -82,7 +82,7 @@ class Explain(WholeCluster):
         self.assertEqual(sorted((version["writer"], version["value_bytes"]) for version in answer["joined"]["versions"]), [("n1", 4), ("n2", 4)])
         self.assertEqual(sorted(part["name"] for part in answer["joined"]["clock"]), ["n1", "n2"])
         self.assertFalse(any(replica["read_repair"] for replica in answer["replicas"]))
-        self.assertIn("2 siblings: ashlar get shows them", self.cli(0)("key", "explain", "cart").stdout.decode())
+        self.assertIn("2 siblings: use ashlar get to see them", self.cli(0)("key", "explain", "cart").stdout.decode())
         seen = self.get(0, b"cart", ALL)
         with self.cluster.store(0) as store:
             store.remove(RemoveRequest(table="default", key=b"cart", context=seen.context, options=ALL))
@@ -142,6 +142,6 @@ class Ring(WholeCluster):
         self.assertAlmostEqual(sum(node["claimed_ppm"] for node in ring["nodes"]), 1000000, delta=3)
         self.assertEqual(sum(node["partitions"] for node in ring["nodes"]), ring["partitions"])
         shown = cli("ring").stdout.decode()
-        for word in ("ring epoch 1", "table default, replicas 3", "n2 ", "100.0 %"):
+        for word in ("ring epoch 1", "table default, replicas 3", "n2 ", "100.0%"):
             self.assertIn(word, shown)
         self.assertEqual(cli("ring", "-t", "nosuch").returncode, 5)

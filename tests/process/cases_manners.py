@@ -161,7 +161,7 @@ class Contradictions(Manners):
         for words in ([], ["v", "--file", "name"], ["v", "-x"], ["v", "--value", "-"]):
             self.misread("put", "k", *words, saying=["one value"])
         for words in (["--blind", "--if-absent"], ["--context", "AAAA", "--if-context="]):
-            self.misread("put", "k", "v", *words, saying=["exclude each other"])
+            self.misread("put", "k", "v", *words, saying=["mutually exclusive"])
 
     def test_a_range_is_two_tokens_of_which_either_may_be_left_out(self):
         token = "00000000000000ff"
@@ -268,7 +268,7 @@ class Writes(Manners):
                 """A busy machine may not even reach the node in so short a time."""
                 for timeout in ("100ms", "1s", "10s"):
                     done = Cli(endpoints=node.endpoint)(*words, "--timeout", timeout)
-                    if b"no node reached" not in done.stdout + done.stderr:
+                    if b"cannot reach any node" not in done.stdout + done.stderr:
                         break
                 return done
 
@@ -291,7 +291,7 @@ class Ports(Manners):
         self.assertIn(b"admin port", done.stderr)
         self.assertIn(b"--admin", done.stderr)
         done = self.cli("status", "--admin", self.daemon.endpoint)
-        self.assertIn(b"port of a node for clients", done.stderr)
+        self.assertIn(b"client port of a node", done.stderr)
         self.assertNotIn(b"older", done.stderr)
 
 
@@ -303,7 +303,7 @@ class OneDown(WholeCluster):
         wait_until("n3 to be down", lambda: self.cluster.standing(0, 2).state == "down")
         done = Cli(self.cluster.daemons[0])("verify")
         self.assertEqual(done.returncode, 4, done.stderr)
-        self.assertRegex(done.stdout.decode(), "n1 +n3 +is down, and was not asked")
+        self.assertRegex(done.stdout.decode(), "n1 +n3 +down, not compared")
 
 
 class Terminals(unittest.TestCase):
@@ -404,7 +404,8 @@ class Completion(Manners):
     @unittest.skipUnless(shutil.which("fish"), "fish is not installed")
     def test_fish_describes_the_words(self):
         script = "source '%s/packaging/completion/ashlar.fish'; complete -C $argv[1]" % ROOT
-        for line, found in (("ashlar ge", "get\tPrint"), ("ashlar put --level=qu", "--level=quorum"), ("ashlar put --if-a", "--if-absent\tOnly")):
+        for line, found in (("ashlar ge", "get\tPrint"), ("ashlar put --level=qu", "--level=quorum"),
+                            ("ashlar put --if-a", "--if-absent\tWrite only")):
             done = subprocess.run(["fish", "--no-config", "-c", script, line], capture_output=True, text=True, timeout=PATIENCE_S,
                                   env={**self.cli.environment, "PATH": os.path.dirname(ASHLAR) + ":" + os.environ["PATH"]})
             self.assertTrue(done.stdout.startswith(found), done)
@@ -465,6 +466,6 @@ class Completion(Manners):
             for noun in nouns:
                 shown = self.ok(*("%s %s --help" % (verb, noun)).split()).decode()
                 offered = set(self.complete("ashlar %s %s --" % (verb, noun)))
-                named = set(re.findall(r"^  (?:-\w,)?(--[a-z-]+)", shown, re.M))
+                named = set(re.findall(r"^  (?:-\w,)?(--[a-z-]+)", shown.partition("\nOptions:\n")[2].partition("\n\n")[0], re.M))
                 self.assertEqual(named - offered, set(), verb + " " + noun)
                 self.assertTrue(named)

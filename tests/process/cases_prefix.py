@@ -57,7 +57,7 @@ class Prefix(unittest.TestCase):
         del daemon.settings["plugins.directory"]
         daemon.command[0] = prefix + "/sbin/ashlard"
         daemon.start()
-        self.assertIn("time-outs are fixed", daemon.log())
+        self.assertIn("using fixed timeouts", daemon.log())
         cli = Cli(daemon)
         self.assertEqual(cli("put", "greeting", "good morning").returncode, 0)
         said = self.run_all([prefix + "/bin/ashlar", "get", "greeting", "-e", daemon.endpoint])
@@ -79,8 +79,9 @@ class Prefix(unittest.TestCase):
             self.assertIn("Depends: %s\n" % contract, control.read())
 
     def test_what_cannot_be_a_plugin_is_refused(self):
-        for words, said in ((["detector", "mine"], "no kind detector: take partitioner, "), (["replicator", "My-own"], "'My-own' is not"),
-                            (["replicator"], "needs KIND and NAME"), (["replicator", "mine", self.workspace.path], "exists")):
+        for words, said in ((["detector", "mine"], "unknown kind detector: use partitioner, "),
+                            (["replicator", "My-own"], "the name 'My-own' must begin with a letter"),
+                            (["replicator"], "KIND and NAME are required"), (["replicator", "mine", self.workspace.path], "exists")):
             done = subprocess.run([TEMPLATE + "/create", *words], capture_output=True, text=True, timeout=PATIENCE_S, cwd=self.workspace.path)
             self.assertEqual(done.returncode, 2)
             self.assertIn(said, done.stderr)

@@ -82,10 +82,10 @@ class SeveralCommonNames(WithCompanyCa):
         self.start()
         dba, intern = (self.root.issue(name, subject="/DC=example/CN=Users/CN=" + name) for name in ("dba", "intern"))
         self.revoke("--name intern")
-        self.assertIn("all certificates of 'intern' were revoked", self.refusal(intern))
+        self.assertIn("all certificates of 'intern' have been revoked", self.refusal(intern))
         self.assertIsNone(self.refusal(dba))
         self.revoke("--name Users")
-        self.assertIn("all certificates of 'Users' were revoked", self.refusal(dba))
+        self.assertIn("all certificates of 'Users' have been revoked", self.refusal(dba))
 
 
 class Chains(WithCompanyCa):
@@ -106,7 +106,7 @@ class Chains(WithCompanyCa):
                 self.assertEqual(console_status(self.daemon, self.root.context(other), ticket), 200)
                 self.revoke(words(stolen))
                 for why in refusals() + [self.refusal(files)]:
-                    self.assertIn("the CA '%s issuer' on the chain of this certificate of 'thief' was revoked" % name, why)
+                    self.assertIn("the CA '%s issuer' in the certificate chain of 'thief' has been revoked" % name, why)
             self.assertEqual(console_status(self.daemon, self.root.context(other), ticket), 403)
             self.assertIsNone(self.refusal(other))
 
@@ -126,9 +126,9 @@ class Chains(WithCompanyCa):
         own = Authority(self.workspace.file("own"), issuer=self.root, serial="1000")
         self.start(own)
         first, second = own.issue("first", serial="1000"), own.issue("second", serial="1001")
-        self.assertIn("also has the serial number 1000 and stays valid", self.revoke("--serial 1000"))
-        self.assertIn("this certificate of 'first' was revoked", self.refusal(first))
-        self.cannot("node-node1.pem", "cert revoke --force --certificate " + own.certificate, "is on the chain of node certificates")
+        self.assertIn("also has the serial number 1000 and remains valid", self.revoke("--serial 1000"))
+        self.assertIn("this certificate of 'first' has been revoked", self.refusal(first))
+        self.cannot("node-node1.pem", "cert revoke --force --certificate " + own.certificate, "is in the chain of node certificates")
         self.assertIsNone(self.refusal(second))
 
     def test_a_node_below_a_revoked_ca_is_cut_off(self):
@@ -141,7 +141,7 @@ class Chains(WithCompanyCa):
                 out.write(read(root.certificate) if authority is branch else "")
         cluster.tls = root.context(root.issue("admin"))
         self.daemon = cluster.start().daemons[0]
-        self.cannot("node-n1.pem", "cert revoke --certificate " + branch.certificate, "n3 would leave the cluster")
+        self.cannot("node-n1.pem", "cert revoke --certificate " + branch.certificate, "n3 would be cut off from the cluster")
         self.does("node-n1.pem", "cert revoke --force --certificate " + branch.certificate)
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
 
@@ -161,7 +161,7 @@ class Expiry(WithCompanyCa):
             wait_until("the end", lambda: date_in(-1) >= ends)
             for name, refusals in connections.items():
                 for why in refusals():
-                    self.assertIn("the certificate '%s' ended on" % name, why)
+                    self.assertIn("the certificate '%s' expired on" % name, why)
         self.assertEqual([console_status(self.daemon, self.root.context(other), ticket) for ticket in tickets], [403, 403])
 
     def test_in_mode_both_leaves_a_connection_without_its_name(self):
@@ -207,7 +207,7 @@ class Expiry(WithCompanyCa):
         with open(bundle, "w", encoding="ascii") as out:
             out.write(without_old)
         self.daemon.process.send_signal(signal.SIGHUP)
-        self.daemon.wait_told("are not accepted any more")
+        self.daemon.wait_told("are no longer accepted")
         self.assertEqual(console_status(self.daemon, other, ticket), 403)
 
 
@@ -225,19 +225,19 @@ class RevocationLists(WithCompanyCa):
         for day in 1, 2, 3:
             listed = [serial_of(thief[1])] + ["%X%031X" % (day, number) for number in range(1499)]
             said = self.apply(listed, day)
-            self.assertIn("1500 certificates revoked" + (", 1499 no longer on the list." if day > 1 else "."), said)
+            self.assertIn("1500 certificates revoked" + (", 1499 no longer on the list;" if day > 1 else ";"), said)
             self.assertEqual(self.serials(), sorted(one.lstrip("0") for one in listed + ["AB", serial_of(filed[1])]))
-            self.assertIn("was revoked", self.refusal(thief))
+            self.assertIn("has been revoked", self.refusal(thief))
         self.apply([], 4)
         self.assertIsNone(self.refusal(thief))
-        self.assertIn("was revoked", self.refusal(filed))
+        self.assertIn("has been revoked", self.refusal(filed))
         many = self.root.revocation_list(["1%07X" % number for number in range(4095)], date_in(0))
         self.cannot("node-node1.pem", "cert revoke --crl " + many, "would have 4097 revocations, and the limit is 4096")
 
     def test_lift_nothing_if_they_are_older_forged_or_of_another_source(self):
         self.start()
         self.apply(["A1", "A2"], 5)
-        self.assertIn("the cluster has a newer one, of 2020-01-05", self.apply(["A3"], 4))
+        self.assertIn("the cluster has a newer one, issued at 2020-01-05", self.apply(["A3"], 4))
         self.assertIn("its signature does not match", self.apply([], 6, Authority(self.workspace.file("forger"))))
         self.assertEqual(self.serials(), ["A1", "A2", "A3"])
         self.apply(["B1", "B2"], 6, part="second")
@@ -251,7 +251,7 @@ class RevocationLists(WithCompanyCa):
         self.start()
         held, never = self.root.issue("held", serial="A1"), self.root.issue("never", serial="A4")
         self.apply(["A1", "A2"], 1)
-        self.assertIn("was revoked", self.refusal(held))
+        self.assertIn("has been revoked", self.refusal(held))
         self.assertIn("1 certificate revoked, 1 no longer on the list", self.apply(["A3"], 2, released=["A1", "A4"], delta=True))
         self.assertEqual(self.serials(), ["A2", "A3"])
         self.assertEqual([self.refusal(held), self.refusal(never)], [None, None])
@@ -261,7 +261,7 @@ class RevocationLists(WithCompanyCa):
         issuing = self.intermediate("issuing", subject="/DC=example/CN=Services/CN=Issuing CA")
         thief = issuing.with_chain(issuing.issue("thief"))
         self.apply([serial_of(thief[1])], 1, issuing)
-        self.assertIn("was revoked", self.refusal(thief))
+        self.assertIn("has been revoked", self.refusal(thief))
 
 
 class Renewals(WithUsers):
@@ -277,9 +277,9 @@ class Renewals(WithUsers):
         self.does("admin", "cert revoke --name named")
         files, said = self.renewed("--all")
         self.assertEqual(files, ["client-admin", "client-web", "node-node1.pem"])
-        self.assertIn("client thief is revoked and gets no new files", said)
+        self.assertIn("client thief is revoked and was not renewed", said)
         self.assertEqual(self.renewed("--authority")[0], files)
-        self.cannot("thief", "put k v", "was revoked")
+        self.cannot("thief", "put k v", "has been revoked")
         self.assertRegex(self.does("admin", "cert status"), r"thief +[-0-9]+, revoked")
         self.assertEqual(self.renewed("thief")[0], ["client-thief"])
         self.does("thief", "put k v")

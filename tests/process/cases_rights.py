@@ -119,7 +119,7 @@ class EachCall(WithUsers):
         for user, path, code in [("read", "/metrics", 403), ("status", "/metrics", 200), ("read", "/api/v1/tables", 403),
                                  ("status", "/api/v1/rights", 200), ("status", "/api/v1/unnamed", 200), ("nobody", "/ready", 200)]:
             self.assertEqual(ask(daemon.http_port, path, tls=self.tls(user))[0], code, (user, path))
-        self.assertIn("'read' may not see /metrics. An administrator allows it: ashlar cluster grant read status",
+        self.assertIn("'read' may not read /metrics. An administrator can grant access with: ashlar cluster grant read status",
                       ask(daemon.http_port, "/metrics", tls=self.tls("read"))[2])
 
     def test_a_user_is_the_whole_name_or_the_first_uri(self):
@@ -179,20 +179,20 @@ class Closing(WithUsers):
         cluster.tls = self.tls("admin")
 
         def close():
-            self.assertIn("all 3 nodes know", self.does("admin", "cluster grant admin admin"))
+            self.assertIn("confirmed by all 3 nodes", self.does("admin", "cluster grant admin admin"))
             self.run_as("report", "get k", daemon=cluster.daemons[2])
             self.assertRegex(self.does("admin", "acl --ungranted"), r"report +read default +1 time, last \w+ ago from 127.0.0.1")
-            said = self.cannot("admin", "cluster alter --restricted --tables-restricted", "this would refuse report (read default, ")
+            said = self.cannot("admin", "cluster alter --restricted --tables-restricted", "this would deny access to report (read default, ")
             self.does("admin", re.search(r"\(ashlar (table grant .*?)\)", said).group(1))
             self.does("admin", "cluster alter --restricted --tables-restricted")
 
         self.under_load(cluster, close)
         self.cannot("report", "put k v", "'report' may not write to 'default'")
-        self.assertIn("nobody may use 'hits' yet", self.does("admin", "table create hits"))
+        self.assertIn("no user has access to 'hits' yet", self.does("admin", "table create hits"))
         saved = self.does("admin", "acl --json")
-        self.cannot("admin", "cluster revoke admin admin", "you (admin) would be no administrator")
+        self.cannot("admin", "cluster revoke admin admin", "you (admin) would no longer be an administrator")
         self.does("admin", "cluster revoke admin admin --force")
-        self.cannot("admin", "status", "'admin' may not see the status")
+        self.cannot("admin", "status", "'admin' may not view the status")
         self.does("node-n3.pem", "cluster alter --no-restricted --no-tables-restricted", daemon=cluster.daemons[1])
         self.does("ann", "put k v")
         self.does("node-n1.pem", "acl --apply - --force", stdin=saved.encode())
@@ -202,15 +202,17 @@ class Closing(WithUsers):
     def test_mistakes_are_said_with_what_helps(self):
         daemon = self.one_node("web")
         self.does("web", "put k v")
-        self.cannot("admin", "table alter default --restricted", "this might refuse web")
-        self.assertIn("granted, but no 'wbe' has connected lately. Known: admin, web", self.does("admin", "table grant default wbe read"))
-        self.cannot("admin", "table grant default ann operate", "'operate' is a right to the cluster: ashlar cluster grant ann operate")
+        self.cannot("admin", "table alter default --restricted", "this might deny access to web")
+        self.assertIn("granted, but no user named 'wbe' has connected recently. Known users: admin, web",
+                      self.does("admin", "table grant default wbe read"))
+        self.cannot("admin", "table grant default ann operate",
+                    "'operate' is a cluster permission, not a table permission; to grant it, run: ashlar cluster grant ann operate")
         self.cannot("admin", "table grant nosuch ann read", "there is no table 'nosuch'")
-        self.cannot("admin", "acl --apply -", "no right or setting named_onyl", stdin=b'{"cluster": {"named_onyl": true}, "tables": {}}')
+        self.cannot("admin", "acl --apply -", "unknown permission or setting named_onyl", stdin=b'{"cluster": {"named_onyl": true}, "tables": {}}')
         daemon.settings["security.mode"] = "both"
         daemon.terminate()
         daemon.start()
-        self.cannot("admin", "cluster alter --tables-restricted --force", "node1 has security.mode off or both")
+        self.cannot("admin", "cluster alter --tables-restricted --force", "security.mode is off or both on node1")
 
     def test_an_imported_table_is_closed_and_names_nobody(self):
         self.one_node("web")
@@ -248,7 +250,7 @@ class Tools(WithUsers):
         saved = self.does("admin", "acl --json")
         self.new_cluster("without")
         self.does("admin", "cluster grant admin admin")
-        self.assertIn("--rights sets that", self.does("admin", "backup restore -t carts --from " + place, **self.PLUGINS))
+        self.assertIn("use --rights to restore them", self.does("admin", "backup restore -t carts --from " + place, **self.PLUGINS))
         self.cannot("web", "get -t carts ann", "'web' may not read 'carts'")
         self.does("admin", "backup restore -t carts --into copy --rights --from " + place, **self.PLUGINS)
         self.assertEqual(self.does("web", "get -t copy ann"), "cup")
@@ -257,7 +259,7 @@ class Tools(WithUsers):
         self.does("admin", "backup restore --rights --from " + place, **self.PLUGINS)
         self.assertEqual(self.does("admin", "acl --json"), saved)
         self.assertEqual(self.does("web", "get -t carts ann"), "cup")
-        self.cannot("loader", "put -t carts ann tea", "was revoked")
+        self.cannot("loader", "put -t carts ann tea", "has been revoked")
 
     def test_a_limit_slows_import_and_export_and_fails_neither(self):
         self.closed_node()
@@ -284,17 +286,17 @@ class Thieves(WithUsers):
             other = stack.enter_context(cluster.store(1))
             for connection in connections:
                 connection.get(self.GET)
-            self.assertIn("1 certificate revoked. all 3 nodes know", self.does("admin", "cert revoke web"))
+            self.assertIn("1 certificate revoked; confirmed by all 3 nodes", self.does("admin", "cert revoke web"))
             for connection in connections:
                 self.assertEqual(refusal_of(connection.get, self.GET),
-                                 "this certificate of 'web' was revoked: use the files of `ashlar cert renew web`")
+                                 "this certificate of 'web' has been revoked: use the new files from `ashlar cert renew web`")
             other.get(self.GET)
         self.does("admin", "cert renew web")
         self.does("web", "put k v")
         cluster.kill(2)
         cluster.restart(2)
         with Store(cluster.daemons[2].client_port, tls=stolen) as again:
-            self.assertIn("was revoked", refusal_of(again.hello, HelloRequest()))
+            self.assertIn("has been revoked", refusal_of(again.hello, HelloRequest()))
         self.does("admin", "cluster alter --revoked=-" + re.search("revoked: (.*)", self.does("admin", "acl")).group(1))
         with Store(cluster.daemons[2].client_port, tls=stolen) as pardoned:
             pardoned.get(self.GET)
@@ -303,7 +305,7 @@ class Thieves(WithUsers):
         cluster = self.three_nodes("web", "ann")
         cluster.pause(2)
         said = self.does("admin", "cert revoke web")
-        entry = re.search(r"n3 has not confirmed: stop it, or set security.revoked there to (\S+)", said).group(1)
+        entry = re.search(r"n3 has not confirmed: stop each such node, or set its security.revoked to (\S+)", said).group(1)
         cluster.kill(0)
         cluster.kill(1)
         cluster.kill(2)
@@ -317,13 +319,14 @@ class Thieves(WithUsers):
 
     def test_a_node_whose_file_was_stolen_stays_if_it_is_renewed_first_and_else_is_cut_off(self):
         cluster = self.three_nodes()
-        self.cannot("admin", "cert revoke n2", "n2 would leave the cluster. Only its file was stolen? First: ashlar cert renew n2")
+        self.cannot("admin", "cert revoke n2",
+                    "n2 would be cut off from the cluster. If only the node's private key was stolen, first run `ashlar cert renew n2`")
         self.does("admin", "cert renew n2")
         cluster.daemons[1].process.send_signal(signal.SIGHUP)
-        cluster.daemons[1].wait_told("the certificate of this node is a new one")
+        cluster.daemons[1].wait_told("this node has a new certificate")
         self.under_load(cluster, lambda: self.assertIn("the newest certificate of n2 stays valid", self.does("admin", "cert revoke n2")))
         cluster.wait_settled()
-        self.cannot("admin", "cert revoke n2 n3 --force", "too few nodes would be left")
+        self.cannot("admin", "cert revoke n2 n3 --force", "the remaining nodes would not form a majority")
         self.does("admin", "cert revoke n3 --force")
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
         self.assertTrue(cluster.daemons[2].alive())
@@ -355,7 +358,7 @@ class Thieves(WithUsers):
             thief = stack.enter_context(Store(daemon.client_port, tls=self.tls("thief")))
             thief.get(self.GET)
             self.does("admin", "cert revoke thief")
-            self.assertIn("was revoked", refusal_of(thief.get, self.GET))
+            self.assertIn("has been revoked", refusal_of(thief.get, self.GET))
             for other in others[::count // 100]:
                 other.sendall(frame(binary_call("hello", b"\x0c\x00\x01\x00\x00")))
                 self.assertIn(b"equal_partitions", other.recv(65536))

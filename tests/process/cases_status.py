@@ -20,7 +20,7 @@ class Verdict(WholeCluster):
             for words, setting in ((["get", "k", "-e", node[road]], "listen.clients"), (["table", "list", "--admin", node[road]], "listen.admin")):
                 with self.subTest(words):
                     said = wait_until("a node that runs, and ends the connection", lambda words=words, road=road: self.told(
-                        words, node[road] + " takes connections and does not speak"))
+                        words, node[road] + " accepts connections but does not speak"))
                     self.assertIn(setting, said)
 
     def told(self, words, sentence):
@@ -42,13 +42,13 @@ class Verdict(WholeCluster):
         self.cluster.kill(2)
         wait_until("it to be in doubt", lambda: self.status()[1]["health"] == "warning")
         # The tables serve at their own levels.
-        wait_until("it to be missed", lambda: self.stands(0, "warning", "all are refused", "n3 is down"))
+        wait_until("it to be missed", lambda: self.stands(0, "warning", "all are failing", "n3 is down"))
         wait_until("the first line to warn", lambda: self.cli("status").stdout.startswith(b"Warning: "))
         wait_until("a line about it", lambda: re.search(r"warning node .* is down", self.cluster.daemons[0].log()))
         self.cluster.kill(1)
-        wait_until("two to be missed", lambda: self.stands(1, "refusing", "requests of default are refused"))
+        wait_until("two to be missed", lambda: self.stands(1, "refusing", "requests to default are failing"))
 
         def is_said():
             said = self.cli("status")
-            return said.returncode == 1 and said.stdout.startswith(b"Unhealthy: ") and b"are refused" in said.stdout.splitlines()[0]
+            return said.returncode == 1 and said.stdout.startswith(b"Unhealthy: ") and b"are failing" in said.stdout.splitlines()[0]
         wait_until("the first line to say so", is_said)
