@@ -76,8 +76,8 @@ void print_table(const RestoredTable& table, bool dry_run, Output& out) {
 
 /// What is true of every key once all went well, also of those that an earlier run stored. `whole`: the backup has all.
 std::string all_found(const Restoration& run, bool whole) {
-    const std::string all =
-        std::string(whole ? "Every key" : "Every key in this partial backup") + " was read back and matches the backup";
+    const std::string all = std::string(whole ? "Every key" : "The data that this partial backup contains") +
+                            " was read back and matches the backup";
     if (run.left_alone() == 0) return all + ".";
     // In a serial table, even a value from an older backup has a new fencing token as its time.
     if (std::ranges::any_of(run.tables(), [](const auto& table) {
