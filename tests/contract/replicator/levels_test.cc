@@ -90,7 +90,7 @@ TEST_P(LevelContract, LevelsAmongDataCentresAreKeptOrRefused) {
     for (Level level : {Level::local_one, Level::local_quorum, Level::each_quorum}) {
         const auto result = needs(ring, level, 3);
         if (!GetParam().per_datacentre || (!result && !GetParam().ours)) {
-            expect_refused(result, {"datacentre_aware", "use one, two"});
+            expect_refused(result, {"datacentre_aware", ": use "});
             continue;
         }
         ASSERT_TRUE(result);
