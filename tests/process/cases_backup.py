@@ -59,7 +59,7 @@ def found(test, store, load, acknowledged):
 
 def fill(cli, port, table, resolver="dotted_version_vector"):
     """Siblings, expiry, values that merge, and bytes that are no text."""
-    cli("table", "create", table, "--resolver", resolver, "--ttl", "12h")
+    cli("table", "create", table, "--resolver", resolver, *([] if resolver == "crdt" else ["--ttl", "12h"]))  # CRDTs never expire
     with Store(port) as store:
         def known():
             try:
@@ -126,11 +126,11 @@ class Disaster(Cases):
                 dots = {version.dot for item in store.multi_get(MultiGetRequest(table="default", keys=sorted(acknowledged))).items
                         for version in item.values}
             partial = self.ok(command_for(cluster), "backup", "create", "--to", place + "-2")
-            self.assertRegex(partial.stderr, rb"n3 is not in the backup.*is on another node, too")
+            self.assertRegex(partial.stderr, rb"n3 is missing from the backup.*is also on another node")
             self.ok(cli, "table", "create", "loose", "--write", "one")
             wait_until("the table on both", lambda: all(cluster.knows(number, "loose") for number in range(2)))
             refused = self.ok(command_for(cluster), "backup", "create", "--to", place + "-2", code=1)
-            self.assertRegex(refused.stderr, rb"writes to loose may be on no other node.*--allow-missing")
+            self.assertRegex(refused.stderr, rb"writes to loose may not be on any other node.*--allow-missing")
             self.ok(command_for(cluster), "backup", "create", "--to", place + "-2", "--allow-missing")
             dry = self.json(cli, "backup", "restore", "--from", place, "--dry-run", "-t", "default", "--overwrite")
             self.assertEqual(dry["tables"][0]["failed"]["count"], 0)
@@ -182,9 +182,9 @@ class Disaster(Cases):
                         out.seek(min(5000, file["bytes"] // 2))
                         out.write(b"damage")
             self.assertRegex(self.ok(other, "backup", "verify", "--from", place, code=1).stdout,
-                             rb"make up for it: every acknowledged write is still there in .*cart")
+                             rb"cover the damage: no acknowledged write is missing from .*cart")
             mended = self.ok(other, "backup", "restore", "--from", place, "-t", "cart", "--into", "mended")
-            self.assertRegex(mended.stderr, rb"damaged files of node n\d: .*make up for it")
+            self.assertRegex(mended.stderr, rb"damaged files from node n\d: .*cover the loss")
             before[0]["name"] = "mended"
             self.assertEqual(self.exported(other, "mended"), before)
 
@@ -227,7 +227,7 @@ class OneNode(Cases):
             store.put(PutRequest(table="used", key=b"later", value=b"stays", overwrite=True))
         words = ["backup", "restore", "--from", self.place, "-t", "cart", "--into", "used"]
         refused = self.ok(self.cli, *words, code=1)
-        self.assertRegex(refused.stderr, rb"nothing was changed: used has entries already.*--overwrite")
+        self.assertRegex(refused.stderr, rb"nothing was changed: used already has entries.*--overwrite")
         changes = self.workspace.file("changes")
         dry = self.json(self.cli, *words, "--overwrite", "--dry-run", "--changes", changes)["tables"][0]
         self.assertEqual((dry["replaced"], dry["returned"], dry["stored"]), (1, 1, 0))
@@ -235,7 +235,7 @@ class OneNode(Cases):
             self.assertEqual(sorted(lines.read().splitlines()), ["replaced used cart7", "returned used cart8"])
         self.assertIn(b"newer", self.ok(self.cli, "get", "-t", "used", "cart7").stdout)
         done = self.ok(self.cli, *words, "--overwrite")
-        self.assertRegex(done.stdout, rb"1 replaced another value, 1 removed keys returned")
+        self.assertRegex(done.stdout, rb"1 replaced a different value, 1 removed keys were restored")
         for key, value in {"cart7": b"v7", "cart8": b"v8", "later": b"stays"}.items():
             self.assertIn(value, self.ok(self.cli, "get", "-t", "used", key).stdout)
 
@@ -249,10 +249,10 @@ class OneNode(Cases):
         self.assertEqual([bad["file"] for bad in checked["bad"]], [largest])
         self.assertIn("cart", checked["tables_incomplete"])
         words = ["backup", "restore", "--from", place, "-t", "cart", "--into", "rest"]
-        self.assertRegex(self.ok(self.cli, *words, code=1).stderr, rb"writes may be missing in cart")
+        self.assertRegex(self.ok(self.cli, *words, code=1).stderr, rb"writes may be missing from cart")
         os.remove(place + "/" + largest)
         words[-1] = "nothing"
-        self.assertRegex(self.ok(self.cli, *words, code=1).stderr, rb"nothing was changed: files of the backup cannot be read")
+        self.assertRegex(self.ok(self.cli, *words, code=1).stderr, rb"nothing was changed: some backup files cannot be read")
         self.assertNotIn(b"nothing", self.ok(self.cli, "table", "list").stdout)
 
     def test_half_written_foreign_and_newer_backups(self):
@@ -260,8 +260,8 @@ class OneNode(Cases):
         name = next(name for name in os.listdir(place) if name.endswith(".backup"))
         with open(place + "/" + name) as file:
             text = file.read()
-        for content, words in {text[:-30]: b"damaged or half-written", text.replace("cart", "cord"): b"damaged or half-written",
-                               "{}": b"no list of a backup"}.items():
+        for content, words in {text[:-30]: b"damaged or incomplete", text.replace("cart", "cord"): b"damaged or incomplete",
+                               "{}": b"not a backup manifest"}.items():
             with open(place + "/" + name, "w") as file:
                 file.write(content)
             for verb in ("verify", "restore"):
@@ -273,12 +273,12 @@ class OneNode(Cases):
         self.ok(self.cli, "backup", "verify", "../escape", "--from", place, code=2)
 
     def test_a_place_without_room_or_rights(self):
-        self.assertRegex(self.ok(self.cli, "backup", "create", "--to", "/proc/backups", code=1).stderr, rb"cannot make the directory")
+        self.assertRegex(self.ok(self.cli, "backup", "create", "--to", "/proc/backups", code=1).stderr, rb"cannot create the directory")
         small = mount(1)
         self.addCleanup(unmount, small)
         self.write_large()
         done = self.ok(self.cli, "backup", "create", "--to", small, code=1)
-        self.assertRegex(done.stderr, rb"nothing was written: .* are needed in .* free there")
+        self.assertRegex(done.stderr, rb"nothing was written: .* is needed in .* but only .* is free")
         self.assertEqual(os.listdir(small), [])
 
     def test_a_cluster_without_room(self):
@@ -299,7 +299,7 @@ class OneNode(Cases):
                 return operator.status(admin.StatusRequest()).nodes[0].disk_free_bytes < 1_000_000
             wait_until("the node to see it", is_seen)
         refused = self.ok(full, "backup", "restore", "--from", place, code=1)
-        self.assertRegex(refused.stderr, rb"nothing was changed: at least .* are needed on the disks of the cluster")
+        self.assertRegex(refused.stderr, rb"nothing was changed: at least .* of disk space is needed in the cluster")
         self.assertNotIn(b"cart", self.ok(full, "table", "list").stdout)
 
     def test_commands_reach_any_place_and_a_deletion_spares_shared_files(self):
@@ -323,7 +323,7 @@ class OneNode(Cases):
                                     ("FROM", b"--from-command", ("verify",)), ("DELETE", b"--delete-command", ("delete", second["backup"]))):
             broken = {**commands, "ASHLAR_BACKUP_%s_COMMAND" % name: "PASSWORD=secret; exit 3"}
             said = self.cli("backup", *words, **broken)
-            self.assertIn(b"the command of %s ended with exit code 3" % option, said.stderr + said.stdout)
+            self.assertIn(b"the %s program ended with exit code 3" % option, said.stderr + said.stdout)
             self.assertNotIn(b"secret", said.stderr + said.stdout)
 
     def test_interrupted_both_ways_and_resumed(self):
@@ -380,14 +380,14 @@ class OneNode(Cases):
             process.kill()
         open(go_on, "w").close()
         again = self.ok(self.cli, *words)
-        self.assertRegex(again.stderr, rb"going on after [0-9,]+ keys")
+        self.assertRegex(again.stderr, rb"resuming after [0-9,]+ keys")
         os.remove(go_on)
 
         words[-1] = "resumed"
         interrupted(lambda: begun("resumed"), *words, "--ashlard", reader, before_end=lambda: open(go_on, "w").close())
         again = self.ok(self.cli, *words)
-        self.assertRegex(again.stderr, rb"going on after [0-9,]+ keys")
-        self.assertIn(b"Every key was read again", again.stdout)
+        self.assertRegex(again.stderr, rb"resuming after [0-9,]+ keys")
+        self.assertIn(b"Every key was read back", again.stdout)
 
     def test_calls_that_ask_for_what_is_not_theirs(self):
         with Operator(self.daemon.admin_port) as operator:
@@ -405,10 +405,10 @@ class OneNode(Cases):
                         **{"checkpoint": number, "file": name, "offset": 0, "bytes": 10, **request}))
                 return refused.exception.detail
             for other in ("../../ledger", "/etc/hostname", "", "current/..", "\0", name + "\0"):
-                self.assertIn("has no file of this name", refusal(file=other))
+                self.assertIn("has no file with this name", refusal(file=other))
             self.assertRegex(refusal(offset=files[name] + 1), "offset")
             self.assertRegex(refusal(offset=-1), "offset is -1")
-            self.assertRegex(refusal(bytes=2**31 - 1), "can be read at a time")
+            self.assertRegex(refusal(bytes=2**31 - 1), r"a read must be 1 to \d+ bytes long")
             self.assertRegex(refusal(bytes=0), "bytes is 0")
             self.assertRegex(refusal(checkpoint=number + 1000), "has no checkpoint")
             end = admin.ReadCheckpointRequest(checkpoint=number, file=name, offset=files[name], bytes=9)
@@ -416,7 +416,7 @@ class OneNode(Cases):
             others = [operator.checkpoint(admin.CheckpointRequest()).checkpoint for _ in range(3)]
             with self.assertRaises(StoreError) as refused:
                 operator.checkpoint(admin.CheckpointRequest())
-            self.assertIn("4 checkpoints", refused.exception.detail)
+            self.assertIn("4 backup checkpoints", refused.exception.detail)
             for one in [number, *others]:
                 operator.checkpoint(admin.CheckpointRequest(checkpoint=one, remove=True))
 

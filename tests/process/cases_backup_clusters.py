@@ -57,7 +57,7 @@ class TwoClusters(Shared):
         pruned = self.json(self.wiki, "backup", "prune", "--from", self.place, "--keep-last", "1")
         self.assertEqual((pruned["kept"], pruned["deleted"], pruned["of_others"]), (others[1:], others[:1], 2))
         said = self.ok(self.wiki, "backup", "prune", "--from", self.place, "--keep-last", "1", "--cluster", "ashlar").stdout
-        self.assertIn(b"2 backups of other clusters stay", said)
+        self.assertIn(b"2 backups of other clusters were not touched", said)
         listed = self.listed(self.orders)
         self.assertEqual({name: one["of_this_cluster"] for name, one in listed.items()}, {mine[0]: True, mine[1]: True, others[1]: False})
         self.assertEqual(listed[mine[0]]["cluster_id"], self.json(self.orders, "status")["cluster_id"])
@@ -68,7 +68,7 @@ class TwoClusters(Shared):
         # Nobody says whose rule this is.
         nobody = Cli(endpoints="127.0.0.1:1", admin="127.0.0.1:1")
         refused = self.ok(nobody, "backup", "prune", "--from", self.place, "--keep-last", "1", code=2)
-        self.assertRegex(refused.stderr, rb"nothing was deleted: .* has backups of .* on wiki.* on orders.*--cluster")
+        self.assertRegex(refused.stderr, rb"nothing was deleted: .* contains backups of .* on wiki.* on orders.*--cluster")
         self.assertEqual(set(self.listed(nobody)), set(listed))
         self.ok(nobody, "backup", "prune", "--from", self.place, "--keep-last", "1", "--cluster", listed[mine[0]]["cluster_id"])
         self.assertEqual(set(self.listed(nobody)), {mine[1], others[1]})
@@ -80,13 +80,13 @@ class TwoClusters(Shared):
         orders = self.lose_disk("orders")
         self.assertNotEqual(self.json(orders, "status")["cluster_id"], old)
         done = self.ok(orders, "backup", "restore", "--from", self.place)
-        self.assertRegex(done.stdout.decode().splitlines()[0], "backup %s of cluster ashlar, 1 node, of another cluster .%s" % (mine, old))
+        self.assertRegex(done.stdout.decode().splitlines()[0], "backup %s of cluster ashlar, 1 node, taken from another cluster .%s" % (mine, old))
         self.assertEqual(self.ok(orders, "get", "invoice").stdout, b"of the orders")
         self.ok(orders, "get", "page", code=5)
         # On other machines somebody has to say which.
         third = Cli(self.workspace.daemon("third").start())
         asked = self.ok(third, "backup", "restore", "--from", self.place, code=2)
-        self.assertRegex(asked.stderr, rb"say which backup: .*" + old.encode() + rb" \(ashlar on orders\).*--cluster")
+        self.assertRegex(asked.stderr, rb"specify which backup to use: .*" + old.encode() + rb" \(ashlar on orders\).*--cluster")
         self.ok(third, "backup", "restore", "--from", self.place, "--cluster", old)
         self.assertEqual(self.ok(third, "get", "invoice").stdout, b"of the orders")
         self.ok(third, "backup", "restore", others, "--from", self.place)
@@ -95,7 +95,7 @@ class TwoClusters(Shared):
     def test_one_that_runs_beside_it_is_no_successor(self):
         mine = self.back_up(self.orders)
         refused = self.ok(self.wiki, "backup", "restore", "--from", self.place, code=1)
-        self.assertRegex(refused.stderr, rb"nothing was changed: backup .* is of another cluster.*default has entries here")
+        self.assertRegex(refused.stderr, rb"nothing was changed: backup .* was taken from another cluster.*default already has entries here")
         self.ok(self.wiki, "get", "invoice", code=5)
         self.ok(self.wiki, "backup", "restore", mine, "--from", self.place)
         self.assertEqual(self.ok(self.wiki, "get", "invoice").stdout, b"of the orders")
@@ -113,7 +113,7 @@ class TwoClusters(Shared):
         for cli in both:
             self.ok(cli, "backup", "restore", mine, "--from", self.place, "--ashlard", refusing, code=1)
         for cli in both:
-            self.assertIn(b"going on after", self.ok(cli, "backup", "restore", mine, "--from", self.place).stderr)
+            self.assertIn(b"resuming after", self.ok(cli, "backup", "restore", mine, "--from", self.place).stderr)
             self.assertEqual(len(self.ok(cli, "scan", "--keys-only", "--limit", "1000").stdout.splitlines()), 301)
 
     def test_both_at_the_same_moment(self):
@@ -138,7 +138,7 @@ class TwoClusters(Shared):
     def test_their_nodes_are_not_taken_for_one_cluster(self):
         both = Cli(endpoints=self.daemons["orders"].endpoint, admin=",".join(daemon.admin_endpoint for daemon in self.daemons.values()))
         refused = self.ok(both, "backup", "create", "--to", self.place, code=2)
-        self.assertRegex(refused.stderr, rb"--admin names nodes of two clusters, ashlar \([0-9a-f]{16}\) and ashlar \([0-9a-f]{16}\)")
+        self.assertRegex(refused.stderr, rb"--admin lists nodes of two different clusters, ashlar \([0-9a-f]{16}\) and ashlar \([0-9a-f]{16}\)")
 
 
 class Lacking(Shared):
@@ -163,7 +163,7 @@ class Lacking(Shared):
 
         target = Cli(self.workspace.daemon("target").start())
         asked = self.ok(target, "backup", "restore", "--from", self.place, code=2)
-        self.assertRegex(asked.stderr.decode(), r"(?s)say which backup.*%s .*may lack writes to single.*%s .*with all writes" % (lacking[2], whole))
+        self.assertRegex(asked.stderr.decode(), r"(?s)specify which backup.*%s .*may lack writes to single.*%s .*newest complete backup" % (lacking[2], whole))
         done = self.ok(target, "backup", "restore", "--from", self.place, "-t", "default")
         self.assertRegex(done.stdout.splitlines()[0], rb"backup " + lacking[2].encode(), "it lacks nothing of this table")
         self.ok(target, "backup", "restore", whole, "--from", self.place)
@@ -171,7 +171,7 @@ class Lacking(Shared):
         # Who asks for one that lacks a node hears so twice, and a script does, too.
         words = ["backup", "restore", lacking[2], "--from", self.place, "-t", "single", "--into"]
         done = self.ok(target, *words, "rest", code=1)
-        self.assertRegex(done.stderr, rb"(?s)may lack writes to single: n3 was not in the backup.*writes may be missing in single: n3 was not")
+        self.assertRegex(done.stderr, rb"(?s)may lack writes to single: n3 was missing from the backup.*writes may be missing from single: n3 was missing")
         self.assertNotIn(b"Every key", done.stdout)
         self.ok(target, *words, "again", "--allow-missing")
 
@@ -261,8 +261,8 @@ class OneKey(Shared):
             self.assertRegex(several.stderr, rb"(?s)SIBLING 1.*SIBLING 2.*--sibling N")
             one, other = (self.ok(cli, *get, "ann", "-t", "carts", "--sibling", number).stdout for number in "12")
             self.assertEqual({one, other}, {b"left", b"right"})
-            self.assertRegex(self.ok(cli, *get, "nobody", code=5).stderr, rb"is not in table default of backup .*An older backup may have it")
-            self.assertRegex(self.ok(cli, *get, "k7", "-t", "none", code=5).stderr, rb"has no table none, but ")
+            self.assertRegex(self.ok(cli, *get, "nobody", code=5).stderr, rb"is not in table default of backup .*An older backup may contain the key")
+            self.assertRegex(self.ok(cli, *get, "k7", "-t", "none", code=5).stderr, rb"has no table none; it contains: ")
 
     @staticmethod
     def served(store, table):

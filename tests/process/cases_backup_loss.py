@@ -75,7 +75,7 @@ class Counts(Losses):
         rewrite(self.place, lambda listed: listed["nodes"][0]["files"].pop())
         for words in (["verify"], ["restore", "--into", "copy"], ["restore", "--into", "dry", "--dry-run"]):
             said = self.ok(cli, "backup", *words, code=1)
-            self.assertRegex(said, r"the node had 900 entries of table default, but 8\d\d were read")
+            self.assertRegex(said, r"the node had 900 entries in table default, but 8\d\d were read")
             self.assertNotIn("Every key", said)
 
     def test_a_reader_that_fails_is_no_verification(self):
@@ -100,7 +100,7 @@ class Counts(Losses):
             for file in listed["nodes"][0]["files"]:
                 file["name"] = "unknown-" + file["name"]
         rewrite(self.place, of_an_unknown_engine)
-        self.assertIn("recognizes its files", self.ok(cli, "backup", "verify", code=1))
+        self.assertIn("recognises the files of the backup", self.ok(cli, "backup", "verify", code=1))
 
 
 class Engines(Losses):
@@ -136,7 +136,7 @@ class WhichBackup(Losses):
         self.assertEqual(self.json(cli, "backup", "prune", "--keep-last", "1")["deleted"], [])
         for words in ([], ["--dry-run"], ["--keep-existing"], ["--cluster", "ashlar"]):
             self.assertRegex(self.ok(cli, "backup", "restore", *words, code=2),
-                             r"(?s)say which backup.*%s .* 1 entries.*%s .* 5 entries" % (nightly, good))
+                             r"(?s)specify which backup.*%s .* 1 entries.*%s .* 5 entries" % (nightly, good))
         self.assertIn(good, self.ok(cli, "backup", "get", "k3", code=5))
         self.ok(cli, "backup", "restore", good[:len("20260131-235959")])
         self.assertEqual(self.ok(cli, "get", "k3"), "v")
@@ -211,13 +211,13 @@ class TwoBackups(Losses):
         self.ok(self.cli, "backup", "restore", self.backups[0])
         self.ok(self.cli, "put", "-t", "carts", "rewritten", "by an application")
         kept = self.ok(self.cli, "backup", "restore", self.backups[1], "--keep-existing")
-        self.assertIn("have an older value, which stays", kept)
+        self.assertIn("kept an older value because of --keep-existing", kept)
         self.assertEqual(self.values("carts", "changed"), ["yesterday"])
         said = self.ok(self.cli, "backup", "restore", self.backups[1])
         self.assert_today(["carts", "clocks", "latest", "sums"])
         self.assertEqual(self.values("carts", "rewritten"), ["by an application"])
         self.assertEqual(self.values("seats", "changed"), ["yesterday"], "a fencing token does not tell the age of its value")
-        self.assertNotIn("theirs is later", kept + said)
+        self.assertNotIn("wrote or removed later", kept + said)
 
     def test_the_older_one_replaces_nothing(self):
         for backup in reversed(self.backups):
@@ -238,7 +238,7 @@ class Majority(Losses):
             shutil.rmtree(cluster.daemons[number].data)
         left = command_for(cluster)
         cluster.daemons[1].start()
-        wait_until("the advice", lambda: re.search(r"n2 came back with an empty data directory.*majority of the 3 members.*--allow-missing",
+        wait_until("the advice", lambda: re.search(r"n2 restarted with an empty data directory.*majority of the 3 members.*--allow-missing",
                                                    " ".join(left.json("status")[1]["warnings"])))
         wait_until("the reason", lambda: "majority" in Cli(cluster.daemons[1]).json("status")[1]["problem"])
 
@@ -248,8 +248,8 @@ class Access(WithUsers):
         super().setUp()
         self.one_node("web", "thief", "later", "on-duty")
         for line in ("table create carts --writers web --readers web", "put -t carts ann cup", "table alter carts --read-only",
-                     "table alter default --ttl 1h", "cluster grant admin admin", "cluster alter --named-only --tables-named-only --anyway",
-                     "keys revoke thief"):
+                     "table alter default --ttl 1h", "cluster grant admin admin", "cluster alter --restricted --tables-restricted --force",
+                     "cert revoke thief"):
             self.does("admin", line)
         self.environment = {**PLUGINS, "ASHLAR_BACKUP_DIRECTORY": self.workspace.file("backups")}
         self.first = json.loads(self.does("admin", "backup create --json", **self.environment))["backup"]
@@ -266,7 +266,7 @@ class Access(WithUsers):
         self.assertEqual(self.does("on-duty", "rights --json"), before)
         shown.append(self.does("on-duty", "backup restore --rights", **self.environment))
         for said in shown:
-            for change in ("cluster: revoked: add serial:", "cluster: administrators: add admin, add on-duty", "cluster: named-only: false -> true",
+            for change in ("cluster: revoked: add serial:", "cluster: administrators: add admin, add on-duty", "cluster: restricted: false -> true",
                            "table carts: create with replicas", "table carts: readers: add web", "table default: ttl: 0",
                            "table carts: read-only: false -> true"):
                 self.assertLess(said.index(change), said.index("table carts: 1 keys"))
@@ -281,15 +281,15 @@ class Access(WithUsers):
         plain = Cli(self.workspace.daemon("plain").start())
         refused = plain("backup", "restore", "--dry-run", **self.environment)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn(b"this command has no certificate", refused.stderr)
+        self.assertIn(b"this command is not using a certificate", refused.stderr)
         plain("table", "create", "carts")
         done = plain("backup", "restore", "--no-revocations", **self.environment)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn(b"leaves out 1 revocation", done.stderr)
+        self.assertIn(b"skips 1 revocation", done.stderr)
         self.assertEqual(plain("get", "-t", "carts", "ann").stdout, b"cup")
 
     def test_revocations_come_back_without_being_asked_for_and_none_is_withdrawn(self):
-        self.does("admin", "keys revoke later")
+        self.does("admin", "cert revoke later")
         self.does("admin", "backup create", **self.environment)
         self.lose_disk()
         for user, words in (("web", "Become an administrator first"), ("thief", "the backup revokes the certificate of 'thief'")):
@@ -297,7 +297,7 @@ class Access(WithUsers):
                 self.cannot(user, "backup restore %s %s" % (self.first, dry), words, **self.environment)
         self.assertNotIn("carts", self.does("admin", "table list"))
         self.does("admin", "cluster grant admin admin")
-        self.does("admin", "keys revoke on-duty")
+        self.does("admin", "cert revoke on-duty")
         self.does("admin", "backup restore " + self.first, **self.environment)
         self.cannot("admin", "put -t carts ann tea", "read-only")
         for words in ("", "--rights"):

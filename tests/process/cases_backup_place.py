@@ -83,7 +83,7 @@ class Proofs(Places):
             self.assertNotEqual(process.returncode, 0)
             self.ok("backup", "verify", first, **self.commands)
         done = self.ok("backup", "create", **self.commands)
-        self.assertNotIn(b"not what was stored", done.stderr)
+        self.assertNotIn(b"is damaged", done.stderr)
         self.ok("backup", "verify", **self.commands)
         self.ok("backup", "verify", first, **self.commands)
 
@@ -121,7 +121,7 @@ class Proofs(Places):
             self.assertEqual((found["bad"], len(found["damaged_blocks"])), ([], 1))
             self.assertIn("default", found["tables_incomplete"])
             said = self.ok("backup", "verify", *more, code=1, **place).stdout
-            self.assertRegex(said, rb"damaged  [0-9]+ blocks of node node1, before they were copied")
+            self.assertRegex(said, rb"damaged  [0-9]+ blocks of node node1 \(already damaged before the backup\)")
         self.assertIn(b"The blocks in the files were not checked", self.ok("backup", "verify", **self.commands).stdout)
 
     def test_a_command_that_hides_its_failure_is_found_out(self):
@@ -129,13 +129,13 @@ class Proofs(Places):
         unlisted = {name: text for name, text in self.commands.items() if "LIST" not in name}
         for hides, place, words in (
                 ("no-such-program | " + store, self.commands, rb"ended with exit code 127"),
-                ("sh -c 'cat > /dev/null; no-such-program | cat' | " + store, self.commands, rb"is empty in .*hides its failures"),
-                ("sh -c 'cat > /dev/null; no-such-program | cat' | " + store, unlisted, rb"was stored, and reads otherwise: is missing, or empty"),
-                ("sh -c 'head -c 3000; cat > /dev/null' | " + store, self.commands, rb"was stored, and reads otherwise: has 3,000 bytes"),
-                ("cat > /dev/null", self.commands, rb"was stored, but is not in .*hides its failures")):
+                ("sh -c 'cat > /dev/null; no-such-program | cat' | " + store, self.commands, rb"is empty in .*reported success although it failed"),
+                ("sh -c 'cat > /dev/null; no-such-program | cat' | " + store, unlisted, rb"but failed the read-back check: is missing or empty"),
+                ("sh -c 'head -c 3000; cat > /dev/null' | " + store, self.commands, rb"but failed the read-back check: has 3,000 bytes"),
+                ("cat > /dev/null", self.commands, rb"was stored, but is missing from .*reported success although it failed")):
             done = self.ok("backup", "create", code=1, **{**place, "ASHLAR_BACKUP_TO_COMMAND": hides})
             self.assertRegex(done.stderr, words)
-            self.assertNotIn(b"It has every write", done.stdout)
+            self.assertNotIn(b"contains every write", done.stdout)
         self.assertEqual([name for name in os.listdir(self.bucket) if name.endswith(".backup")], [])
 
     def test_transfers_that_fail_now_and_then(self):
@@ -147,7 +147,7 @@ class Proofs(Places):
         self.assertEqual(self.json("backup", "verify", **self.commands)["bad"], [])
         only_lists = 'case $ASHLAR_BACKUP_FILE in *.backup) ;; *) exit 9;; esac; ' + self.commands["ASHLAR_BACKUP_FROM_COMMAND"]
         done = self.ok("backup", "verify", code=3, **{**self.commands, "ASHLAR_BACKUP_FROM_COMMAND": only_lists})
-        self.assertIn(b"could not be read, so nothing is known of them: try again", done.stderr)
+        self.assertIn(b"could not be read and were not verified: try again", done.stderr)
         self.assertIn(b", 0 damaged, ", done.stdout)
 
 
@@ -182,7 +182,7 @@ class Restoring(Places):
         self.assertEqual(self.json("backup", "restore", "--from", self.place, "--dry-run")["backup"], mine)
         third = self.workspace.daemon("third", cluster__name="third").start()
         asked = self.ok("backup", "restore", "--from", self.place, code=2, cli=Cli(third))
-        self.assertRegex(asked.stderr, rb"say which backup: .* none of cluster third, but of west, east, ")
+        self.assertRegex(asked.stderr, rb"specify which backup to use: .* no backups of cluster third, only of west, east, ")
         done = self.ok("backup", "restore", mine, "--from", self.place, cli=Cli(third))
         self.assertTrue(done.stdout.startswith(b"backup " + mine.encode() + b" of cluster "), done.stdout)
 
@@ -197,9 +197,9 @@ class Restoring(Places):
         os.chmod(refusing, 0o755)
         failed = self.ok("backup", "restore", "--from", self.place, "--ashlard", refusing, code=1, cli=cli)
         self.assertRegex(failed.stdout, rb"table default: incomplete, [0-9,]+ keys stored so far")
-        self.assertRegex(failed.stderr, rb"only a part of the backup. Run the same command again to go on")
+        self.assertRegex(failed.stderr, rb"only partly restored. Run the same command again to resume")
         again = self.ok("backup", "restore", "--from", self.place, cli=cli)
-        self.assertIn(b"going on after", again.stderr)
+        self.assertIn(b"resuming after", again.stderr)
         self.assertEqual(self.ok("get", "k299", cli=cli).stdout, self.ok("get", "k299").stdout)
 
 
@@ -227,7 +227,7 @@ class Keeping(Places):
     def test_some_of_each_age_stay(self):
         self.ok("backup", "create", "--to", self.place)
         newest = manifest(self.place)["id"]
-        self.assertRegex(self.ok("backup", "prune", "--from", self.place, code=2).stderr, rb"say what to keep")
+        self.assertRegex(self.ok("backup", "prune", "--from", self.place, code=2).stderr, rb"specify which backups to keep")
         kept = self.json("backup", "prune", "--from", self.place, "--keep-daily", "7")
         self.assertEqual((kept["kept"], kept["deleted"]), ([newest], []))
         time.sleep(1.1)
@@ -270,8 +270,8 @@ class Disks(Places):
         share = as_on_a_share(self.workspace)  # how much is free is not told, and so not refused before
         disk = small_disk(self, self.workspace.file("disk"), 600)
         done = self.ok("backup", "create", "--to", disk, "--transfers", "1", code=1, **share)
-        self.assertRegex(done.stderr, rb"cannot write .*: No space left on device. Free space there, and run the same command again")
-        self.assertNotIn(b"It has every write", done.stdout)
+        self.assertRegex(done.stderr, rb"cannot write .*: No space left on device. Free up disk space and run the same command again")
+        self.assertNotIn(b"contains every write", done.stdout)
         self.assertRegex(self.ok("backup", "verify", "--from", disk, code=5).stderr, rb"only an unfinished one")
         self.assertEqual([name for name in os.listdir(disk) if not name.endswith((".data", ".unfinished"))], [])
         resize(disk, 20_000)
@@ -285,12 +285,12 @@ class Disks(Places):
         disk = small_disk(self, self.workspace.file("disk"), 600)
         words = ["backup", "restore", "-t", "cart", "--into", "again", "--work-directory", disk]
         told = self.ok(*words, code=1, **self.commands)
-        self.assertRegex(told.stderr, rb"nothing was written: .* free there.*--work-directory")
+        self.assertRegex(told.stderr, rb"nothing was written: .* is free.*--work-directory")
         done = self.ok(*words, code=1, **self.commands, **as_on_a_share(self.workspace))
-        self.assertRegex(done.stderr, rb"No space left on device. Free space there, and run the same command again")
+        self.assertRegex(done.stderr, rb"No space left on device. Free up disk space and run the same command again")
         self.assertNotIn(b"again", self.ok("table", "list").stdout)
         resize(disk, 20_000)
-        self.assertIn(b"Every key was read again", self.ok(*words, **self.commands).stdout)
+        self.assertIn(b"Every key was read back", self.ok(*words, **self.commands).stdout)
 
     def test_a_command_that_stands_still_is_waited_for(self):
         """Longer than nodes keep idle connections, and checkpoints that nobody asks for."""

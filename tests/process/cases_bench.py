@@ -92,15 +92,15 @@ class OneServer(OneNode):
         done = self.cli("bench", *BRIEF)
         text = done.stdout.decode()
         self.assertEqual(done.returncode, 0, done.stderr)
-        for part in ("2,000 keys written in ", "50 % read, 50 % update", "ANSWERED", "\nall ", "s |#", "0 wrong, 0 missing",
-                     "us of processor time for each request"):
+        for part in ("2,000 keys written in ", "50 % read, 50 % update", "REQUESTS", "\nall ", "s |#", "0 wrong, 0 missing",
+                     "us of CPU time per request"):
             self.assertIn(part, text)
 
     def test_what_cannot_be_measured_says_why(self):
         done = self.cli("bench", *BRIEF, "--table", "nowhere")
         self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr.decode(), "the keys cannot be written: .*nowhere")
-        for words, why in ((["--mix", "read"], "is not like read=90"), (["-w", "x"], "one of a, b, c"), (["--for", "0"], "1s to 24h"),
+        self.assertRegex(done.stderr.decode(), "cannot write the initial keys: .*nowhere")
+        for words, why in ((["--mix", "read"], "is not of the form read=90"), (["-w", "x"], "one of a, b, c"), (["--for", "0"], "1s to 24h"),
                            (["--value-bytes", "8"], "from 16"), (["--redis", "127.0.0.1:1"], "cannot be reached")):
             done = self.cli("bench", *words)
             self.assertIn(done.returncode, (2, 3), done)
@@ -113,9 +113,9 @@ class SecuredServer(unittest.TestCase):
         self.addCleanup(workspace.close)
         keys = workspace.file("keys")
         for words in (["init"], ["node", "n1"], ["client", "app"]):
-            self.assertEqual(Cli(endpoints="127.0.0.1:1")("keys", *words, "--dir", keys).returncode, 0)
+            self.assertEqual(Cli(endpoints="127.0.0.1:1")("cert", *words, "--dir", keys).returncode, 0)
         daemon = workspace.daemon("n1", security__mode="required", security__bundle=keys + "/node-n1.pem", limits__entry_bytes="1MiB").start()
-        code, document = Cli(daemon).json("bench", "--for", "1s", "--keys", "50", "--value-bytes", "200k", ASHLAR_KEYS=keys + "/client-app")
+        code, document = Cli(daemon).json("bench", "--for", "1s", "--keys", "50", "--value-bytes", "200k", ASHLAR_TLS_DIR=keys + "/client-app")
         self.assertEqual((code, document["all"]["failed"]), (0, 0), document)
         self.assertGreater(document["checks"]["right"], 0)
 

@@ -35,7 +35,7 @@ class Doctor(unittest.TestCase):
             daemon.write_config()
             found = self.checks(daemon)["port %d" % port]
             self.assertFalse(found["good"])
-            self.assertIn("taken by process %d (" % os.getpid(), found["measured"])
+            self.assertIn("already in use by process %d (" % os.getpid(), found["measured"])
             self.assertIn("listen.clients", found["remedy"])
         self.assertTrue(self.checks(daemon)["port %d" % port]["good"])
 
@@ -55,8 +55,8 @@ class Doctor(unittest.TestCase):
             return set(os.listdir(daemon.data)) - {"ledger.new"}
         before = names()
         found = self.checks(daemon)
-        self.assertIn("where the node listens", found["port %d" % daemon.client_port]["measured"])
-        self.assertRegex(found["syncs"]["measured"], r"^median \d+ us, slowest \d+ us, of \d+ in " + daemon.data)
+        self.assertIn("in use by the node", found["port %d" % daemon.client_port]["measured"])
+        self.assertRegex(found["syncs"]["measured"], r"^median \d+ us, slowest \d+ us, over \d+ syncs in " + daemon.data)
         self.assertEqual(names(), before)
 
     def test_a_certificate_that_ends_soon_is_told_and_a_secured_node_is_asked_with_its_own_keys(self):
@@ -66,14 +66,14 @@ class Doctor(unittest.TestCase):
         daemon = self.workspace.daemon(security__mode="required", security__bundle=authority.bundle(),
                                        listen__clients=ports[0], listen__admin=ports[1]).start()
         found = self.checks(daemon)
-        self.assertRegex(found["security"]["measured"], "need TLS and a certificate; the node's certificate holds for 36[45] days")
+        self.assertRegex(found["security"]["measured"], "must use TLS with a certificate; the node's certificate expires in 36[45] days")
         self.assertTrue(found["security"]["good"])
-        self.assertIn("where the node listens", found["port %d" % daemon.client_port]["measured"])
+        self.assertIn("in use by the node", found["port %d" % daemon.client_port]["measured"])
         soon = time.time() + 5.5 * 24 * 3600
         authority.bundle(ends=time.strftime("%Y%m%d%H%M%SZ", time.gmtime(soon)))
         found = self.checks(daemon)["security"]
-        self.assertIn("holds for 5 days", found["measured"])
-        self.assertIn("ashlar keys node node1", found["remedy"])
+        self.assertIn("expires in 5 days", found["measured"])
+        self.assertIn("ashlar cert node node1", found["remedy"])
 
     def test_few_descriptors_are_counted(self):
         daemon = self.workspace.daemon()
@@ -83,14 +83,14 @@ class Doctor(unittest.TestCase):
         self.assertEqual(resource.getrlimit(resource.RLIMIT_NOFILE), before)
         found = self.checks(daemon)["descriptors"]
         self.assertFalse(found["good"])
-        self.assertRegex(found["measured"], r"^500 may be open, 14\d\d\d are needed$")
+        self.assertRegex(found["measured"], r"^500 open files allowed, 14\d\d\d needed$")
 
     def test_settings_above_the_memory_and_the_disk_are_told(self):
         daemon = self.workspace.daemon(limits__buffer_bytes="64 GiB", limits__scan_bytes="64 GiB",
                                        storage_engine__lsm__block_cache_bytes="1024 GiB", storage_engine__lsm__disk_reserve_bytes="1024 GiB")
         daemon.write_config()
         found = self.checks(daemon)
-        self.assertIn("the settings allow the node 1179936 MiB", found["memory"]["measured"])
+        self.assertIn("the node is configured to use up to 1179936 MiB", found["memory"]["measured"])
         self.assertEqual((found["memory"]["good"], found["disk space"]["harm"]), (False, "The node refuses writes."))
 
     def test_a_directory_in_memory_is_told(self):
@@ -121,7 +121,7 @@ class Doctor(unittest.TestCase):
         said = Cli(endpoints="127.0.0.1:1").json("doctor", "--config", daemon.config, "--ashlard", inside)[1]["checks"]
         found = next(check for check in said if check["name"] == "memory")
         self.assertFalse(found["good"])
-        self.assertIn("this container may have 512 MiB", found["measured"])
+        self.assertIn("this container is limited to 512 MiB", found["measured"])
 
     def test_chrony_may_keep_the_clock_without_telling_the_kernel(self):
         daemon = self.workspace.daemon()
@@ -147,7 +147,7 @@ class Doctor(unittest.TestCase):
         self.assertIn("clock", found)
         done = Cli(endpoints="127.0.0.1:1")("doctor", "--config", daemon.config, "--ashlard", ASHLARD)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("To mend it: correct what is named", done.stdout.decode())
+        self.assertIn("To fix: correct the reported errors", done.stdout.decode())
 
 
 class OfAService(unittest.TestCase):
@@ -181,9 +181,9 @@ class OfAService(unittest.TestCase):
     def mend(self, check):
         """Does what the remedy says: a command, or lines for `systemctl edit`."""
         remedy = check["remedy"]
-        edit = "sudo systemctl edit ashlard, with the lines [Service], "
+        edit = "run sudo systemctl edit ashlard, add the lines [Service], "
         if remedy.startswith(edit):
-            lines = remedy[len(edit):].split(";")[0].replace(" and ", "\n")
+            lines = remedy[len(edit):].split(", then ")[0].replace(" and ", "\n")
             self.machine.write("/etc/systemd/system/ashlard.service.d/override.conf", "[Service]\n" + lines + "\n")
             self.machine("systemctl", "daemon-reload")
         else:
@@ -196,7 +196,7 @@ class OfAService(unittest.TestCase):
         self.assertIn("stopped", self.checks()["service"]["measured"])
         self.assertTrue(self.starts())
         found = self.checks()
-        self.assertIn("runs; serving", found["service"]["measured"])
+        self.assertIn("running; serving", found["service"]["measured"])
         of_this_machine = {"clock", "file system"}  # which is in memory
         self.assertEqual({name for name, check in found.items() if not check["good"]} - of_this_machine, set())
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:7312\n")
@@ -222,10 +222,10 @@ class OfAService(unittest.TestCase):
     def test_a_port_that_only_root_may_open_is_told(self):
         self.machine.write("/etc/ashlar/ashlar.yaml", "listen:\n  clients: 127.0.0.1:311\n")
         self.assertFalse(self.starts())
-        self.assertIn("Give this node another one", self.checks()["service"]["measured"])
+        self.assertIn("Give this node a higher port", self.checks()["service"]["measured"])
         found = self.checks()["port 311"]
-        self.assertIn("only root may open", found["measured"])
-        self.assertEqual(found["remedy"], "set listen.clients to a port from 1024 on")
+        self.assertIn("only root can open", found["measured"])
+        self.assertEqual(found["remedy"], "set listen.clients to port 1024 or higher")
 
     def test_without_options_the_command_finds_a_node_that_listens_on_an_address(self):
         self.machine("ip", "address", "add", "10.9.9.8/32", "dev", "lo")
@@ -235,7 +235,7 @@ class OfAService(unittest.TestCase):
             self.assertTrue(self.starts())
             self.assertEqual(self.machine("ashlar", "put", "k", "v").stderr, "")
             self.assertEqual(self.machine("ashlar", "get", "k").stdout, "v")
-            self.assertIn("every level is served", self.machine("ashlar", "status").stdout)
+            self.assertIn("all consistency levels are available", self.machine("ashlar", "status").stdout)
             named = self.machine("ashlar", "--admin", "127.0.0.1:7312", "status")
             self.assertIn("127.0.0.1:7312 (Connection refused)", named.stderr, "what was named is not replaced")
 
@@ -247,8 +247,8 @@ class OfAService(unittest.TestCase):
                 self.place(data)
                 self.assertFalse(self.starts())
                 said = self.machine("systemctl", "show", "--value", "--property=StatusText", "ashlard").stdout
-                first, second = re.search(r"To let the node use it: \(1\) sudo (.*) \(2\) sudo systemctl edit ashlard, "
-                                          r"with the lines \[Service\] and (.*)", said).groups()
+                first, second = re.search(r"To let the node use it: \(1\) sudo (.*) \(2\) run sudo systemctl edit ashlard "
+                                          r"and add the lines \[Service\] and (.*)", said).groups()
                 self.assertEqual(self.machine("sh", "-c", first).returncode, 0)
                 self.machine.write("/etc/systemd/system/ashlard.service.d/override.conf", "[Service]\n%s\n" % second.replace(" and ", "\n"))
                 self.machine("systemctl", "daemon-reload")
@@ -258,7 +258,7 @@ class OfAService(unittest.TestCase):
         self.assertTrue(self.starts())
         self.machine("systemctl", "stop", "ashlard")
         self.machine("chown", "root:", "/var/lib/ashlar/ledger")
-        self.assertIn("ashlar may not use /var/lib/ashlar/ledger", self.checks()["data directory"]["measured"])
+        self.assertIn("ashlar cannot access /var/lib/ashlar/ledger", self.checks()["data directory"]["measured"])
         self.assertTrue(self.starts())
 
     def test_a_configuration_that_only_root_can_read_is_told(self):
@@ -289,9 +289,9 @@ class Firewall(unittest.TestCase):
 
     def test_a_seed_behind_a_firewall_is_told(self):
         seed = "seed %s:7314" % self.network.addresses[0]
-        wait_until("an answer of its machine", lambda: "no node listens there" in self.checks(1)[seed]["measured"])
+        wait_until("an answer of its machine", lambda: "no node is listening" in self.checks(1)[seed]["measured"])
         self.network.cut([1], [0])
-        self.assertEqual(self.checks(1)[seed]["measured"], "not reached: Connection timed out")
+        self.assertEqual(self.checks(1)[seed]["measured"], "unreachable: Connection timed out")
 
     def test_a_way_that_is_open_in_one_direction_is_told_on_both_sides(self):
         self.cluster.start()
@@ -303,5 +303,5 @@ class Firewall(unittest.TestCase):
         ip("-n", self.network.router, "rule", "add", "iif", "to0", "to", self.network.addresses[1], "ipproto", "tcp", "dport", "7313-7314",
            "blackhole")
         deaf = wait_until("the first to tell", lambda: self.checks(0).get("way to %s:7314" % self.network.addresses[1]))
-        self.assertIn("of %s to this machine" % self.network.addresses[1], deaf["remedy"])
-        wait_until("the second to tell", lambda: "open the ports of this machine" in self.checks(1)["other nodes"]["remedy"])
+        self.assertIn("on %s to this machine" % self.network.addresses[1], deaf["remedy"])
+        wait_until("the second to tell", lambda: "open this machine's node-to-node ports" in self.checks(1)["other nodes"]["remedy"])

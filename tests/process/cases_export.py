@@ -124,7 +124,7 @@ class Backup(unittest.TestCase):
         rows = self.workspace.file("rows.csv", "id,name\n1,tea\n")
         self.ok(self.other, "import", rows, "-t", "third", "--create-table")
         done = self.other("import", file)
-        self.assertIn(b"other settings", done.stderr)
+        self.assertIn(b"keeps its settings, which differ", done.stderr)
         _, answer = self.other.json("get", "k")
         self.assertNotIn("expires_us", answer["values"][0])
 
@@ -133,7 +133,7 @@ class Backup(unittest.TestCase):
         self.ok(self.cli, "update", "n", "-t", "counting", "--increment", "7")
         file = self.workspace.file("counting.jsonl")
         self.ok(self.cli, "export", "-t", "counting", "-o", file)
-        self.assertIn(b"as their text", self.ok(self.other, "import", file))
+        self.assertIn(b"stored as plain text", self.ok(self.other, "import", file))
         self.assertEqual(self.ok(self.other, "get", "n"), b"7")
 
     def test_without_the_admin_port_the_entries_are_there(self):
@@ -141,7 +141,7 @@ class Backup(unittest.TestCase):
         self.ok(self.cli, "put", "k", "v")
         done = cli("export")
         self.assertEqual(done.returncode, 0)
-        self.assertIn(b"none of the cluster", done.stderr)
+        self.assertIn(b"not part of the cluster", done.stderr)
         self.assertNotIn(b'"table"', done.stdout)
         self.assertIn(b'{"key":"k","value":"v","expires":"never"}', done.stdout)
 
@@ -251,7 +251,7 @@ class Files(unittest.TestCase):
             resize(disk, 3000, files)
             done = self.export("-o", self.file, **self.pages(3))
             self.assertEqual((done.returncode, os.listdir(disk), self.size()), (1, ["export"], older))
-            self.assertRegex(done.stderr, rb"cannot write .*/export: No space left on device. Free space there, and run the same command")
+            self.assertRegex(done.stderr, rb"cannot write .*/export: No space left on device. Free up disk space and run the same command")
         resize(disk, 8000)
         self.assertEqual(self.export("-o", self.file, **self.pages(3)).returncode, 0)
         self.assertGreater(self.size(), 3_000_000)
@@ -265,7 +265,7 @@ class Files(unittest.TestCase):
         mount_file(self, disk + "/mounted", self.file)
         done = self.export("-o", self.file, **self.pages(4))
         self.assertEqual((done.returncode, os.listdir(self.folder), self.size()), (1, ["export"], 5))
-        self.assertIn(b"No space left on device. Free space there", done.stderr)
+        self.assertIn(b"No space left on device. Free up disk space", done.stderr)
         resize(disk, 8000)
         for count in (4, 2):
             done = self.export("-o", self.file, **self.pages(count))

@@ -100,7 +100,7 @@ class GoingOn(unittest.TestCase):
         letter = self.workspace.file("letter", "dear reader")
         done = Cli(self.daemon)("import", file, "--state", letter)
         self.assertEqual(done.returncode, 1)
-        self.assertIn(b"no note of an import", done.stderr)
+        self.assertIn(b"not a progress file", done.stderr)
         with open(letter) as still:
             self.assertEqual(still.read(), "dear reader")
         self.assertEqual(Cli(self.daemon)("import", file, "--state", "/dev/null").returncode, 0)
@@ -195,8 +195,8 @@ class Files(OneNode):
     def test_keys_that_came_more_than_once_are_told(self):
         done, there = self.stored("cities.csv", "country,city\nFR,Paris\nFR,Lyon\nFR,Nice\nDE,Bonn\nDE,Ulm\nIT,Rome\n")
         self.assertEqual(done.returncode, 0)
-        self.assertIn(b"first column, country", done.stdout)
-        self.assertIn(b"2 keys came more than once: the last record of each is there, 3 before it are not", done.stdout)
+        self.assertIn(b"first column was used as the key: country", done.stdout)
+        self.assertIn(b"2 keys appeared more than once: the last record for each key was kept, replacing 3 earlier records", done.stdout)
         self.assertEqual({key: json.loads(value)["city"] for key, value in there.items()}, {"FR": "Nice", "DE": "Ulm", "IT": "Rome"})
 
     def test_every_version_of_a_package_is_a_record(self):
@@ -239,7 +239,7 @@ class Files(OneNode):
                 text = head + b"".join(row % i for i in range(rows))
                 done = self.import_piped(text + end, "--format", name, "-t", table)
                 self.assertEqual(done.returncode, 1, done.stderr)
-                self.assertIn(b"line %d is not UTF-8. Name the encoding of the file, such as --encoding windows-1252" % (
+                self.assertIn(b"line %d is not UTF-8. Specify the file's encoding, for example --encoding windows-1252" % (
                     rows + 1 + len(head.splitlines())), done.stderr)
                 self.assertEqual(self.cli("scan", "-t", table).stdout, b"")
                 done = self.import_piped(text + end, "--format", name, "-t", table, "--encoding", "latin1")
@@ -254,16 +254,16 @@ class Files(OneNode):
             wait_until("the first record to be stored", lambda: self.cli("get", "early").returncode == 0)
             said = process.communicate(b'{"key":"late","value":"Z\xfcrich"}\n{"key":"later","value":"cup"}\n', timeout=PATIENCE_S)[1]
         self.assertEqual(process.returncode, 1)
-        self.assertRegex(said.decode(), r"at line 301: it is not UTF-8. Name its encoding, such as --encoding windows-1252")
+        self.assertRegex(said.decode(), r"at line 301: the input is not UTF-8. Specify its encoding, for example --encoding windows-1252")
         self.assertEqual([self.cli("get", key).returncode for key in ("late", "later")], [5, 5])
 
     def test_times_to_live_of_other_stores(self):
         text = '{"key":"s","ttl":3600,"value":"x"}\n{"key":"t","ttl":-1,"value":"y"}\n'
         done, there = self.stored("sessions.json", text)
         self.assertEqual(there, {"s": "x", "t": "y"})
-        self.assertIn(b"the member ttl was not used: --ttl-field ttl", done.stdout)
+        self.assertIn(b"the member ttl was ignored: use --ttl-field ttl", done.stdout)
         done, there = self.stored("sessions.json", text, "--ttl-field", "ttl", "--no-resume")
-        self.assertNotIn(b"was not used", done.stdout)
+        self.assertNotIn(b"was ignored", done.stdout)
         entries = {entry["key"]: entry for entry in map(json.loads, self.cli("export", "-t", "sessions").stdout.splitlines())}
         self.assertAlmostEqual(entries["s"]["expires_us"] / 1e6, time.time() + 3600, delta=600)
         self.assertEqual(entries["t"]["expires"], "never")

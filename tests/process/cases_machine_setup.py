@@ -105,7 +105,7 @@ class Setup(unittest.TestCase):
 
         written = box.files()
         for words in ["--nodes", "3"], ["--nodes", "auto"] if os.cpu_count() < 14 else ["--nodes", "3"]:
-            self.assertEqual(box.setup(*words)["next"], ["Nothing has changed."])
+            self.assertEqual(box.setup(*words)["next"], ["Nothing changed."])
         self.assertEqual(box.files(), written)
         self.refuses(box, "node 3 (box-n3) has data in", "--nodes", "2")
 
@@ -129,7 +129,7 @@ class Setup(unittest.TestCase):
         wait_until("the machine to wait", lambda: box.ashlar.json("cluster", "status")[1]["waiting"] == ["machine:big"])
         code, plan = box.ashlar.json("cluster", "plan", "--join", "machine:big")
         self.assertEqual(code, 0, plan)
-        self.assertIn("its 2 replicas on 1 machine", plan["warnings"][0])
+        self.assertIn("its 2 replicas on only 1 machine", plan["warnings"][0])
         self.assertEqual(box.ashlar("cluster", "commit", plan["plan"]).returncode, 0)
         wait_until("the end of the move", lambda: not box.ashlar.json("cluster", "status")[1]["plan"])
         self.assertEqual([warning for warning in box.ashlar.json("status")[1]["warnings"] if "machine" in warning], [])
@@ -155,7 +155,7 @@ class Setup(unittest.TestCase):
         for box in boxes:
             box.configure(cluster__seeds=boxes[0].host + ":9314")
         self.assertIn("once 4 nodes are up", boxes[0].setup("--nodes", "2")["next"][-1])
-        self.refuses(boxes[0], "this one alone has 2", "--nodes", "2", "--initial-size", "1")
+        self.refuses(boxes[0], "this machine alone has 2", "--nodes", "2", "--initial-size", "1")
         for box, nodes in zip(boxes, (2, 1)):
             box.setup("--nodes", str(nodes), "--initial-size", "3")
             box.start(*range(1, nodes + 1))
@@ -163,26 +163,26 @@ class Setup(unittest.TestCase):
 
     def test_each_node_gets_keys_in_its_own_name(self):
         folder = self.workspace.file("keys")
-        subprocess.run([ASHLAR, "keys", "init", "--dir", folder], check=True, capture_output=True, timeout=PATIENCE_S)
+        subprocess.run([ASHLAR, "cert", "init", "--dir", folder], check=True, capture_output=True, timeout=PATIENCE_S)
         box = Box(self.workspace, "box", security__mode="required", security__bundle=self.workspace.file("box/node.pem"))
-        self.refuses(box, "`ashlar keys node box-n2 --address %s`" % box.host, "--nodes", "2")
+        self.refuses(box, "`ashlar cert node box-n2 --address %s`" % box.host, "--nodes", "2")
         box.setup("--nodes", "2", "--from", folder)
         self.assertEqual((box.folder / "nodes/node-box-n2.pem").stat().st_mode & 0o777, 0o600)
-        self.assertEqual(box.setup("--nodes", "2")["next"], ["Nothing has changed."])
+        self.assertEqual(box.setup("--nodes", "2")["next"], ["Nothing changed."])
         box.start(1, 2)
-        wait_until("a ring with TLS", lambda: len(box.members("--keys", folder + "/client-admin")) == 2)
+        wait_until("a ring with TLS", lambda: len(box.members("--tls-dir", folder + "/client-admin")) == 2)
 
     def test_what_cannot_work_is_refused_and_nothing_is_left_of_it(self):
         box = Box(self.workspace, "box")
-        self.refuses(box, "neither auto nor a number", "--nodes", "0")
-        self.refuses(box, "becomes part of file names", "--name", "../box")
+        self.refuses(box, "must be auto or a number", "--nodes", "0")
+        self.refuses(box, "is used in file names", "--name", "../box")
         with socket.create_server((box.host, 9322)):
-            self.refuses(box, "where another process listens", "--nodes", "2")
+            self.refuses(box, "another process is listening there", "--nodes", "2")
         (box.folder / "disk").mkdir()
         (box.folder / "disk/node-2").write_text("a file")
-        self.refuses(box, "is a file. No configuration was changed", "--nodes", "2", "--directory", str(box.folder / "disk"))
+        self.refuses(box, "is a file, not a directory. No configuration was changed", "--nodes", "2", "--directory", str(box.folder / "disk"))
         box.configure(listen__http=box.host + ":65530")
-        self.refuses(box, "as listen.http", "--nodes", "2")
+        self.refuses(box, "for listen.http", "--nodes", "2")
         self.assertIn("this machine has no node 2", NodeOfMachine(box, 2).refuses()[1])
 
     def test_a_node_runs_on_its_cores_and_within_its_memory(self):
@@ -190,9 +190,9 @@ class Setup(unittest.TestCase):
         daemon = self.workspace.daemon(node__cores="%d,1023" % core, node__memory_bytes="256 MiB").start()
         for task in os.listdir("/proc/%d/task" % daemon.process.pid):
             self.assertEqual(os.sched_getaffinity(int(task)), {core})
-        self.assertIn("may use only 1 of these 2", daemon.log())
-        self.assertIn(b"of 256 MiB of memory", Cli(daemon)("config", "show").stdout)
-        self.assertIn("is no list of processors", self.workspace.daemon("other", node__cores="3-1").refuses()[1])
+        self.assertIn("may use only 1 of those 2", daemon.log())
+        self.assertIn(b"to fit 256 MiB of memory", Cli(daemon)("config", "show").stdout)
+        self.assertIn("is not a list of CPU numbers", self.workspace.daemon("other", node__cores="3-1").refuses()[1])
 
 
 class Units(unittest.TestCase):

@@ -81,9 +81,9 @@ class Playground(unittest.TestCase):
             env = playing.document()["directory"] + "/env"
             done = shell(". %s && ashlar put cup tea && ashlar get cup" % env)
             self.assertEqual((done.stdout, done.stderr), (b"tea", b""))
-            done = shell(". %s && unset ASHLAR_KEYS && ashlar get cup" % env)
+            done = shell(". %s && unset ASHLAR_TLS_DIR ASHLAR_KEYS && ashlar get cup" % env)
             self.assertEqual(done.stdout, b"")
-            self.assertIn(b"takes TLS only", done.stderr)
+            self.assertIn(b"requires TLS", done.stderr)
             self.assertEqual(playing.end()[0], 0)
 
     def test_a_node_killed_and_started_by_the_command_that_is_told(self):
@@ -105,10 +105,10 @@ class Playground(unittest.TestCase):
                 wait_until("it to serve again", lambda: alone("get", "cup", "-t", told["table"]).stdout == b"tea")
                 code, _, words = playing.end(signal.SIGTERM)
                 self.assertEqual(code, 0, words)
-                self.assertIn("n3 ended by signal 9", words)
+                self.assertIn("n3 exited on signal 9", words)
                 self.assertEqual(again.wait(PATIENCE_S), 0, "one that was started by hand is stopped, too")
                 with open(log) as lines:
-                    self.assertNotIn("names no setting", lines.read())
+                    self.assertNotIn("does not match any setting", lines.read())
             finally:
                 again.kill()
                 again.wait()
@@ -119,11 +119,11 @@ class Playground(unittest.TestCase):
             out, words = playing.process.communicate(timeout=8 * PATIENCE_S)
             self.assertEqual((playing.process.returncode, words), (0, ""), out)
         self.assertNotIn("\x1b", out)
-        self.assertLess(max(map(len, out.split("Applications", 1)[1].splitlines())), 100, out)
+        self.assertLess(max(map(len, out.split("Simulated clients", 1)[1].splitlines())), 100, out)
         # In this order, whatever else is told between.
         rest = out
-        for told in ("advice     needs 4 nodes, has 3: ", "autoscale  the cluster needs 4 nodes, has 3: takes in n4\n", " 4 nodes  ",
-                     "autoscale  3 nodes would do in the cluster: n4 leaves\n", "autoscale  n4 has left\n", "result "):
+        for told in ("advice     scale up from 3 to 4 nodes: ", "autoscale  the cluster needs 4 nodes and has 3: adding n4\n", " 4 nodes  ",
+                     "autoscale  the cluster needs only 3 nodes: removing n4\n", "autoscale  n4 has left the cluster\n", "result "):
             self.assertIn(told, rest, out)
             rest = rest.split(told, 1)[1]
         self.assertIn(": 0 failed, 0 lost. ", rest)
@@ -155,7 +155,7 @@ class Playground(unittest.TestCase):
             wait_until("requests that fail", lambda: playing.document().get("failed"))
             code, out, _ = playing.end()
             self.assertEqual(code, 1)
-            self.assertIn("key load:000000000007 has not the value that was last acknowledged", out)
+            self.assertIn("key load:000000000007 does not have the last acknowledged value", out)
 
     def test_a_node_that_waits_is_taken_in_by_hand(self):
         with Playing(self.workspace, "--json", "--nodes", "1", "--waiting", "1") as playing:
@@ -181,7 +181,7 @@ class Playground(unittest.TestCase):
                 with Playing(self.workspace, "--nodes", "1", "--dcs", "2", "--keep", folder) as second:
                     _, words = second.process.communicate(timeout=PATIENCE_S)
                     self.assertEqual(second.process.returncode, 1)
-                    self.assertIn("process %d," % playing.process.pid, words)
+                    self.assertIn("process %d:" % playing.process.pid, words)
                 self.assertFalse(any(gone(node["process"]) for node in told["nodes"]))
                 self.assertEqual(playing.end()[0], 0)
             self.assertTrue(os.path.isdir(folder))

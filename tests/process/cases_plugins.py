@@ -68,7 +68,7 @@ class NodeByNode(WholeCluster):
             self.cluster.wait_settled()
             refused = Cli(self.cluster.daemons[2])("table", "create", "bids", "--resolver", "greatest")
             self.assertNotEqual(refused.returncode, 0)
-            self.assertIn(b"needs the conflict resolver greatest, which these nodes lack: n1, n2.", refused.stderr)
+            self.assertIn(b"needs the conflict resolver greatest, which is missing on these nodes: n1, n2.", refused.stderr)
             self.restart(1, first)
             self.cluster.wait_settled()
         finally:
@@ -89,7 +89,7 @@ class NodeByNode(WholeCluster):
         self.cluster.terminate(1)
         self.cluster.daemons[1].environment["ASHLAR_PLUGINS_DIRECTORY"] = plugin_directory()
         _, said = self.cluster.daemons[1].refuses()
-        self.assertIn("table 'bids' was made with conflict resolver 'greatest', which is not loaded", said)
+        self.assertIn("table 'bids' was created with conflict resolver 'greatest', which is not loaded", said)
         self.restart_as_is(1, second)
         self.ok("table", "drop", "bids", "--yes")
         self.cluster.wait_no_table("bids")
@@ -127,19 +127,19 @@ class NodeByNode(WholeCluster):
         self.ok("table", "create", "offers", "--resolver", "greatest")
         self.cluster.wait_table("offers")
         self.restart(2, other)
-        said = "n3 runs, but is refused: the format of conflict_resolver greatest is 1 here and 2 there"
+        said = "n3 is running but was rejected: the format of conflict_resolver greatest is 1 on this node and 2 on the other"
         wait_until("status to say how n3 differs", lambda: said.encode() in cli("status").stdout)
         status = cli("status").stdout.decode()
         self.assertNotIn("is down", status)
         self.assertNotIn("--dead", status)
         refused = cli("cluster", "plan", "--dead", "n3")
-        self.assertIn(b"n3 runs, but is refused", refused.stderr)
+        self.assertIn(b"n3 is running with incompatible plugins", refused.stderr)
         with self.cluster.store(0) as store:
             store.put(PutRequest(table="default", key=b"cup", value=b"tea", options=TWO))
 
         self.restart(2, first)
         self.cluster.wait_settled()
-        self.assertNotIn(b"is refused", cli("status").stdout)
+        self.assertNotIn(b"was rejected", cli("status").stdout)
         self.ok("table", "drop", "offers", "--yes")
         self.cluster.wait_no_table("offers")
         self.roll(plugin_directory())

@@ -93,7 +93,7 @@ class Released(unittest.TestCase):
         for words in (["verify"], ["restore"]):
             done = cli("backup", *words, "--from", folder, **environment)
             self.assertEqual(done.returncode, 0, (done.stdout, done.stderr))
-        self.assertIn(b"Every key was read again and has the value of the backup.", done.stdout)
+        self.assertIn(b"Every key was read back and matches the backup.", done.stdout)
         self.whole(daemon, tables)
         return daemon
 
@@ -207,13 +207,13 @@ class SecondReleasedData(FirstReleasedData):
             return ashlar("cluster", "status").stdout
 
         cluster.wait_settled()
-        wait_until("the move of before", lambda: b"768 partitions are still to move" in status())
+        wait_until("the move of before", lambda: b"768 partitions left to move" in status())
         self.assertIn(b"paused", status())
         for daemon in cluster.daemons:
             self.whole(daemon, tables)
         resumed = ashlar("cluster", "resume")
         self.assertEqual(resumed.returncode, 0, resumed.stderr)
-        wait_until("the end of the move", lambda: b"nothing moves" in status(), 4 * PATIENCE_S)
+        wait_until("the end of the move", lambda: b"no rebalancing in progress" in status(), 4 * PATIENCE_S)
         for daemon in cluster.daemons:
             self.whole(daemon, tables)
         with Store(joining.client_port) as store:
@@ -254,10 +254,10 @@ class ThirdReleasedData(FirstReleasedData):
         self.assertRegex(restored, "backup %s of cluster playground, 2 nodes, matched by name" % older)
         keep = ["prune", "--from", place, "--keep-last", "1"]
         backup(namesake, "create", "--to", place)
-        self.assertIn("1 backup of other clusters stays", backup(namesake, *keep))
+        self.assertIn("1 backup of other clusters was not touched", backup(namesake, *keep))
         newer = json.loads(backup(this, "create", "--to", place, "--json"))["backup"]
         pruned = backup(this, *keep).splitlines()
-        self.assertRegex(pruned[0], "1 backup of 0.6.0 or older was matched by name")
+        self.assertRegex(pruned[0], "1 backup without a cluster ID was matched by cluster name")
         self.assertIn("deleted backup " + older, pruned)
         self.assertEqual(of_this(this), [newer])
 
@@ -288,7 +288,7 @@ class NewerData(unittest.TestCase):
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)
                     code, said = daemon.refuses()
                     self.assertEqual(code, 1)
-                    self.assertRegex(said, "has format 900, and this version reads formats up to (1|5|300|700|800): use Ashlar 0.9.0 or later")
+                    self.assertRegex(said, "has format 900, but this version supports only formats up to (1|5|300|700|800): use Ashlar 0.9.0 or later")
                     shutil.rmtree(data)
 
 
@@ -308,7 +308,7 @@ class ReleasedWords(unittest.TestCase):
         apart["listen.http"] = "127.0.0.1:0"  # another node may have the usual one
         daemon.command = [ASHLARD, "--config", os.path.join(RELEASED, "ashlar.yaml")]
         daemon.start(*("--set=%s=%s" % setting for setting in apart.items()))
-        warnings = [line for line in daemon.log().split("ready: ")[0].splitlines() if re.search("(?i)warn|unknown|names no setting", line)]
+        warnings = [line for line in daemon.log().split("ready: ")[0].splitlines() if re.search("(?i)warn|unknown|does not match any setting", line)]
         self.assertEqual([line for line in warnings if "; the old name still works" not in line], [])
         self.assertEqual(len(warnings), 10, "one for each setting that was renamed")
 

@@ -22,7 +22,7 @@ class LatestReleasedData(cases_released.SecondReleasedData):
         with open(prefix + ".rights.json", encoding="utf-8") as text:
             rights = json.load(text)
         self.assertEqual((rights["cluster"]["status"], rights["tables"]["t_groups"]["writers"]), (["auditor"], ["shop"]))
-        self.same_rights(cli.json("rights")[1], rights)
+        self.same_rights(cli.json("acl")[1], rights)
 
         described = {table["name"]: table for table in cli.json("table", "list")[1]["tables"]}
         for setting, usual, wanted in (("group_by", "", {"t_groups": "/"}), ("requests_a_second", 0, {"t_groups": 900_000}),

@@ -19,7 +19,7 @@ from traffic import make_sure
 
 TABLES = {"carts": "dotted_version_vector", "clocks": "vector_clock", "latest": "last_write_wins", "sums": "crdt"}
 KEYS = 4000
-LAST = "Every key was read again"
+LAST = "Every key was read back"
 
 
 def key_of(i):
@@ -173,8 +173,8 @@ class OnOneNode(Restores):
             self.assertEqual(sorted(lines.read().splitlines()), ["kept carts key-1", "removed carts key-2"])
         done = self.restore().stdout.decode()
         self.assertRegex(done.splitlines()[0], r"backup \d+-\d+-[0-9a-f]{8} of cluster \S+, 1 node")
-        self.assertRegex(done, r"table carts: 2,999 keys stored\n  1 have another value, which stays\n  1 were removed here")
-        self.assertRegex(done.splitlines()[-1], r"but for 8 that others have written or removed")
+        self.assertRegex(done, r"table carts: 2,999 keys stored\n  1 kept a different value\n  1 had been removed in this cluster")
+        self.assertRegex(done.splitlines()[-1], r"except for 8 that other clients wrote or removed later")
         with Store(self.new.client_port) as store:
             for table in TABLES:
                 self.assertEqual(self.values(store, table, [b"key-1", b"key-2", b"key-3"]),
@@ -183,18 +183,18 @@ class OnOneNode(Restores):
                 with Store(self.old.client_port) as then:
                     self.assertEqual(read.values[0].written_us, then.get(GetRequest(table=table, key=b"key-3")).values[0].written_us)
         again = self.restore()
-        self.assertIn(b"table carts: 0 keys stored\n  2,999 had the value of the backup already", again.stdout)
+        self.assertIn(b"table carts: 0 keys stored\n  2,999 already had the backup's value", again.stdout)
         over = self.restore("-t", "latest", "--overwrite")
-        self.assertIn(b"1 replaced another value, 1 removed keys returned", over.stdout)
+        self.assertIn(b"1 replaced a different value, 1 removed keys were restored", over.stdout)
         self.assertEqual(self.ok(self.cli, "get", "-t", "latest", "key-2").stdout.strip(), b"old 2")
 
     def test_a_table_in_use_since_the_backup_gets_missing_keys_only_when_asked(self):
         cli = Cli(self.old)
         self.ok(cli, "delete", "-t", "carts", "key-5")
         refused = self.ok(cli, "backup", "restore", "--from", self.place, "-t", "carts", code=1)
-        self.assertRegex(refused.stderr, rb"nothing was changed: carts has entries already.*--keep-existing.*--overwrite")
+        self.assertRegex(refused.stderr, rb"nothing was changed: carts already has entries.*--keep-existing.*--overwrite")
         kept = self.ok(cli, "backup", "restore", "--from", self.place, "-t", "carts", "--keep-existing")
-        self.assertRegex(kept.stdout, rb"1 were removed here, and stay removed")
+        self.assertRegex(kept.stdout, rb"1 had been removed in this cluster and were not restored")
 
     def in_the_middle(self, act, *words):
         """The reader of the backup stops in the middle until act(process) is done. Gives the exit code and what was said."""
@@ -240,7 +240,7 @@ class OnOneNode(Restores):
         os.remove(disk + "/others")
         wait_until("the node to see it", lambda: fullness() != "2")
         again = self.restore("-t", "carts")
-        self.assertRegex(again.stderr, rb"going on after [0-9,]+ keys")
+        self.assertRegex(again.stderr, rb"resuming after [0-9,]+ keys")
         self.assertIn(LAST.encode(), again.stdout)
         with Store(node.client_port) as store:
             found = self.values(store, "carts", [key_of(i) for i in range(3000)])
@@ -257,7 +257,7 @@ class OnOneNode(Restores):
                 for i in range(1, 3000, 7):
                     store.remove(RemoveRequest(table=table, key=key_of(i)))
             again = self.restore("-t", table)
-            self.assertRegex(again.stderr, rb"going on after [0-9,]+ keys")
+            self.assertRegex(again.stderr, rb"resuming after [0-9,]+ keys")
             with Store(self.new.client_port) as store:
                 found = self.values(store, table, [key_of(i) for i in range(3000)])
             expected = {0: lambda i: [b"between"], 1: lambda i: []}
@@ -278,7 +278,7 @@ class OnOneNode(Restores):
         self.cli.environment.update(HOME=home)
         self.cli.environment.pop("XDG_STATE_HOME", None)
         self.interrupted("-t", "carts")
-        self.assertRegex(self.restore("-t", "carts").stderr, rb"going on after [0-9,]+ keys")
+        self.assertRegex(self.restore("-t", "carts").stderr, rb"resuming after [0-9,]+ keys")
 
 
 del Restores
