@@ -163,7 +163,8 @@ class Lacking(Shared):
 
         target = Cli(self.workspace.daemon("target").start())
         asked = self.ok(target, "backup", "restore", "--from", self.place, code=2)
-        self.assertRegex(asked.stderr.decode(), r"(?s)specify which backup.*%s .*may lack writes to single.*%s .*newest complete backup" % (lacking[2], whole))
+        self.assertRegex(asked.stderr.decode(),
+                         r"(?s)specify which backup.*%s .*may lack writes to single.*%s .*newest complete backup" % (lacking[2], whole))
         done = self.ok(target, "backup", "restore", "--from", self.place, "-t", "default")
         self.assertRegex(done.stdout.splitlines()[0], rb"backup " + lacking[2].encode(), "it lacks nothing of this table")
         self.ok(target, "backup", "restore", whole, "--from", self.place)
@@ -171,7 +172,8 @@ class Lacking(Shared):
         # Who asks for one that lacks a node hears so twice, and a script does, too.
         words = ["backup", "restore", lacking[2], "--from", self.place, "-t", "single", "--into"]
         done = self.ok(target, *words, "rest", code=1)
-        self.assertRegex(done.stderr, rb"(?s)may lack writes to single: n3 was missing from the backup.*writes may be missing from single: n3 was missing")
+        self.assertRegex(done.stderr, rb"(?s)may lack writes to single: n3 was missing from the backup.*"
+                                      rb"writes may be missing from single: n3 was missing")
         self.assertNotIn(b"Every key", done.stdout)
         self.ok(target, *words, "again", "--allow-missing")
 

@@ -288,7 +288,8 @@ class NewerData(unittest.TestCase):
                     daemon = workspace.daemon("newer", node__name="solo", cluster__name="kept", node__data_directory=data)
                     code, said = daemon.refuses()
                     self.assertEqual(code, 1)
-                    self.assertRegex(said, "has format 900, but this version supports only formats up to (1|5|300|700|800): use Ashlar 0.9.0 or later")
+                    self.assertRegex(said, "has format 900, but this version supports only formats up to (1|5|300|700|800): "
+                                           "use Ashlar 0.9.0 or later")
                     shutil.rmtree(data)
 
 
