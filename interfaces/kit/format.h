@@ -14,7 +14,7 @@ namespace ashlar::kit {
 
 /// "0.3.0": the first release that reads it.
 inline std::string release_of(std::uint64_t format) {
-    if (format == 500) format = 600;  // 0.5.0 was never released
+    if (format == 500 || format == 700) format += 100;  // these versions were never released
     return text(format / 10'000, ".", format / 100 % 100, ".", format % 100);
 }
 
