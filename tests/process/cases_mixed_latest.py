@@ -117,6 +117,20 @@ class Commands(BesideTheLastRelease):
             self.assertEqual(listed(cli, "carts-%d" % number, "--prefix", "ann/"), DAYS)
             self.assertEqual(self.ok(cli, "get", "-t", "seats-%d" % number, "12A"), "ann")
 
+    def test_a_crdt_table_with_a_ttl_stays_usable_and_can_be_restored(self):
+        cluster = self.cluster(OLD)
+        cli, place = Cli(cluster.daemons[0]), cluster.workspace.file("backups")
+        self.ok(cli, "table", "create", "hits", "--resolver", "crdt", "--ttl", "12h")
+        self.ok(cli, "update", "-t", "hits", "page", "--increment", "4")
+        self.switch(cluster, 0, NEW)
+        self.ok(cli, "table", "alter", "hits", "--read", "one")
+        self.ok(cli, "backup", "create", "--to", place)
+        self.ok(cli, "table", "drop", "hits", "--yes")
+        for _ in "creates the table", "finds it":
+            self.ok(cli, "backup", "restore", "--from", place, "--rights", "--keep-existing",
+                    ASHLAR_PLUGINS_DIRECTORY=plugin_directory(NEW))
+            self.assertEqual(self.ok(cli, "get", "-t", "hits", "page"), "4")
+
     def test_different_reported_versions_are_no_problem(self):
         """The last release reports 0.6.0, although it can do what 0.8.0 can."""
         cluster = self.cluster(OLD, NEW, NEW)

@@ -151,6 +151,8 @@ private:
     Result<Done> take_table(const Destination::Table& table) {
         kit::TableSettings recorded;
         if (auto read = read_settings(table.from->settings, kit::table_settings, recorded); !read) return read;
+        // Earlier releases let a CRDT table have a default TTL, which can no longer be set.
+        if (recorded.resolver == "crdt") recorded.ttl = table.settings ? table.settings->ttl : Duration{0};
         const kit::TableSettings before = table.settings.value_or(recorded);
         kit::TableSettings next = before;
         std::string created, kept;
