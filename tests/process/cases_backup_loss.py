@@ -269,7 +269,7 @@ class Access(WithUsers):
             for change in ("cluster: revoked: add serial:", "cluster: administrators: add admin, add on-duty", "cluster: restricted: false -> true",
                            "table carts: create with replicas", "table carts: readers: add web", "table default: ttl: 0",
                            "table carts: read-only: false -> true"):
-                self.assertLess(said.index(change), said.index("table carts: 1 keys"))
+                self.assertLess(said.index(change), said.index("table carts: 1 key "))
         self.assertEqual(self.does("web", "get -t carts ann"), "cup")
         self.cannot("web", "put -t carts ann tea", "read-only")
         self.does("on-duty", "table create probe")

@@ -18,6 +18,15 @@ constexpr const char* exit_codes =
     "6 condition not met or siblings found with --strict, 130 interrupted. See ashlar(1).";
 constexpr const char* tls_variable = "ASHLAR_TLS_DIR";
 
+/// CLI11 appends the value "{false}" to the name of a negated flag, which tells a reader nothing.
+class HelpFormatter final : public CLI::Formatter {
+public:
+    std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
+        const std::string name = CLI::Formatter::make_option_name(option, is_positional);
+        return name.substr(0, name.find('{'));
+    }
+};
+
 std::string with_examples(std::string footer, const Verb& verb) {
     if (!verb.examples.empty()) footer += verb.examples.size() == 1 ? "\n\nExample:" : "\n\nExamples:";
     for (const std::string& example : verb.examples) footer += "\n  " + example;
@@ -51,6 +60,7 @@ CLI::Option* bound(CLI::App& app, const Option& option, const Option::Take& take
 }  // namespace
 
 Grammar::Grammar() : app_("Command-line client for Ashlar, a distributed key-value store.", "ashlar") {
+    app_.formatter(std::make_shared<HelpFormatter>());
     app_.require_subcommand(1);
     app_.fallthrough();
     app_.set_version_flag("-V,--version", "ashlar " ASHLAR_VERSION);

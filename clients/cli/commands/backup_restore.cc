@@ -44,8 +44,9 @@ void print_table(const RestoredTable& table, bool dry_run, Output& out) {
     const std::string into = table.name == table.from.name ? "" : " from table " + escape(table.from.name);
     const std::int64_t gaps =
         table.records - table.kept - table.removed - (table.habits.fills_gaps ? table.unchanged : 0);
-    out.line(out.paint(Colour::bold, "table " + escape(table.name)) + ": " +
-             grouped(dry_run ? gaps : table.tally.stored) + " keys" + into +
+    const std::int64_t keys = dry_run ? gaps : table.tally.stored;
+    out.line(out.paint(Colour::bold, "table " + escape(table.name)) + ": " + grouped(keys) +
+             (keys == 1 ? " key" : " keys") + into +
              (dry_run ? (table.exists ? " would be written" : " would be written to a new table") : " stored"));
     if (table.habits.fills_gaps) {
         auto stay = [&](std::int64_t count, const char* words) {

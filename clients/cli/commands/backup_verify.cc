@@ -214,7 +214,7 @@ void Verification::report_text(const std::vector<std::string>& open) const {
              std::to_string(files_.size()) + " files, " +
              std::to_string(files_.size() - unreadable - count(FileState::Found::whole)) + " damaged" +
              (unreadable == 0 ? "" : ", " + std::to_string(unreadable) + " not read") + " (" + summary_ + ")");
-    out.line(unread_.empty() ? grouped(keys_) + " keys were read from the backup"
+    out.line(unread_.empty() ? grouped(keys_) + (keys_ == 1 ? " key was" : " keys were") + " read from the backup"
                              : "The blocks in the files were not checked: " + escape(unread_));
     std::vector<std::string> whole;
     for (const BackupTable& table : manifest_.tables)
