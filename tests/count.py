@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Sums up what `meson test` has written since a run of tools/test began: names what failed, then says "N passed, N failed".
+"""Summarises the `meson test` results of one run of tools/test: lists the failures, then prints "N passed, N failed".
 
-    tests/count.py BROKEN BEGUN JUNIT_FILE...     BROKEN: 1 if a suite ended badly; BEGUN: a file as old as the run
+    tests/count.py BROKEN BEGUN JUNIT_FILE...
+
+BROKEN is 1 if a suite exited with an error. BEGUN is a file created at the start of the run; older results are ignored.
 """
 import os
 import sys
@@ -37,7 +39,7 @@ def main(broken: bool, begun: str, files: list[str]) -> int:
     if skipped:
         print(f"{skipped} skipped")
     if before:
-        print(f"{before} of them in an earlier run, with the same programs, case and data:")
+        print(f"The total includes {before} that passed in an earlier run with the same programs, test code and data.")
     print(f"{passed + before} passed, {failed} failed")
     return 1 if failed or not passed + before else 0
 

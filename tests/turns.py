@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""The shares of what tools/test looks at beside the usual build, in the order in which they are due.
+"""Lists the extended checks that are due, in the order in which tools/test runs them.
 
-    tests/turns.py                a line for each: NAME, and the minutes that it takes on a machine that has compiled nothing yet
-    tests/turns.py --all          the same, followed by those that run only on request and before a release
-    tests/turns.py --done NAME    remembers that it passed with these sources
+    tests/turns.py                print each check's name and how many minutes it takes with an empty compiler cache
+    tests/turns.py --all          also list the checks that run only on request and before a release
+    tests/turns.py --done NAME    record that the check passed with the current sources
 
-First what the latest changes touch, then by turns. A share that passed with the same sources, in this clone or another one of this
-machine, is not due. Changes are counted from the commit ASHLAR_GREEN, else from the last one that is 12 hours older than HEAD.
+Checks that the latest changes affect come first, and the others follow in rotation. A check is not due if it has passed with the same
+sources in any clone on this machine. The latest changes are those since the commit ASHLAR_GREEN or, if that variable is not set,
+since the last commit that is at least 12 hours older than HEAD.
 """
 import os
 import subprocess
