@@ -27,20 +27,20 @@ using namespace ashlar;
 constexpr const char* usage =
     R"(usage: ashlar-plugin-test [--set NAME=VALUE]... [--promise NAME=NUMBER]... KIND_NAME.so [GTEST OPTION]...
 
-Runs the contract suite of the kind on a plugin, after the checks with which ashlard loads it.
+Loads a plugin with the same checks as ashlard, and runs the contract suite for its kind.
 
-  --set NAME=VALUE       a setting of the plugin, without the prefix KIND.NAME
-  --promise NAME=NUMBER  what the suite holds the plugin to:
-      failure_detector   down_within_ms   a dead node is down after so long (10000)
-      partitioner        imbalance_milli  the busiest node's share over the mean, in thousandths (1350)
-                         moved_milli      data moved when a node joins or leaves, over the least possible (1100)
-                         hashed           1: tokens say nothing of their keys; 0: they keep their order (1)
-                         chosen           1: neighbouring ranges have different owners (0)
-                         loads            1: measured load moves off busy nodes (0)
-      conflict_resolver  numbers          1: it takes no values but whole numbers (0)
-  GTEST OPTION           such as --gtest_filter='*Crash*' or --gtest_brief=1
+  --set NAME=VALUE       set one of the plugin's settings; omit the prefix KIND.NAME
+  --promise NAME=NUMBER  set a limit or property that the plugin must meet (defaults in parentheses):
+      failure_detector   down_within_ms   time within which a dead node is marked down (10000)
+      partitioner        imbalance_milli  busiest node's share relative to the mean, in thousandths (1350)
+                         moved_milli      data moved by a join or leave relative to the minimum, in thousandths (1100)
+                         hashed           1 if tokens are hashes of the keys, 0 if they preserve key order (1)
+                         chosen           1 if neighbouring ranges have different owners (0)
+                         loads            1 if measured load is moved away from busy nodes (0)
+      conflict_resolver  numbers          1 if the resolver accepts only integer values (0)
+  GTEST OPTION           a GoogleTest option, such as --gtest_filter='*Crash*' or --gtest_brief=1
 
-ASHLAR_DEEP=1 makes the searches longer, ASHLAR_BRIEF=1 shorter.
+ASHLAR_DEEP=1 makes the randomised tests run longer, and ASHLAR_BRIEF=1 makes them shorter.
 )";
 
 struct Suite {
@@ -88,15 +88,15 @@ Given read_words(int count, char** words) {
             std::exit(0);
         }
         if (!is_setting && word != "--promise") {
-            if (out.rest.empty() && word.starts_with("-")) give_up(kit::text("no option ", word, "; see --help"));
+            if (out.rest.empty() && word.starts_with("-")) give_up(kit::text("unknown option ", word, "; see --help"));
             out.rest.emplace_back(word);
             continue;
         }
         if (++i == count || std::strchr(words[i], '=') == nullptr)
-            give_up(kit::text(word, " needs NAME=VALUE behind it"));
+            give_up(kit::text(word, " must be followed by NAME=VALUE"));
         (is_setting ? out.settings : out.promises).emplace_back(words[i]);
     }
-    if (out.rest.empty()) give_up("which plugin? See --help");
+    if (out.rest.empty()) give_up("no plugin file was given; see --help");
     return out;
 }
 
@@ -104,7 +104,7 @@ void check_promises(const Suite& suite, const std::vector<std::string>& promises
     for (const std::string& given : promises) {
         const std::string name = given.substr(0, given.find('='));
         if (std::ranges::find(suite.promises, name) == suite.promises.end())
-            give_up(kit::text("a ", host::kind_name(suite.kind), " promises no ", name, "; see --help"));
+            give_up(kit::text("a ", host::kind_name(suite.kind), " has no promise named ", name, "; see --help"));
         const std::string_view number = std::string_view(given).substr(name.size() + 1);
         if (number.empty() || number.size() > 9 || number.find_first_not_of("0123456789") != std::string_view::npos)
             give_up(kit::text(name, " needs a whole number, not '", number, "'"));

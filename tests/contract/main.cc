@@ -27,7 +27,7 @@ public:
     }
     void OnTestProgramEnd(const testing::UnitTest& all) override {
         usual_->OnTestProgramEnd(all);
-        if (all.Failed()) std::printf("What a plugin of this kind promises is in %s.\n", header_.c_str());
+        if (all.Failed()) std::printf("The contract for this kind of plugin is described in %s.\n", header_.c_str());
     }
 
     void OnTestProgramStart(const testing::UnitTest& all) override { usual_->OnTestProgramStart(all); }
@@ -50,7 +50,7 @@ private:
         static constexpr std::string_view heading = "Google Test trace:\n";
         std::size_t at = message.find(heading);
         if (at == std::string::npos) return message;
-        message.replace(at, heading.size(), "This was at:\n");
+        message.replace(at, heading.size(), "Context:\n");
         for (at = message.find('\n', at); at != std::string::npos && at + 1 < message.size();
              at = message.find('\n', at + 1)) {
             const std::size_t words = message.find(": ", at);
@@ -68,7 +68,7 @@ private:
 void tell_crash(int signal) {
     const testing::TestInfo* test = testing::UnitTest::GetInstance()->current_test_info();
     std::array<char, 400> line{};
-    std::snprintf(line.data(), line.size(), "\nFailure: the plugin ended the process: %s\n[  FAILED  ] %s.%s\n",
+    std::snprintf(line.data(), line.size(), "\nFailure: the plugin crashed the process: %s\n[  FAILED  ] %s.%s\n",
                   ::strsignal(signal), test == nullptr ? "?" : test->test_suite_name(),
                   test == nullptr ? "?" : test->name());
     if (::write(STDOUT_FILENO, line.data(), std::strlen(line.data())) < 0) ::_exit(2);

@@ -14,7 +14,7 @@ namespace {
 Result<void> check_setting(const Descriptor& plugin, const std::string& given) {
     const std::string name = given.substr(0, given.find('='));
     if (name.size() == given.size())
-        return fail(Code::invalid_request, kit::text("a setting is NAME=VALUE, not ", given));
+        return fail(Code::invalid_request, kit::text("a setting must have the form NAME=VALUE, not ", given));
     const SettingSpec* end = plugin.settings + plugin.settings_count;
     const SettingSpec* spec = std::find_if(plugin.settings, end, [&](const SettingSpec& s) { return name == s.name; });
     if (spec == end)
@@ -33,7 +33,7 @@ Result<PluginFile> open_plugin(const std::string& path, const std::vector<std::s
     const auto* kind = std::ranges::find_if(
         host::all_kinds, [&](PluginKind one) { return stem.starts_with(kit::text(host::kind_name(one), "_")); });
     if (kind == std::end(host::all_kinds) || module.extension() != ".so")
-        return fail(Code::invalid_request, kit::text("a plugin's file is named KIND_NAME.so, as in "
+        return fail(Code::invalid_request, kit::text("a plugin file must be named KIND_NAME.so, such as "
                                                      "storage_engine_lsm.so, not ",
                                                      module.filename().string()));
     const auto plugin = host::load_module(module, *kind, stem.substr(host::kind_name(*kind).size() + 1));

@@ -82,7 +82,7 @@ TEST_P(EvidenceContract, SilenceIsFirstSuspectThenDown) {
     while (state() != PeerState::down && now_ - last < long_silence()) {
         suspected = suspected || state() == PeerState::suspect;
         pass(milliseconds(100));
-        EXPECT_GE(opinion().level_milli, level) << "suspicion grows with silence";
+        EXPECT_GE(opinion().level_milli, level) << "suspicion must not fall while the peer is silent";
         level = opinion().level_milli;
     }
     EXPECT_TRUE(suspected || !GetParam().ours);
@@ -124,7 +124,7 @@ TEST_P(EvidenceContract, ANewIncarnationBeginsAnew) {
     heartbeat_ = 0;
     pass(seconds(3));
     gossip(peer_);
-    EXPECT_EQ(state(), PeerState::alive) << "its heartbeats count from 1 again";
+    EXPECT_EQ(state(), PeerState::alive) << "a restarted peer counts its heartbeats from 1 again";
     EXPECT_FALSE(against(Channel::gossip));
 }
 
@@ -152,7 +152,7 @@ TEST_P(EvidenceContract, FailuresSpeakAgainstAPeerUntilItAnswersThere) {
     for (Channel channel : {Channel::probe, Channel::indirect, Channel::data_path}) {
         answer(channel, false);
         EXPECT_TRUE(against(channel) || !GetParam().ours);
-        EXPECT_NE(state(), PeerState::down) << "one failure convicts nobody";
+        EXPECT_NE(state(), PeerState::down) << "a single failure must not mark a peer as down";
         answer(channel, true);
         EXPECT_FALSE(against(channel));
     }
@@ -203,7 +203,7 @@ TEST_P(EvidenceContract, AnAccusationIsReportedAndFallsWhenThePeerIsHeard) {
     EXPECT_TRUE(against(Channel::word) || !GetParam().ours);
     EXPECT_NE(state(), PeerState::down);
     detector_->heard(peer_, Evidence{Channel::word, true, accuser, 0, {}}, now_);
-    EXPECT_FALSE(against(Channel::word)) << "taken back";
+    EXPECT_FALSE(against(Channel::word)) << "a withdrawn accusation must no longer count";
     detector_->heard(peer_, Evidence{Channel::word, false, accuser, 0, {}}, now_);
     live(1);
     EXPECT_FALSE(against(Channel::word));
@@ -230,11 +230,11 @@ TEST_P(EvidenceContract, AnObserverThatSleptConvictsNobody) {
     gossip(peer_);
     EXPECT_EQ(state(), PeerState::alive);
     pass(long_silence());
-    EXPECT_EQ(state(), PeerState::down) << "but silence while awake counts again";
+    EXPECT_EQ(state(), PeerState::down) << "silence must count again after the observer resumes";
 }
 
 TEST_P(EvidenceContract, APauseAcquitsNobodyEither) {
-    if (!GetParam().ours) GTEST_SKIP() << "it may begin anew";
+    if (!GetParam().ours) GTEST_SKIP() << "a detector may reset its state after a pause";
     detector_->watch(peer_, 1, now_);
     live(60);
     pass(long_silence());

@@ -105,7 +105,7 @@ TEST_P(WeatherContract, OpinionsFollowFromTheSeed) {
     };
     EXPECT_EQ(story(5), story(5));
     if (GetParam().ours) {
-        EXPECT_NE(story(5), story(6)) << "or this test compares nothing";
+        EXPECT_NE(story(5), story(6)) << "different seeds must give different runs, or this test proves nothing";
     }
 }
 

@@ -75,7 +75,7 @@ TEST_P(PromiseContract, WhoeverIsDownHasTwoChannelsAgainstIt) {
 }
 
 TEST_P(PromiseContract, AccusersAreReportedAmongThem) {
-    if (!GetParam().ours) GTEST_SKIP() << "it need not listen to them";
+    if (!GetParam().ours) GTEST_SKIP() << "a detector may ignore accusations by other nodes";
     Neighbourhood here(GetParam(), 4, Weather{}, 1);
     here.run(seconds(60));
     here.kill(NodeId{100});
@@ -111,7 +111,8 @@ TEST_P(PromiseContract, SlownessIsSeenAndPasses) {
     here.run(seconds(20));
     const PeerState now = here.state(sick);
     EXPECT_TRUE(now == PeerState::slow || (!GetParam().ours && now == PeerState::alive));
-    here.run(seconds(300), [&] { ASSERT_EQ(here.state(sick), now) << "neither down nor used to it"; });
+    here.run(seconds(300),
+             [&] { ASSERT_EQ(here.state(sick), now) << "a slow peer must keep its state while it stays slow"; });
     for (NodeId id : here.all())
         if (id != sick) {
             EXPECT_EQ(here.state(id), PeerState::alive);
@@ -122,7 +123,7 @@ TEST_P(PromiseContract, SlownessIsSeenAndPasses) {
 }
 
 TEST_P(PromiseContract, SlownessPassesThoughNobodyAsksTheSlowOne) {
-    if (!GetParam().ours) GTEST_SKIP() << "it need not tell who is slow";
+    if (!GetParam().ours) GTEST_SKIP() << "a detector does not have to report slow peers";
     Neighbourhood here(GetParam(), 3, Weather{}, 4);
     const NodeId sick{101};
     here.run(seconds(120));
@@ -138,7 +139,7 @@ TEST_P(PromiseContract, SlownessPassesThoughNobodyAsksTheSlowOne) {
 }
 
 TEST_P(PromiseContract, ANewcomerIsMeasuredByTheOthers) {
-    if (!GetParam().ours) GTEST_SKIP() << "it need not tell who is slow";
+    if (!GetParam().ours) GTEST_SKIP() << "a detector does not have to report slow peers";
     Neighbourhood here(GetParam(), 3, Weather{}, 4);
     here.run(seconds(120));
     const NodeId newcomer{500};
@@ -160,14 +161,15 @@ TEST_P(PromiseContract, AThousandNeighboursAreWatchedWithFewProbes) {
     Neighbourhood here(GetParam(), 1000, weather, 9);
     here.run(seconds(30));
     if (GetParam().ours) {
-        EXPECT_LE(here.most_probes(), 1u) << "all is well";
+        EXPECT_LE(here.most_probes(), 1u) << "a healthy cluster needs at most one probe at a time";
     }
     for (std::uint64_t i = 0; i < 20; ++i) here.kill(NodeId{100 + i * 50});
     here.run(GetParam().convicts_within(1000) + look_late);
     for (std::uint64_t i = 0; i < 20; ++i) EXPECT_EQ(here.state(NodeId{100 + i * 50}), PeerState::down);
     EXPECT_EQ(here.wronged(), 0u);
     if (!GetParam().ours) return;
-    EXPECT_LE(here.most_probes(), 2 * 21u) << "each of the dead once, directly or through helpers, and one in turn";
+    EXPECT_LE(here.most_probes(), 2 * 21u)
+        << "expected one direct or indirect probe for each dead peer, plus one routine probe";
 }
 
 /// Hours of evidence from ever new witnesses about a few peers, and peers that come and go, leave no trace.

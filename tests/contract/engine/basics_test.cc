@@ -40,8 +40,10 @@ TEST_P(EngineBasics, FindsWhatWasApplied) {
     EXPECT_EQ(taken(rig.get(key_of(1))), encode(slot_of(1)));
     EXPECT_EQ(taken(rig.get(key_of(2))), encode(slot_of(2)));
     EXPECT_EQ(taken(rig.get(key_of(3))), "");
-    EXPECT_EQ(taken(rig.get(Key{key_of(1).token, 2, key_of(1).key})), "") << "the same key in another table";
-    EXPECT_EQ(taken(rig.get(Key{key_of(1).token + 1, 1, key_of(1).key})), "") << "the same key under another token";
+    EXPECT_EQ(taken(rig.get(Key{key_of(1).token, 2, key_of(1).key})), "")
+        << "the same key in another table is a different entry";
+    EXPECT_EQ(taken(rig.get(Key{key_of(1).token + 1, 1, key_of(1).key})), "")
+        << "the same key with another token is a different entry";
 }
 
 TEST_P(EngineBasics, KeepsAnyBytesApart) {
@@ -81,7 +83,7 @@ TEST_P(EngineBasics, CountsWritesInOrder) {
     EXPECT_EQ(rig->stats().applied, 4u);
     ASSERT_OK(rig.sync());
     EXPECT_EQ(rig->stats().synced, 4u);
-    EXPECT_EQ(rig->sync(SyncDepth::synced), nullptr) << "nothing was applied since";
+    EXPECT_EQ(rig->sync(SyncDepth::synced), nullptr) << "nothing was applied since the last sync";
 }
 
 TEST_P(EngineBasics, TakesABatchWithOneKeyTwice) {

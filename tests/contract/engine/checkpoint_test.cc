@@ -49,7 +49,7 @@ TEST_P(EngineCheckpoint, OpensAsAnEngine) {
     ASSERT_OK(work->finish());
     Content later = model;
     fill(rig, later, 150, 3, 600, 100'000);
-    ASSERT_TRUE(rig.reopen()) << "a checkpoint inside must not disturb\n" << rig.log();
+    ASSERT_TRUE(rig.reopen()) << "the engine must reopen with a checkpoint in its directory\n" << rig.log();
     EXPECT_TRUE(same_content(later, taken(rig.content())));
 
     auto after = rig.crash(0, sim::Loss::everything);
@@ -63,7 +63,7 @@ TEST_P(EngineCheckpoint, OpensAsAnEngine) {
     Rig original(GetParam(), after);
     ASSERT_TRUE(original.open()) << original.log();
     EXPECT_TRUE(same_content(later, taken(original.content())))
-        << "the copy and the engine share files: neither may write in them";
+        << "neither the checkpoint nor the engine may modify the files that they share";
 }
 
 }  // namespace

@@ -18,19 +18,20 @@ void recover_and_judge(EngineCase engine, const Crashed& disk, const Witness& wi
     ASSERT_OK(found) << rig.log();
     ASSERT_TRUE(witness.judge(*found)) << rig.log();
     for (const auto& [key, entry] : *found) ASSERT_EQ(taken(rig.get(key)), entry) << show(key);
-    EXPECT_GE(rig->stats().applied, acknowledged) << "the sequence went back";
+    EXPECT_GE(rig->stats().applied, acknowledged) << "the sequence number went backwards after recovery";
 
     Rig again(engine, rig.crash(0, sim::Loss::everything));
-    ASSERT_TRUE(again.open()) << "served once, refused the second time\n" << again.log();
+    ASSERT_TRUE(again.open()) << "the engine recovered once, but not after a second crash\n" << again.log();
     auto second = again.content();
     ASSERT_OK(second) << again.log();
-    ASSERT_TRUE(same_content(witness.settled(*found), witness.settled(*second))) << "served once, not the second time\n"
-                                                                                 << again.log();
+    ASSERT_TRUE(same_content(witness.settled(*found), witness.settled(*second)))
+        << "a second crash changed the recovered data\n"
+        << again.log();
 
     Slot fresh = slot_of(1'000'000, 100, 7);
     auto sequence = again.put_patiently({{key_of(3), fresh}});
     ASSERT_OK(sequence);
-    EXPECT_GT(*sequence, acknowledged) << "the sequence went back";
+    EXPECT_GT(*sequence, acknowledged) << "the sequence number went backwards after recovery";
     ASSERT_OK(again.sync());
     ASSERT_OK(again.maintain());
     join_into(*second, key_of(3), fresh);

@@ -19,7 +19,7 @@ bool gives_up_blocks(const EngineCase& engine) {
            code_of(rig->give_up(BadBlock{"no such file", 0, TokenRange{}, ""})) != static_cast<int>(Code::unsupported);
 }
 #define SKIP_UNLESS_IT_GIVES_UP_BLOCKS() \
-    if (!gives_up_blocks(GetParam())) GTEST_SKIP() << "it gives no blocks up"
+    if (!gives_up_blocks(GetParam())) GTEST_SKIP() << "the engine does not discard bad blocks"
 
 /// Somebody else's engine may keep in memory and in its log what ours, with their small buffers, have in many blocks.
 bool has_few_blocks(const EngineCase& engine) {
@@ -96,7 +96,7 @@ TEST_P(EngineDamage, AFlippedBitIsNeverServed) {
             ++tried;
             found += seen ? 1 : 0;
         }
-        EXPECT_GE(found * 10, tried * 9) << path << ": " << found << " of " << tried << " noticed";
+        EXPECT_GE(found * 10, tried * 9) << path << ": " << found << " of " << tried << " corruptions were detected";
     }
 }
 
@@ -149,7 +149,7 @@ TEST_P(EngineDamage, AFailingReadIsAnErrorNotAnAbsence) {
         EXPECT_TRUE(same_content(model, *all));
     }
     disk->heal();
-    EXPECT_TRUE(same_content(model, taken(rig.content()))) << "after the reads work again";
+    EXPECT_TRUE(same_content(model, taken(rig.content()))) << "the data must be intact once disk reads succeed again";
 }
 
 TEST_P(EngineDamage, AScrubOfAHealthyEngineReadsItAll) {
@@ -212,7 +212,7 @@ TEST_P(EngineDamage, AScanThatIsAskedAgainGoesOnBehindABadBlock) {
             for (;;) {
                 auto more = (*cursor)->next();
                 if (more && !*more) break;
-                ASSERT_LT(errors += more ? 0 : 1, 1000u) << "it never ends";
+                ASSERT_LT(errors += more ? 0 : 1, 1000u) << "the scan keeps returning errors and never ends";
                 const EntryKey at = more ? (*cursor)->key() : EntryKey{};
                 if (more) found[Key{at.token, at.table.value, Bytes(at.key)}] = Bytes((*cursor)->entry());
             }
@@ -228,7 +228,7 @@ TEST_P(EngineDamage, AScanThatIsAskedAgainGoesOnBehindABadBlock) {
             }
         }
     }
-    EXPECT_TRUE(met > 0 || is_outside(GetParam())) << "another engine may find it all at its start";
+    EXPECT_TRUE(met > 0 || is_outside(GetParam())) << "no scan encountered the corruption";
 }
 
 /// A file given up as a whole or in part: what is left is right, and no read fails.
@@ -242,7 +242,7 @@ void expect_healed(Rig& rig, const Content& model, const std::vector<BadBlock>& 
         if (!may_miss) {
             ASSERT_EQ(*found, entry) << show(key);
         } else if (!found->empty()) {
-            ASSERT_EQ(*found, entry) << "another's bytes for " << show(key);
+            ASSERT_EQ(*found, entry) << "the engine returned the wrong data for " << show(key);
         }
         lost += found->empty() ? 1 : 0;
         if (!found->empty()) expected[key] = *found;
@@ -281,7 +281,7 @@ TEST_P(EngineDamage, ABlockGivenUpHoldsNothingAndTheRestIsServed) {
             BadBlock narrow = block;
             if (narrow.tokens.first != narrow.tokens.last) {
                 narrow.tokens.last = narrow.tokens.first;
-                EXPECT_FALSE(rig->give_up(narrow)) << "more would go than was said";
+                EXPECT_FALSE(rig->give_up(narrow)) << "give_up() must not discard more than the given token range";
             }
             ASSERT_OK(rig->give_up(block));
             ++given_up;
@@ -390,7 +390,7 @@ TEST_P(EngineDamage, WhatRotsUnderARunningEngineAndIsAtHandCostsNoStart) {
         EXPECT_TRUE(same_content(model, taken(rig.content())));
         ASSERT_FALSE(HasFailure());
     }
-    EXPECT_TRUE(healed > 5 || is_outside(GetParam())) << "another engine may have nothing at hand";
+    EXPECT_TRUE(healed > 5 || is_outside(GetParam())) << "too few bad blocks were repaired locally";
 }
 
 TEST_P(EngineDamage, AReadThatMeetsABadBlockTellsOfIt) {
@@ -462,16 +462,16 @@ std::uint64_t give_up_what_is_cut(const EngineCase& engine, const std::function<
             auto block = std::find_if(bad.begin(), bad.end(), [token = key.token](const BadBlock& b) {
                 return b.tokens.first < token && token <= b.tokens.last;
             });
-            EXPECT_NE(block, bad.end()) << show(key) << " cannot be read";
+            EXPECT_NE(block, bad.end()) << show(key) << " is unreadable, but is not in any reported bad block";
             if (block != bad.end()) gone.insert(block->offset);
         }
-        EXPECT_EQ(gone.size(), bad.size()) << "a good block is among the bad";
+        EXPECT_EQ(gone.size(), bad.size()) << "an intact block was reported as bad";
         for (const BadBlock& block : bad) EXPECT_OK(rig->give_up(block));
         given_up += bad.size();
         // They are met once more before clean-up had its turn.
         EXPECT_OK(carry_out(rig->scrub()));
         EXPECT_OK(rig.maintain(WallTime{0}, 1000));
-        EXPECT_EQ(rig->maintain(64 << 10, WallTime{0}), nullptr) << "clean-up has no end";
+        EXPECT_EQ(rig->maintain(64 << 10, WallTime{0}), nullptr) << "maintain() never runs out of work";
         EXPECT_TRUE(rig->bad_blocks().empty());
         EXPECT_TRUE(rig->rewriting().empty());
         expect_healed(rig, model, bad);

@@ -110,7 +110,7 @@ inline testing::AssertionResult same_content(const Content& wanted, const Conten
         if (wanted.find(key) == wanted.end()) differ(key, "too much");
     if (differences == 0) return testing::AssertionSuccess();
     return testing::AssertionFailure() << differences << " differences, the first: " << first << "; " << wanted.size()
-                                       << " wanted, " << found.size() << " found";
+                                       << " expected, " << found.size() << " found";
 }
 
 /// Writes that grow until memtables have been frozen, flushed and compacted: `rounds` times over `keys` keys.

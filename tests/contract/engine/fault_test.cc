@@ -62,15 +62,15 @@ void fail_every_sync(const EngineCase& engine) {
             EXPECT_EQ(code_of(rig.put(key_of(1), slot_of(900'000))), static_cast<int>(Code::closed));
             Result<void> retried = rig.sync();
             EXPECT_FALSE(retried.has_value() && rig->stats().synced == rig->stats().applied)
-                << "the sync was tried again";
-            EXPECT_OK(rig.content()) << "reads must go on";
+                << "a failed sync must not be retried and reported as successful";
+            EXPECT_OK(rig.content()) << "reads must still work after a failed sync";
         } else if (!outcome.apply) {
             EXPECT_EQ(outcome.apply.error().code, Code::closed) << outcome.apply.error().detail;
         }
         judge_running(engine, rig, witness, number);
         if (testing::Test::HasFatalFailure()) return;
     }
-    EXPECT_GT(stopped, 10u) << "the syncs of the log must have been among them";
+    EXPECT_GT(stopped, 10u) << "too few of the injected faults made a sync fail";
 }
 
 namespace {
@@ -92,8 +92,7 @@ TEST_P(EngineFault, AnyCallMayFailOnce) {
             Rig rig(GetParam(), disk);
             if (!rig.open()) {
                 disk->heal();
-                ASSERT_TRUE(rig.reopen()) << "an engine whose making failed once cannot be made any more\n"
-                                          << rig.log();
+                ASSERT_TRUE(rig.reopen()) << "the engine must open after an earlier attempt failed\n" << rig.log();
             }
             Witness witness;
             play(script, rig, witness);
@@ -151,11 +150,12 @@ TEST_P(EngineFault, AFullDiskStopsWritesOnly) {
         if (!refused) join_into(synced, key, slot);
         (void)rig.maintain(WallTime{0}, 1).has_value();
     }
-    ASSERT_TRUE(refused || is_outside(GetParam())) << "a full disk was never noticed";
+    ASSERT_TRUE(refused || is_outside(GetParam())) << "the engine never reported that the disk was full";
     auto found = rig.content();
-    ASSERT_OK(found) << "reads must go on when the disk is full";
-    EXPECT_TRUE(same_content(model, *found)) << "when the disk was full";
-    ASSERT_OK(rig->retire({TokenRange{}, TableId{2}, true, WallTime{0}})) << "deletes of whole tables must go on";
+    ASSERT_OK(found) << "reads must still work when the disk is full";
+    EXPECT_TRUE(same_content(model, *found)) << "the data changed when the disk was full";
+    ASSERT_OK(rig->retire({TokenRange{}, TableId{2}, true, WallTime{0}}))
+        << "dropping a table must work on a full disk";
 
     ASSERT_TRUE(rig.reopen()) << "recovery must work on a full disk\n" << rig.log();
     found = rig.content();
@@ -190,7 +190,7 @@ TEST_P(EngineFault, DroppingATableFreesAFullDisk) {
     EXPECT_TRUE(same_content(model, taken(rig.content())));
     const bool is_smaller = rig.disk().used() < before * 4 / 5;
     // Or it keeps the room for what comes next.
-    EXPECT_TRUE(is_smaller || is_outside(GetParam())) << "the room came back without a write";
+    EXPECT_TRUE(is_smaller || is_outside(GetParam())) << "space must be reclaimed without a further write";
     ASSERT_TRUE(rig.reopen()) << rig.log();
     EXPECT_TRUE(same_content(model, taken(rig.content())));
     if (!is_smaller) rig.disk().set_capacity(before + (160 << 10));
@@ -212,15 +212,15 @@ TEST_P(EnginePressure, IsAnsweredNotSuffered) {
         if (done) join_into(model, key_of(stamp), slot_of(stamp, 1000));
     }
     if (done && is_outside(GetParam()))
-        GTEST_SKIP() << "it took 20 MB: with a smaller bound, given with --set, this test runs";
-    ASSERT_FALSE(done) << "20 MB unflushed and no bound was met";
+        GTEST_SKIP() << "the engine accepted 20 MB unflushed; use --set to lower its limit and run this test";
+    ASSERT_FALSE(done) << "the engine accepted 20 MB of unflushed writes without reaching a limit";
     // Another engine may have either bound.
     const Code bound = GetParam().persistent() ? Code::overloaded : Code::no_space;
     const bool is_full = done.error().code == Code::no_space;
     EXPECT_TRUE(done.error().code == bound || (is_outside(GetParam()) && is_full))
         << testing::PrintToString(done.error().code);
     EXPECT_NE(done.error().detail, "");
-    EXPECT_TRUE(same_content(model, taken(rig.content()))) << "a refused batch left something behind";
+    EXPECT_TRUE(same_content(model, taken(rig.content()))) << "a rejected batch was partly applied";
     if (is_full) {
         ASSERT_OK(rig->retire({TokenRange{}, TableId{1}, true, WallTime{0}}));
         model.clear();

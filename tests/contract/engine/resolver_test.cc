@@ -112,7 +112,7 @@ TEST_P(EngineWithResolver, EndsWithTheJoinOfAllItHeard) {
         WallTime later{1'000'000'000'000};
         ASSERT_OK(rig.maintain(later));
         Content kept = taken(rig.content());
-        ASSERT_EQ(kept.size(), model.size()) << "nothing may be forgotten without permission";
+        ASSERT_EQ(kept.size(), model.size()) << "no entry may be purged without permission";
         for (const auto& [key, entry] : model) {
             ASSERT_OK(joiner->resolver().check(kept[key]));
             EXPECT_EQ(taken(joiner->settle(TableId{1}, kept[key], Keep{later, WallTime{0}})),

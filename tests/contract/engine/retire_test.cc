@@ -88,7 +88,8 @@ TEST_P(EngineRetire, GivesTheRoomBack) {
     EngineStats after = rig->stats();
     // Another engine may give it back with its next file.
     const bool is_smaller = after.disk_bytes + after.memory_bytes < (full.disk_bytes + full.memory_bytes) * 3 / 4;
-    EXPECT_TRUE(is_smaller || is_outside(GetParam())) << after.disk_bytes << " bytes on disk, were " << full.disk_bytes;
+    EXPECT_TRUE(is_smaller || is_outside(GetParam()))
+        << after.disk_bytes << " bytes on disk, previously " << full.disk_bytes;
     EXPECT_TRUE(same_content(model, taken(rig.content())));
 }
 
@@ -111,12 +112,12 @@ TEST_P(EngineRetire, TurnsExpiredVersionsIntoTombstonesOnly) {
         auto found = rig.get(key_of(n));
         ASSERT_OK(found);
         auto slots = decode(*found);
-        ASSERT_OK(slots) << "entry " << n << " went without permission";
+        ASSERT_OK(slots) << "entry " << n << " was purged without permission";
         ASSERT_EQ(slots->size(), 2u);
         const Slot& first = (*slots)[0];
         EXPECT_EQ(first.stamp, n + 1);
         if (first.removed) {
-            EXPECT_EQ(n % 2, 0u) << "expires later";
+            EXPECT_EQ(n % 2, 0u) << "a value was removed before it expired";
             EXPECT_EQ(first.wall, WallTime{day});
         } else {
             EXPECT_EQ(first.value, value_of(n + 1, 400));
@@ -146,7 +147,7 @@ TEST_P(EngineRetire, ForgetsTombstonesOnlyWithTheirValues) {
             ASSERT_OK(found);
             if (n % 4 == 0 && found->empty()) continue;  // forgotten, as was allowed
             auto slots = decode(*found);
-            ASSERT_OK(slots) << "entry " << n << " of kind " << n % 4 << " went without permission";
+            ASSERT_OK(slots) << "entry " << n << " of kind " << n % 4 << " was purged without permission";
             for (const Slot& s : *slots) ASSERT_EQ(s.removed, n % 4 != 3) << "entry " << n << " round " << round;
         }
         fill(rig, others, 150, 2, 500, 20'000 + round * 1000, 1000);

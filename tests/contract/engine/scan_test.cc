@@ -107,7 +107,7 @@ TEST_P(EngineScan, ResumesBehindAnyKey) {
         if (random.one_in(2)) range.tokens.last = std::max(range.tokens.first, keys[random.below(keys.size())].token);
         auto found = walk(*snapshot, range);
         ASSERT_OK(found);
-        ASSERT_EQ(*found, expected(model, range)) << "behind " << show(after) << " reverse " << range.reverse;
+        ASSERT_EQ(*found, expected(model, range)) << "after " << show(after) << " reverse " << range.reverse;
     }
 }
 
@@ -137,7 +137,7 @@ TEST_P(EngineScan, StaysAtItsMoment) {
     ASSERT_OK(found);
     EXPECT_TRUE(same_content(model, *found));
     for (const auto& [key, entry] : model) ASSERT_EQ(taken(get_from(*before, key)), entry) << show(key);
-    EXPECT_EQ(taken(get_from(*before, key_of(199))), "") << "written after the snapshot";
+    EXPECT_EQ(taken(get_from(*before, key_of(199))), "") << "a snapshot must not show later writes";
     auto now = rig.content();
     ASSERT_OK(now);
     EXPECT_TRUE(same_content(later, *now));

@@ -162,7 +162,7 @@ TEST_P(EngineSums, FollowTheContentsOverStartsAndPowerCuts) {
             marked_.emplace(**rig_, *forest_);
             expect_followed(repair::whole_circle);
             if (GetParam().persistent()) {
-                EXPECT_EQ(told(repair::whole_circle).sum, before.sum) << "a clean start changed the sums";
+                EXPECT_EQ(told(repair::whole_circle).sum, before.sum) << "a clean restart changed the hashes";
             }
         }
         disk = rig_->crash(life);

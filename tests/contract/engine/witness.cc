@@ -84,11 +84,11 @@ std::string Witness::judge_place(const Place& place, const std::vector<Written>&
     for (const Written& w : writes) {
         if (w.event < durable_ && !covered_later(place.first, w.event, false) && !seen.has(place.first, w.slot) &&
             !forgotten(place.first, w.slot, seen))
-            return kit::text("lost: stamp ", w.slot.stamp, " of event ", w.event, ", promised up to event ", durable_,
+            return kit::text("lost: stamp ", w.slot.stamp, " of event ", w.event, ", durable up to event ", durable_,
                              found ? kit::text(", found stamp ", found->stamp) : ", found nothing");
         if (!found || found->stamp != w.slot.stamp) continue;
-        if (*found != w.slot) return kit::text("damaged: stamp ", found->stamp, " has other bytes than were written");
-        if (covered_later(place.first, w.event, true)) return kit::text("came back: stamp ", found->stamp);
+        if (*found != w.slot) return kit::text("damaged: stamp ", found->stamp, " differs from what was written");
+        if (covered_later(place.first, w.event, true)) return kit::text("reappeared: stamp ", found->stamp);
         known = true;
     }
     return known ? "" : kit::text("invented: stamp ", found->stamp, " was never written there");
@@ -101,7 +101,7 @@ std::string Witness::judge_batches(const Seen& seen) const {
         if (!some) continue;
         for (const auto& [key, slot] : batch)
             if (!covered_later(key, i, false) && !seen.has(key, slot) && !forgotten(key, slot, seen))
-                return kit::text("torn: event ", i, " is there but for stamp ", slot.stamp, " of ", show(key));
+                return kit::text("torn: event ", i, " was applied except for stamp ", slot.stamp, " of ", show(key));
     }
     return "";
 }
@@ -118,7 +118,7 @@ std::string Witness::judge_retirements(const Seen& seen) const {
                     i < durable_ && !covered_later(key, i, true) && !seen.has(key, slot) && !forgotten(key, slot, seen);
                 gone = gone || due;
             }
-        if (gone && there) return kit::text("half retired: event ", r);
+        if (gone && there) return kit::text("partly retired: event ", r);
     }
     return "";
 }
@@ -127,7 +127,7 @@ testing::AssertionResult Witness::judge(const Content& found) const {
     Seen seen;
     for (const auto& [key, entry] : found) {
         auto slots = decode(entry);
-        if (!slots) return testing::AssertionFailure() << "damaged: " << show(key) << " is no entry";
+        if (!slots) return testing::AssertionFailure() << "damaged: " << show(key) << " is not a valid entry";
         for (Slot& slot : *slots) {
             Place place{key, slot.slot};
             if (written_.find(place) == written_.end())

@@ -153,13 +153,13 @@ TEST_P(EngineWorks, ReadNothingThatTheLoopChanges) {
             std::unique_ptr<Work> work = syncs ? rig->sync(SyncDepth::synced) : rig->maintain(64 << 10, WallTime{1});
             if (!work) continue;
             crossing.run(*work, 3, write_all);
-            ASSERT_FALSE(crossing.has_seen_change()) << "bytes changed while run() of a work read them on a worker "
-                                                        "thread: run() may read only what the loop "
-                                                        "changes no more, such as a snapshot";
-            ASSERT_OK(work->finish()) << "the loop wrote while " << (syncs ? "a sync" : "clean-up") << " ran";
+            ASSERT_FALSE(crossing.has_seen_change()) << "data changed while Work::run() was reading it on a worker "
+                                                        "thread; run() may read only data that the event loop "
+                                                        "no longer changes, such as a snapshot";
+            ASSERT_OK(work->finish()) << "the event loop wrote while " << (syncs ? "a sync" : "clean-up") << " ran";
         }
     }
-    EXPECT_TRUE(same_content(model, taken(rig.content()))) << "a work undid what was written while it ran";
+    EXPECT_TRUE(same_content(model, taken(rig.content()))) << "background work undid concurrent writes";
 }
 
 TEST_P(EngineStores, WholeEntriesWhileTheLoopWritesThem) {
@@ -193,7 +193,7 @@ TEST_P(EngineStores, WholeEntriesWhileTheLoopWritesThem) {
         Rig after(GetParam(), rig.crash(round, sim::Loss::everything));
         ASSERT_TRUE(after.open()) << after.log();
         ASSERT_TRUE(witness.judge(taken(after.content())))
-            << "after a power cut behind a sync, beside which the loop wrote the same keys";
+            << "the power failed after a sync during which the event loop wrote the same keys";
     }
 }
 

@@ -59,7 +59,7 @@ protected:
 void expect_sound(const Ring& ring, const std::vector<Member>& members) {
     EXPECT_EQ(ring.members, members);
     ASSERT_FALSE(ring.claims.empty());
-    EXPECT_EQ(ring.claims.front().first, 0u) << "the circle is covered from 0";
+    EXPECT_EQ(ring.claims.front().first, 0u) << "the first claim must start at token 0";
     for (std::size_t i = 0; i < ring.claims.size(); ++i) {
         if (i > 0) {
             EXPECT_LT(ring.claims[i - 1].first, ring.claims[i].first);
@@ -94,7 +94,7 @@ TEST_P(PartitionerContract, IsPure) {
 }
 
 TEST_P(PartitionerContract, TokensSpreadOverTheCircle) {
-    if (!GetParam().hashed) GTEST_SKIP() << "it keeps the order of keys";
+    if (!GetParam().hashed) GTEST_SKIP() << "the partitioner preserves key order (hashed=0)";
     std::array<int, 16> sixteenth{};
     for (int i = 0; i < 16'000; ++i) ++sixteenth[partitioner_->token("key" + std::to_string(i)) >> 60];
     for (int count : sixteenth) EXPECT_NEAR(count, 1000, 200);
@@ -203,7 +203,7 @@ TEST_P(PartitionerContract, AHeavierNodeGetsItsShare) {
 }
 
 TEST_P(PartitionerContract, NeighboursAreDistinctNodes) {
-    if (!GetParam().chosen) GTEST_SKIP() << "its claims fall where chance puts them; the walk skips repeats";
+    if (!GetParam().chosen) GTEST_SKIP() << "the partitioner does not promise distinct neighbours (chosen=0)";
     for (std::uint32_t replicas : {2u, 3u, 5u})
         for (std::uint32_t nodes = replicas; nodes <= 20; ++nodes) {
             // Where N nodes own everything in turn, a power of two is no multiple of N: the wrap repeats.
@@ -213,7 +213,7 @@ TEST_P(PartitionerContract, NeighboursAreDistinctNodes) {
 }
 
 TEST_P(PartitionerContract, NeighboursStayDistinctWhenNodesComeAndGo) {
-    if (!GetParam().chosen) GTEST_SKIP() << "its claims fall where chance puts them; the walk skips repeats";
+    if (!GetParam().chosen) GTEST_SKIP() << "the partitioner does not promise distinct neighbours (chosen=0)";
     auto members = equals(5);
     Ring ring = plan(members);
     for (std::uint32_t i = 5; i < 14; ++i) {
@@ -229,7 +229,7 @@ TEST_P(PartitionerContract, NeighboursStayDistinctWhenNodesComeAndGo) {
 }
 
 TEST_P(PartitionerContract, NeighboursAreDistinctRacksAndDataCentres) {
-    if (!GetParam().chosen) GTEST_SKIP() << "its claims fall where chance puts them";
+    if (!GetParam().chosen) GTEST_SKIP() << "the partitioner does not promise distinct neighbours (chosen=0)";
     const auto members = equals(12, 2, 3);  // three data centres of two racks of two nodes
     for (std::uint32_t replicas : {3u, 6u}) {
         const Ring ring = plan(members, nullptr, replicas);
@@ -243,7 +243,7 @@ TEST_P(PartitionerContract, NeighboursAreDistinctRacksAndDataCentres) {
             }
             crowded += centres.size() < 3 || racks.size() < replicas ? 1 : 0;
         }
-        EXPECT_LE(crowded, replicas) << "but where the wrap forbids it";
+        EXPECT_LE(crowded, replicas) << "neighbours may share a rack or data centre only where the ring wraps around";
     }
 }
 
@@ -279,7 +279,7 @@ Measured hot_claims_of(const Ring& ring, NodeId busy) {
 }
 
 TEST_P(PartitionerContract, MeasuredLoadMovesOffABusyNodeAndStaysThere) {
-    if (!GetParam().loads) GTEST_SKIP() << "it spreads by capacity alone";
+    if (!GetParam().loads) GTEST_SKIP() << "the partitioner balances by capacity only (loads=0)";
     const auto members = equals(6);
     const Ring ring = plan(members);
     const Measured measured = hot_claims_of(ring, members[2].node);
@@ -287,9 +287,11 @@ TEST_P(PartitionerContract, MeasuredLoadMovesOffABusyNodeAndStaysThere) {
     const Ring next = plan(members, &ring, 3, measured.loads);
     expect_sound(next, members);
     EXPECT_LE(measured.busiest_milli(ring, next), 1060u);
-    EXPECT_LE(moved(ring, next, 3), held(ring, 3)[members[2].node] / 3) << "hot claims move, not many cold ones";
+    EXPECT_LE(moved(ring, next, 3), held(ring, 3)[members[2].node] / 3)
+        << "a few busy claims should move, not many idle ones";
     const std::size_t cuts = next.claims.size() - ring.claims.size();
-    EXPECT_LE(repeats(next, 3), repeats(ring, 3) + 3 * cuts) << "parts of a claim may stay with its owner";
+    EXPECT_LE(repeats(next, 3), repeats(ring, 3) + 3 * cuts)
+        << "only split claims may add neighbours with the same owner";
     // Plans without loads keep it.
     EXPECT_EQ(plan(members, &next).claims, next.claims);
     const Ring more = plan(with(members, member(20)), &next);

@@ -58,7 +58,7 @@ TEST_P(DatacentreContract, EveryDataCentreHasItsCountOnAsManyRacksAsItCan) {
 }
 
 TEST_P(DatacentreContract, OneNumberMeansSoManyInEveryDataCentre) {
-    if (!GetParam().ours) GTEST_SKIP() << "or so many in all";
+    if (!GetParam().ours) GTEST_SKIP() << "a replicator may treat the number as a cluster-wide total";
     const Ring ring = planned(ashlar_plugin_partitioner_equal_partitions, equals(12, 2, 3), 9);
     EXPECT_EQ(walk(ring, 0, 3).owners, 9u);
     EXPECT_EQ(count(ring, Level::all, 3), 9u);
@@ -86,7 +86,7 @@ TEST_P(DatacentreContract, LocalLevelsAskTheCoordinatorsDataCentre) {
         }
     }
     if (!GetParam().ours) return;
-    EXPECT_EQ(needs(ring, Level::quorum, replication)->front().count, 3u) << "of four in all";
+    EXPECT_EQ(needs(ring, Level::quorum, replication)->front().count, 3u) << "a quorum of four replicas is three";
     EXPECT_TRUE(needs(ring, Level::quorum, replication)->front().datacentre.empty());
 }
 
@@ -101,7 +101,7 @@ TEST_P(DatacentreContract, EachQuorumAsksAMajorityOfEach) {
 }
 
 TEST_P(DatacentreContract, WhatADataCentreCannotGiveIsRefusedByName) {
-    if (!GetParam().ours) GTEST_SKIP() << "its words are its own";
+    if (!GetParam().ours) GTEST_SKIP() << "a replicator may word its errors differently";
     const Ring ring = dealt(equals(8, 1, 2));
     const Replication east{3, {{"dc0", 3}}}, lost{3, {{"dc0", 3}, {"dc7", 2}}};
     expect_refused(needs(ring, Level::each_quorum, east), {"each_quorum", "3 in dc0"});
@@ -110,7 +110,7 @@ TEST_P(DatacentreContract, WhatADataCentreCannotGiveIsRefusedByName) {
     expect_refused(needs(ring, Level::local_quorum, lost, 0, "dc7"), {"'dc7'"});
     expect_refused(needs(ring, Level::count, Replication{3, {{"dc0", 3}, {"dc1", 2}}}, 6),
                    {"6", "3 in dc0 and 2 in dc1", "1 to 5"});
-    EXPECT_EQ(needs(ring, Level::quorum, lost)->front().of, 3u) << "those there are";
+    EXPECT_EQ(needs(ring, Level::quorum, lost)->front().of, 3u) << "only replicas that exist are counted";
     const auto none = needs(ring, Level::one, Replication{3, {{"dc7", 2}}});
     ASSERT_FALSE(none);
     EXPECT_EQ(none.error().code, Code::unavailable);
@@ -118,7 +118,7 @@ TEST_P(DatacentreContract, WhatADataCentreCannotGiveIsRefusedByName) {
 
 /// Whoever is absent, the first of its data centre behind the owners stands in: all data centres are found quickly.
 TEST_P(DatacentreContract, StandInsOfAllDataCentresTakeTurns) {
-    if (!GetParam().ours) GTEST_SKIP() << "the order is its own";
+    if (!GetParam().ours) GTEST_SKIP() << "a replicator may choose its own order";
     const Ring ring = planned(ashlar_plugin_partitioner_equal_partitions, equals(15, 2, 3), 3);
     for (const Claim& claim : ring.claims) {
         const Walk w = walk(ring, claim.first, 2);
@@ -144,7 +144,7 @@ TEST_P(DatacentreContract, NodesOfOtherDataCentresStandInLast) {
 
 /// Equal nodes of equal data centres hold near equal shares when the ring deals them out in turn.
 TEST_P(DatacentreContract, SharesAreEvenInsideADataCentre) {
-    if (!GetParam().ours) GTEST_SKIP() << "how evenly it spreads is its own";
+    if (!GetParam().ours) GTEST_SKIP() << "the contract does not require an even distribution";
     const Ring ring = planned(ashlar_plugin_partitioner_equal_partitions, equals(12, 1, 2), 6);
     std::map<NodeId, std::uint32_t> owned;
     for (const Claim& claim : ring.claims) {

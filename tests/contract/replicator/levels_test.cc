@@ -17,7 +17,7 @@ TEST_P(LevelContract, LevelsCountWhatTheySay) {
         for (std::uint32_t k = 1; k <= n; ++k) EXPECT_EQ(count(ring, Level::count, n, k), k);
         EXPECT_GE(count(ring, Level::all, n), count(ring, Level::quorum, n));
         EXPECT_GE(count(ring, Level::quorum, n), count(ring, Level::one, n));
-        EXPECT_GT(2 * count(ring, Level::quorum, n), n) << "any two quorums meet";
+        EXPECT_GT(2 * count(ring, Level::quorum, n), n) << "any two quorums must overlap";
     }
     expect_counts_if_known(ring, Level::two, 3, 2);
     expect_counts_if_known(ring, Level::three, 3, 3);
@@ -66,7 +66,7 @@ TEST_P(LevelContract, ARingWithoutCapacityIsUnavailableNotAMistake) {
 TEST_P(LevelContract, EachQuorumOnOneSiteIsRefusedWithWhatIsPossible) {
     const auto each = needs(dealt(equals(4)), Level::each_quorum, 3);
     if (each && !GetParam().ours) {
-        EXPECT_EQ(each->front().count, 2u) << "the same as quorum";
+        EXPECT_EQ(each->front().count, 2u) << "with one data centre, each_quorum must equal quorum";
         return;
     }
     expect_refused(each, {"each_quorum", "two or more data centres", "quorum"});

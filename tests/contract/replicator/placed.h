@@ -129,7 +129,8 @@ protected:
         EXPECT_EQ(result.error().code, Code::invalid_request);
         EXPECT_FALSE(result.error().detail.empty());
         for (const std::string& word : GetParam().ours ? words : std::vector<std::string>{})
-            EXPECT_NE(result.error().detail.find(word), std::string::npos) << word << " in: " << result.error().detail;
+            EXPECT_NE(result.error().detail.find(word), std::string::npos)
+                << word << " is missing from: " << result.error().detail;
     }
 
     Made<Replicator> replicator_{*GetParam().descriptor};

@@ -9,8 +9,9 @@ protected:
     /// Each node once, all of them with capacity; ours names every one.
     void expect_whole(const Walk& walk, const std::set<NodeId>& able) const {
         const std::set<NodeId> named(walk.nodes.begin(), walk.nodes.end());
-        EXPECT_EQ(named.size(), walk.nodes.size()) << "a node stands twice";
-        EXPECT_TRUE(std::includes(able.begin(), able.end(), named.begin(), named.end())) << "a node without capacity";
+        EXPECT_EQ(named.size(), walk.nodes.size()) << "the walk lists a node twice";
+        EXPECT_TRUE(std::includes(able.begin(), able.end(), named.begin(), named.end()))
+            << "the walk lists a node that has no capacity";
         EXPECT_LE(walk.owners, walk.nodes.size());
         if (GetParam().ours) {
             EXPECT_EQ(named, able);
@@ -71,13 +72,13 @@ TEST_P(WalkContract, WalksOfGeneratedRingsAreWhole) {
 
         for (std::size_t p = 0; p < ring.claims.size(); ++p) {
             const Walk w = walk(ring, ring.claims[p].first, replicas);
-            ASSERT_EQ(w.owners, owners) << "levels count the owners the walk names";
+            ASSERT_EQ(w.owners, owners) << "consistency levels must count the replicas that the walk lists";
             expect_whole(w, able);
             if (GetParam().ours) {
-                ASSERT_EQ(w.nodes.front(), ring.claims[p].owner) << "who claims a token is asked first";
+                ASSERT_EQ(w.nodes.front(), ring.claims[p].owner) << "the owner of the token must come first";
             }
             const Walk last = walk(ring, ring.range_of(p).last, replicas);
-            ASSERT_EQ(w.nodes, last.nodes) << "one walk for all tokens of a partition";
+            ASSERT_EQ(w.nodes, last.nodes) << "all tokens of a partition must have the same walk";
         }
     }
 }
@@ -90,8 +91,9 @@ TEST_P(WalkContract, OwnersHaveStandIns) {
             for (const Claim& claim : ring.claims) {
                 const Walk w = walk(ring, claim.first, replicas);
                 ASSERT_GT(w.nodes.size(), w.owners)
-                    << "of " << nodes << " nodes " << w.owners << " own a key, and the walk names none of the others: "
-                    << "name them behind the owners, else quorum writes fail once most owners are down";
+                    << "of " << nodes << " nodes " << w.owners
+                    << " are replicas, but the walk lists no fallback nodes; "
+                    << "list them after the replicas, or quorum writes fail when most replicas are down";
             }
         }
 }
@@ -107,7 +109,7 @@ TEST_P(WalkContract, WalksArePure) {
 }
 
 TEST_P(WalkContract, WalksGoClockwiseAndWrap) {
-    if (!GetParam().ours) GTEST_SKIP() << "the order is its own";
+    if (!GetParam().ours) GTEST_SKIP() << "a replicator may choose its own order";
     const Ring ring = dealt(equals(5));
     for (std::size_t i = 0; i < ring.claims.size(); ++i) {
         const Walk w = walk(ring, ring.range_of(i).last, 3);
@@ -139,7 +141,7 @@ TEST_P(WalkContract, ANodeWithoutAClaimStillStandsIn) {
     ring.members = with(ring.members, member(30, 1, "dc0"));
     const Walk w = walk(ring, 5, 3);
     EXPECT_EQ(w.nodes.size(), 3u);
-    EXPECT_EQ(w.owners, 3u) << "where there are no more than replicas, each is an owner";
+    EXPECT_EQ(w.owners, 3u) << "with no more nodes than replicas, every node must be a replica";
 }
 
 TEST_P(WalkContract, TheMemoryOfAWalkIsReused) {
@@ -152,7 +154,7 @@ TEST_P(WalkContract, TheMemoryOfAWalkIsReused) {
 
 /// Equal nodes hold equal shares, not only of the claims but of all that they own.
 TEST_P(WalkContract, OwnershipIsSpreadAsTheRingSpreadsIt) {
-    if (!GetParam().ours) GTEST_SKIP() << "how evenly it spreads is its own";
+    if (!GetParam().ours) GTEST_SKIP() << "the contract does not require an even distribution";
     const Ring ring = planned(ashlar_plugin_partitioner_equal_partitions, equals(8), 3);
     std::map<NodeId, std::uint32_t> owned;
     for (const Claim& claim : ring.claims) {

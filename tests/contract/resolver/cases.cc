@@ -105,7 +105,7 @@ std::vector<std::string> ResolverContract::shown(std::vector<std::string> live) 
 void ResolverContract::expect_sound(View entry) const {
     const Result<void> checked = resolver_->check(entry);
     EXPECT_TRUE(checked) << checked.error().detail;
-    EXPECT_TRUE(kit::is_entry(entry)) << "the kernel reads entries as kit/entry.h says";
+    EXPECT_TRUE(kit::is_entry(entry)) << "entries must have the format defined in kit/entry.h";
 }
 
 }  // namespace ashlar::contract

@@ -14,7 +14,8 @@ protected:
     using Names = std::vector<std::string>;
 
     void SetUp() override {
-        if (GetParam().merges() && !GetParam().ours()) GTEST_SKIP() << "where blind puts replace, stamps decide";
+        if (GetParam().merges() && !GetParam().ours())
+            GTEST_SKIP() << "timestamps decide when blind puts replace each other";
     }
 
     /// The entry after a change with this request id. As in the kernel, there are no records where stamps decide.
@@ -75,7 +76,8 @@ TEST_P(Duplicates, GoTogetherWhenAWriterHasSeenOneOfThem) {
     EXPECT_EQ(names(both), Names{"twice"});
     EXPECT_EQ(names(made(both, put("newer", {actor(3), 1}, opened(first_).context), 2)), Names{"newer"});
     const Bytes elsewhere = made("", put("newer", {actor(3), 1}, opened(second_).context), 2);
-    EXPECT_EQ(names(met(both, elsewhere)), Names{"newer"}) << "its coordinator held neither";
+    EXPECT_EQ(names(met(both, elsewhere)), Names{"newer"})
+        << "both copies must be replaced, even if the coordinator held neither";
 }
 
 TEST_P(Duplicates, StayAwayWhenTheirRecordsAreGone) {
@@ -84,7 +86,8 @@ TEST_P(Duplicates, StayAwayWhenTheirRecordsAreGone) {
     const Bytes written = made(hidden, put("newest", {actor(3), 2}, opened(hidden).context), 3, horizon);
     EXPECT_EQ(names(met(written, first_)), Names{"newest"});
     const Bytes plain(kit::without_records(settled(hidden)));
-    EXPECT_EQ(names(met(plain, kit::without_records(first_))), Names{"newer"}) << "settling has made a tombstone of it";
+    EXPECT_EQ(names(met(plain, kit::without_records(first_))), Names{"newer"})
+        << "settle() must turn the hidden duplicate into a tombstone";
 }
 
 TEST_P(Duplicates, DoNotKeepARemovedKeyFromBeingPurged) {
@@ -95,8 +98,10 @@ TEST_P(Duplicates, DoNotKeepARemovedKeyFromBeingPurged) {
 
 TEST_P(Duplicates, AreNotOtherWrites) {
     const Bytes gone = removed(second_, {actor(3), 1}, 2);
-    EXPECT_EQ(names(met(gone, made("", put("twice", {actor(4), 1}), 3))), Names{"twice"}) << "another id";
-    EXPECT_EQ(names(met(gone, made("", put("other", {actor(4), 1}), 1))), Names{"other"}) << "another value";
+    EXPECT_EQ(names(met(gone, made("", put("twice", {actor(4), 1}), 3))), Names{"twice"})
+        << "a write with another request ID is not a duplicate";
+    EXPECT_EQ(names(met(gone, made("", put("other", {actor(4), 1}), 1))), Names{"other"})
+        << "a write with another value is not a duplicate";
     const Bytes concurrent = made("", put("beside", {actor(4), 1}), 3);
     EXPECT_EQ(names(met(met(gone, first_), concurrent)), Names{"beside"});
 }

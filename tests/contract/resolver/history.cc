@@ -48,7 +48,7 @@ void History::step() {
             now_ += 40;
             if (copies_[one].entry.empty()) break;
             Result<Bytes> settled = resolver_.settle(copies_[one].entry, Keep{WallTime{now_}, WallTime{0}});
-            if (!settled || settled->empty()) return complain("settling lost an entry");
+            if (!settled || settled->empty()) return complain("settle() failed or dropped an entry");
             copies_[one].entry = *settled;
             compare(copies_[one]);
         }
@@ -100,7 +100,7 @@ void History::write(int replica) {
     pool_.push_back(next.entry);
     if (!base.entry.empty()) {
         Result<Bytes> joined = resolver_.join(base.entry, next.entry);
-        if (!joined || *joined != next.entry) complain("joining an update to what it was made from changed it");
+        if (!joined || *joined != next.entry) complain("joining an update with its original entry changed it");
     }
     for (int to = 0; to < static_cast<int>(copies_.size()); ++to)
         if (to != replica && !random_.one_in(4)) under_way_.push_back({to, next});
@@ -192,7 +192,7 @@ std::set<std::string> History::wanted_of_its_own(const std::set<int>& live) {
     Reading reading;
     const Result<Bytes> all = side_by_side(resolver_, capabilities_, writes);
     if (!all || !resolver_.read(*all, WallTime{now_}, reading)) {
-        complain("writes that saw nothing of each other cannot be joined");
+        complain("concurrent writes cannot be joined");
         return out;
     }
     out.clear();
@@ -202,17 +202,17 @@ std::set<std::string> History::wanted_of_its_own(const std::set<int>& live) {
 
 void History::compare(const Copy& copy) {
     Reading reading;
-    if (!resolver_.check(copy.entry)) complain("an entry the resolver made does not pass its check");
-    if (!kit::is_entry(copy.entry)) complain("an entry has another form than kit/entry.h says");
+    if (!resolver_.check(copy.entry)) complain("check() rejects an entry that the resolver created");
+    if (!kit::is_entry(copy.entry)) complain("an entry does not have the format defined in kit/entry.h");
     if (!resolver_.read(copy.entry, WallTime{now_}, reading)) return complain("an entry cannot be read");
     if (reading.truncated && rule_ != Rule::superset) return;  // what was replaced may be back, and hide the rest
     std::set<std::string> shown;
     for (std::size_t i = 0; i < reading.values; ++i) shown.emplace(reading.versions[i].value);
     const std::set<std::string> right = wanted(copy.live);
     for (const std::string& value : right)
-        if (!shown.contains(value)) complain(kit::text("'", value, "' is lost"));
+        if (!shown.contains(value)) complain(kit::text("'", value, "' was lost"));
     for (const std::string& value : shown)
-        if (rule_ != Rule::superset && !right.contains(value)) complain(kit::text("'", value, "' is back"));
+        if (rule_ != Rule::superset && !right.contains(value)) complain(kit::text("'", value, "' reappeared"));
 }
 
 bool History::converge() {

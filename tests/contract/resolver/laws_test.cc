@@ -28,7 +28,7 @@ TEST_P(Laws, ReadersSeeExactlyWhatNothingReplaced) {
 /// The kernel tells from a reading what a writer has seen, so what is kept must stand there though nobody is shown it.
 TEST_P(Laws, ReadingsNameWhatIsKeptAndNotShown) {
     constexpr const char* rule =
-        "put it behind the values as `removed`, without its value and request id (see Readers, at the end of "
+        "list it after the values as `removed`, without its value and request ID (see Readers, at the end of "
         "ashlar/conflict_resolver.h)";
     for (std::uint64_t seed = 1; seed <= rounds(20, 500); ++seed) {
         History history = this->history(seed, 3);
@@ -44,12 +44,12 @@ TEST_P(Laws, ReadingsNameWhatIsKeptAndNotShown) {
                 };
                 if (told == reading.versions.end()) {
                     ASSERT_TRUE(std::ranges::any_of(reading.versions, is_same_write))
-                        << "read() leaves out a version that the entry keeps: " << rule;
+                        << "read() omits a version that the entry stores: " << rule;
                 } else if (told - reading.versions.begin() >= static_cast<std::ptrdiff_t>(reading.values)) {
-                    ASSERT_NE(told->kind, VersionKind::value) << "a version behind the values is no value: " << rule;
-                    ASSERT_TRUE(told->value.empty()) << "a version that is not shown has its value: " << rule;
+                    ASSERT_NE(told->kind, VersionKind::value) << "a hidden version is marked as a value: " << rule;
+                    ASSERT_TRUE(told->value.empty()) << "a hidden version still has its value: " << rule;
                     ASSERT_TRUE(kept.kind != VersionKind::value || !told->request.given())
-                        << "a version that is not shown has its request id: " << rule;
+                        << "a hidden version still has its request ID: " << rule;
                 }
             }
         }
@@ -110,7 +110,8 @@ TEST_P(Laws, OfTwoFormsOfAVersionTheLaterExpiryWins) {
     }
     EXPECT_EQ(values(touched, between), std::vector<std::string>{"session"});
     EXPECT_TRUE(values(touched, after).empty());
-    EXPECT_FALSE(settle(join(expired, touched), Keep{between, between}).empty()) << "nor is it purged";
+    EXPECT_FALSE(settle(join(expired, touched), Keep{between, between}).empty())
+        << "a value whose TTL was extended must not be purged";
     const Bytes removed = update(written, removal(Dot{actor(2), 1}, context_of(written)));
     EXPECT_EQ(join(touched, removed), removed);
     const Bytes changed = update(written, put("changed", Dot{actor(2), 1}, context_of(written)));

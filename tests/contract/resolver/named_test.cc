@@ -28,7 +28,7 @@ TEST_P(Named, APutWithTheContextOfTheReadReplacesExactlyWhatWasRead) {
     EXPECT_EQ(values(after), shown({"b", "c"}));
     const Bytes all = update(after, put("d", {actor(2), 2}, context_of(after)));
     EXPECT_EQ(values(all), Strings{"d"});
-    EXPECT_EQ(join(join(all, a), join(b, after)), all) << "nothing that was replaced comes back";
+    EXPECT_EQ(join(join(all, a), join(b, after)), all) << "a replaced value must not reappear";
 }
 
 TEST_P(Named, TwoWritesWithTheSameContextAreSiblings) {
@@ -54,12 +54,12 @@ TEST_P(Named, ARemoveTakesOnlyWhatItsContextSaw) {
     EXPECT_EQ(values(removed), Strings{});
     ASSERT_EQ(read(removed).versions.size(), 1u);
     EXPECT_EQ(read(removed).versions[0].kind, VersionKind::removed);
-    EXPECT_EQ(values(join(removed, a)), Strings{}) << "it stays removed";
+    EXPECT_EQ(values(join(removed, a)), Strings{}) << "a removed value must not reappear";
     if (!GetParam().merges()) {
         EXPECT_EQ(values(join(removed, b)), Strings{"b"});
     }
     const Bytes back = update(removed, put("new", {actor(1), 3}, context_of(removed)));
-    EXPECT_EQ(read(back).versions.size(), 1u) << "a put that saw the tombstone replaces it too";
+    EXPECT_EQ(read(back).versions.size(), 1u) << "a put that saw the tombstone must replace it";
     EXPECT_EQ(values(back), Strings{"new"});
 }
 
@@ -95,7 +95,8 @@ TEST_P(Named, AFallbackThatHandsOffAnOldCopyBringsNothingBack) {
 }
 
 TEST_P(Named, AHigherCounterNeverImpliesTheEarlierOnes) {
-    if (GetParam().counts_per_key()) GTEST_SKIP() << "its second write is made on the first and contains it";
+    if (GetParam().counts_per_key())
+        GTEST_SKIP() << "the resolver counts per key, so a second write includes the first";
     // Two blind writes of one actor; whoever has the second has not therefore seen the first.
     const Bytes first = update("", put("a", {actor(1), 5}));
     const Bytes second = update("", put("b", {actor(1), 9}));
@@ -108,7 +109,7 @@ TEST_P(Named, FoldingSparesABlindWriteUnderWay) {
     // Counter 6 was given to a blind write that has not reached this node when 7 is written with a context.
     const Bytes held = update("", put("a", {actor(1), 5}));
     const Change blind = put("b", {actor(1), 6});
-    if (resolver_->needs_held(blind)) GTEST_SKIP() << "it makes no blind writes";
+    if (resolver_->needs_held(blind)) GTEST_SKIP() << "the resolver does not make blind writes";
     const Bytes under_way = update("", blind);
     Change causal = put("c", {actor(1), 7}, context_of(held));
     causal.complete_through = 5;
@@ -178,9 +179,9 @@ TEST_P(Named, ExpiredValuesCoverWhatTheyCovered) {
     EXPECT_LT(settled.size(), entry.size());
     EXPECT_EQ(read(settled, at).versions[0].dot, read(entry, at).versions[0].dot);
     EXPECT_EQ(values(join(settled, old), at), Strings{});
-    EXPECT_EQ(join(settled, entry), settled) << "a copy that has not noticed yet";
+    EXPECT_EQ(join(settled, entry), settled) << "joining an unsettled copy must not undo the expiry";
     EXPECT_EQ(settle(entry, Keep{before, WallTime{0}}), entry);
-    EXPECT_NE(settle(entry, Keep{at, at}), "") << "as old as its expiry, not as its writing";
+    EXPECT_NE(settle(entry, Keep{at, at}), "") << "a tombstone's age counts from the expiry, not the write";
     EXPECT_EQ(settle(entry, Keep{at, WallTime{at.us + 1}}), "");
 }
 
@@ -188,7 +189,8 @@ TEST_P(Named, OnlyOldTombstonesAreForgottenAndOnlyAllTogether) {
     const Bytes a = update("", put("a", {actor(1), 1}));
     const Change removal_a = removal({actor(1), 2}, context_of(a));
     const Bytes tombstone = update(a, removal_a);
-    EXPECT_EQ(settle(tombstone, Keep{WallTime{wall_}, WallTime{0}}), tombstone) << "0: none may";
+    EXPECT_EQ(settle(tombstone, Keep{WallTime{wall_}, WallTime{0}}), tombstone)
+        << "a purge time of 0 must keep every tombstone";
     EXPECT_EQ(settle(tombstone, Keep{WallTime{wall_}, removal_a.wall}), tombstone);
     EXPECT_EQ(settle(tombstone, Keep{WallTime{wall_}, WallTime{removal_a.wall.us + 1}}), "");
     const Bytes sibling = join(tombstone, update("", put("b", {actor(2), 1})));
@@ -201,11 +203,12 @@ TEST_P(Named, ARetryThroughAnotherCoordinatorIsTheSameWrite) {
     Change first = put("a", {actor(1), 2}, context_of(start)), again = put("a", {actor(2), 1}, context_of(start));
     first.request.bytes[0] = again.request.bytes[0] = 7;
     const Bytes one = update(start, first), two = update(start, again);
-    EXPECT_EQ(values(join(one, two)), Strings{"a"}) << "both are kept: shown once";
-    EXPECT_EQ(update(one, again), one) << "held already: nothing to do";
+    EXPECT_EQ(values(join(one, two)), Strings{"a"}) << "a write and its retry must appear as one value";
+    EXPECT_EQ(update(one, again), one) << "retrying a stored write must not change the entry";
     Change other = put("b", {actor(3), 1}, context_of(start));
     other.request = first.request;
-    EXPECT_EQ(values(join(one, update(start, other))), shown({"a", "b"})) << "one id for two values hides neither";
+    EXPECT_EQ(values(join(one, update(start, other))), shown({"a", "b"}))
+        << "different values with the same request ID must both be kept";
 }
 
 TEST_P(Named, ContextsFromClientsAreCheckedNotTrusted) {
