@@ -77,8 +77,9 @@ void Client::touch() {
     const std::string place = spot.prefix + order.item.key;
     const Reach read = owners_read(spot, order.consistency, order.strict);
     const Reach written = owners_written(spot, Consistency{}, order.strict);
-    // Beside an older member no life is lengthened: the model holds the nodes to that.
-    const bool may_lengthen = town_.storm->older == 0;
+    // Touches have no effect while a member speaks a protocol before 11, and the model holds the nodes to that.
+    const bool may_lengthen =
+        std::ranges::all_of(town_.machines, [](const Machine* machine) { return machine->protocol() >= 11; });
     if (may_lengthen) town_.model.begin_touch(place);
     const Duration most{order.item.touch.us + order.item.touch.us / 4};
     send(spot, std::move(order), [=, this, invoked = town_.agenda.now()](const OwnedAnswer& answer) {

@@ -61,7 +61,9 @@ void Cluster::check_leaving_machines(const port::RingRequest& request, const por
     for (const port::PlannedNode& node : plan.nodes) {
         for (std::size_t place = 0; place < posts_.size(); ++place) {
             const std::string word = kit::machine_word(machine_of(place));
-            if (node.name == kit::text("n", place) && node.held_then != 0 &&
+            // The same plan may ask for the machine's waiting nodes to join while its members leave.
+            const bool joins = node.held_now == 0 && std::ranges::count(request.join, word) != 0;
+            if (node.name == kit::text("n", place) && node.held_then != 0 && !joins &&
                 std::ranges::count(request.leave, word) != 0)
                 complain(kit::text(word, " is to leave, and its ", node.name, " would keep data"));
         }
