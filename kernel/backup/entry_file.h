@@ -1,5 +1,5 @@
-// The files of a checkpoint whose engine has none of its own: all entries, in the engine's order (docs/internals/disk.md,
-// Backups).
+// The files of a checkpoint whose engine has none of its own: all entries, in the engine's order
+// (docs/internals/disk.md, Backups).
 //
 // Each file holds one sixteenth of the tokens, so that a file whose entries have not changed has the same bytes in the
 // next backup. Blocking: worker threads only.

@@ -1,8 +1,8 @@
 // By which ring each partition lives while data moves to another one.
 //
 // A change of the ring is agreed at once, and takes effect partition by partition, when their new owners have the data.
-// Until then a partition keeps the owners that an earlier ring gave it (docs/internals/protocols.md, "Moving partitions").
-// Plain values; part of the agreed state.
+// Until then a partition keeps the owners that an earlier ring gave it (docs/internals/protocols.md, "Moving
+// partitions"). Plain values; part of the agreed state.
 #pragma once
 
 #include <algorithm>

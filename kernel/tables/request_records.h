@@ -1,5 +1,6 @@
 // The records of recent requests that stand in front of an entry, by which a write that was made twice is known as one
-// (docs/internals/decisions/066-a-repeated-write-is-one-write.md; the bytes are in docs/internals/disk.md, "Request records").
+// (docs/internals/decisions/066-a-repeated-write-is-one-write.md; the bytes are in docs/internals/disk.md, "Request
+// records").
 //
 // A record says which request made which version, and stays when the version is replaced. The records of two entries
 // are joined apart from their versions: the later horizon, and the newest of each list's union that are not before it.

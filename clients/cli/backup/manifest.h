@@ -1,5 +1,5 @@
-// The list of a backup: its nodes, tables and files (docs/internals/disk.md, Backups). Written last, so a backup without one is
-// incomplete. Pure.
+// The list of a backup: its nodes, tables and files (docs/internals/disk.md, Backups). Written last, so a backup
+// without one is incomplete. Pure.
 #pragma once
 
 #include <cstdint>

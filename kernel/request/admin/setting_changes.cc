@@ -54,9 +54,9 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
     survey_.ask(turn, true, request.deadline, [=, this](const port::Turn& asked, const Survey& members) {
         if (!members.older.empty())
             return port::refuse(asked, request.ticket,
-                                fail(Code::unsupported,
-                                     members.older.front() + " runs 0.6.0 or older, which does not support this "
-                                                             "setting and would allow all access: upgrade it first"));
+                                fail(Code::unsupported, members.older.front() +
+                                                            " runs 0.6.0 or older, which does not support this "
+                                                            "setting and would allow all access: upgrade it first"));
         const auto notes = std::make_shared<std::vector<std::string>>();
         // Judged on the state that it is made of, which another operator may have changed meanwhile.
         Edit checked = [=, this, now = survey_.slowest_clock(asked.now.wall)](ledger::Agreed& state) -> Result<void> {

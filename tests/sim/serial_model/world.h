@@ -377,8 +377,8 @@ private:
         nodes_[node]->replace_disk(found);
     }
 
-    /// docs/internals/protocols.md, "Safe deletes": all owners hold the same tombstone, no other node holds anything, and no
-    /// older copy is on its way. The members agree on a later time first.
+    /// docs/internals/protocols.md, "Safe deletes": all owners hold the same tombstone, no other node holds anything,
+    /// and no older copy is on its way. The members agree on a later time first.
     void purge(int key) {
         const Entry held = nodes_[std::countr_zero(ring_.owners)]->disk().entries[key];
         if (ring_.stage != Ring::Stage::settled || held.value != 0 || held.number == 0) return;
