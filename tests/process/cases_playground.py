@@ -13,9 +13,9 @@ from harness import ASHLAR, ASHLARD, PATIENCE_S, Cli, Workspace, clean_environme
 class Playing:
     """A running playground whose temporary directories lie in the workspace."""
 
-    def __init__(self, workspace, *words):
+    def __init__(self, workspace, *words, ashlard=ASHLARD):
         self.process = subprocess.Popen(
-            [ASHLAR, "playground", "--ashlard", ASHLARD, "--set", "plugins.directory=" + plugin_directory(), *words],
+            [ASHLAR, "playground", "--ashlard", ashlard, "--set", "plugins.directory=" + plugin_directory(), *words],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
             env=clean_environment(TMPDIR=workspace.path, ASHLAR_NODE_NAME="not-for-the-nodes"))
 
@@ -51,6 +51,15 @@ class Playground(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
+
+    def test_a_node_that_dies_of_the_signal_to_stop_is_no_failure(self):
+        """That happens to a node that is just starting or exiting. Here a shell without a handler stands for it."""
+        wrapper = self.workspace.file("wrapper", '#!/bin/sh\nsetpriv --pdeathsig TERM "%s" "$@" &\nwait $!\n' % ASHLARD)
+        os.chmod(wrapper, 0o755)
+        with Playing(self.workspace, "--json", "--nodes", "1", "--keep", self.workspace.file("kept"), ashlard=wrapper) as playing:
+            playing.document()
+            code, _, words = playing.end()
+        self.assertEqual((code, words), (0, ""))
 
     def test_three_nodes_on_one_screen_until_interrupted(self):
         with Playing(self.workspace) as playing:

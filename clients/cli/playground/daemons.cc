@@ -153,7 +153,9 @@ std::vector<Daemons::End> Daemons::stop() {
     std::vector<End> out;
     auto reap = [&] {
         for (const End& end : ended()) {
-            if (end.status != 0) out.push_back(end);
+            // A node that is just starting or exiting has no handler for the SIGTERM below, which is no failure.
+            const bool is_terminated = WIFSIGNALED(end.status) && WTERMSIG(end.status) == SIGTERM;
+            if (end.status != 0 && !is_terminated) out.push_back(end);
         }
     };
     // What had ended before has been told.
