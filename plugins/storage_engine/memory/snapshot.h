@@ -30,7 +30,7 @@ private:
 
 class TreeSnapshot final : public Snapshot {
 public:
-    /// `alive` is held, nothing else: its use count says whether snapshots live.
+    /// `alive` is only held, which tells the sweep that this snapshot exists.
     TreeSnapshot(Tree tree, std::shared_ptr<const void> alive) : tree_(std::move(tree)), alive_(std::move(alive)) {}
     Result<Found> get(const EntryKey& key) const noexcept override { return look_up(tree_, key); }
     Result<std::unique_ptr<Cursor>> scan(const ScanRange& range) const noexcept override {

@@ -41,9 +41,7 @@ public:
     Slice(Sweep& sweep, std::uint64_t budget_bytes, WallTime now)
         : sweep_(sweep), joiner_(sweep.joiner_), tree_(sweep.content_.tree), budget_bytes_(budget_bytes), now_(now) {
         behind = sweep.behind_;
-        if (!sweep.snapshots_live())
-            allowed_.assign(sweep.allowed_.begin(),
-                            sweep.allowed_.begin() + static_cast<std::ptrdiff_t>(sweep.begun_with_));
+        for (std::size_t i = 0; i < sweep.begun_with_; ++i) allowed_.push_back(sweep.allowed_[i].retirement);
     }
 
     void run() noexcept override {
@@ -64,8 +62,6 @@ public:
         sweep_.take_over(*this);
         return {};
     }
-
-    bool forgets() const { return !allowed_.empty(); }
 
     std::vector<Answer> answers;
     ItemRef behind;
@@ -92,19 +88,23 @@ private:
 };
 
 void Sweep::allow(const Retirement& retirement) {
-    allowed_.push_back(retirement);
+    allowed_.push_back({retirement, std::exchange(alive_, std::make_shared<char>())});
+}
+
+std::size_t Sweep::ripe() const {
+    const auto held_back = std::ranges::find_if(allowed_, [](const Permit& one) { return !one.snapshots.expired(); });
+    return static_cast<std::size_t>(held_back - allowed_.begin());
 }
 
 bool Sweep::due(WallTime now) const {
-    return allowed_.size() > begun_with_ || now < last_ || now.us - last_.us >= interval_.us;
+    return ripe() != 0 || now < last_ || now.us - last_.us >= interval_.us;
 }
 
 std::unique_ptr<Work> Sweep::slice(std::uint64_t budget_bytes, WallTime now) {
     if (!under_way_) {
         if (content_.entries == 0 || !due(now)) return nullptr;
         under_way_ = true;
-        disturbed_ = false;
-        begun_with_ = allowed_.size();
+        begun_with_ = ripe();
         last_ = now;
         behind_ = nullptr;
     }
@@ -113,11 +113,9 @@ std::unique_ptr<Work> Sweep::slice(std::uint64_t budget_bytes, WallTime now) {
 
 void Sweep::take_over(const Slice& slice) {
     behind_ = slice.behind;
-    bool carried = snapshots_live() || (begun_with_ != 0 && !slice.forgets());
-    disturbed_ = disturbed_ || carried;
     for (const Slice::Answer& answer : slice.answers) {
         const Item& asked = *answer.asked;
-        if (content_.tree.find(asked.at()) != answer.asked || (carried && slice.forgets())) continue;
+        if (content_.tree.find(asked.at()) != answer.asked) continue;
         if (answer.kept.empty())
             content_.drop(asked.at());
         else
@@ -125,7 +123,6 @@ void Sweep::take_over(const Slice& slice) {
     }
     if (!slice.at_end) return;
     under_way_ = false;
-    if (disturbed_) return;
     allowed_.erase(allowed_.begin(), allowed_.begin() + static_cast<std::ptrdiff_t>(begun_with_));
     begun_with_ = 0;
 }

@@ -2,8 +2,8 @@
 // joiner what to keep of each, and puts the answers in.
 //
 // A sweep begins when its interval has passed or when the kernel allowed tombstones to leave. A slice asks on a lane,
-// against the tree as it was, and takes its answers over on the loop where the entry is still the one it saw. As long
-// as a snapshot lives no tombstone leaves: somebody may still carry an older version of the key elsewhere.
+// against the tree as it was, and takes its answers over on the loop where the entry is still the one it saw. A purge
+// permit counts only when all snapshots from before it are gone, because they may carry an older version of a key.
 #pragma once
 
 #include <cstdint>
@@ -42,19 +42,23 @@ public:
 private:
     class Slice;
     bool due(WallTime now) const;
-    bool snapshots_live() const { return alive_.use_count() > 1; }
+    /// The number of permits at the front of `allowed_` that no older snapshot holds back.
+    std::size_t ripe() const;
     void take_over(const Slice& slice);
 
     const Joiner& joiner_;
     Content& content_;
     Duration interval_;
-    std::shared_ptr<const void> alive_;
-    std::vector<Retirement> allowed_;  ///< which tombstones may leave
-    std::size_t begun_with_ = 0;       ///< so many of them the last sweep knew when it began
+    std::shared_ptr<const void> alive_;  ///< replaced with each permit
+    struct Permit {
+        Retirement retirement;
+        std::weak_ptr<const void> snapshots;  ///< those that were taken since the permit before
+    };
+    std::vector<Permit> allowed_;  ///< which tombstones may leave
+    std::size_t begun_with_ = 0;   ///< so many of them count for the sweep that is under way
     bool under_way_ = false;
-    bool disturbed_ = false;  ///< a snapshot lived, so this sweep forgot nothing for a while
-    WallTime last_;           ///< when the last sweep began
-    ItemRef behind_;          ///< walked up to here
+    WallTime last_;   ///< when the last sweep began
+    ItemRef behind_;  ///< walked up to here
 };
 
 }  // namespace ashlar::memory
