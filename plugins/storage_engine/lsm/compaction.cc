@@ -108,6 +108,19 @@ std::optional<Compaction> CompactionPicker::by_size(const Version& version) {
     return {};
 }
 
+std::uint64_t CompactionPicker::backlog_percent(const Version& version) const {
+    const std::uint64_t flushed = version.levels[0].size(), due = tuning_.l0_compact_tables;
+    if (tuning_.l0_stop_tables <= due) return 100;
+    std::uint64_t percent = flushed <= due ? 0 : (flushed - due) * 100 / (tuning_.l0_stop_tables - due);
+    // A compaction of level 0 normally doubles level 1. Beyond that, each further multiple of a target counts 25%.
+    double target = static_cast<double>(tuning_.level_base_bytes);
+    for (std::uint32_t i = 1; i + 1 < level_count; ++i, target *= static_cast<double>(tuning_.level_ratio)) {
+        const double excess = static_cast<double>(bytes_of(version.levels[i])) / target - 2;
+        if (excess > 0) percent = std::max(percent, static_cast<std::uint64_t>(excess * 25));
+    }
+    return percent;
+}
+
 TablePtr CompactionPicker::nth_from_cursor(const Version& version, std::uint32_t number, std::size_t n) const {
     const std::vector<TablePtr>& level = version.levels[number];
     auto at = std::find_if(level.begin(), level.end(),

@@ -33,6 +33,8 @@ public:
     explicit CompactionPicker(const Tuning& tuning) : tuning_(tuning) {}
     /// `applied`: the sequence a file planned now is made through.
     std::optional<Compaction> pick(const Version& version, const PurgePermits& permits, Sequence applied, WallTime now);
+    /// How far compaction is behind. At 100, level 0 has so many tables that writes are rejected.
+    std::uint64_t backlog_percent(const Version& version) const;
     /// The files that may leave unread.
     std::optional<Compaction> drop_hidden(const Version& version) const;
 

@@ -234,6 +234,8 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     const MaintenanceFigures& u = maintenance_->figures();
     take("frozen_memtables", s.version->frozen.size(), "ashlar_lsm_frozen_memtables",
          "Memtables waiting to be flushed.");
+    take("maintenance_backlog_percent", maintenance_->backlog_percent(), "ashlar_lsm_maintenance_backlog_percent",
+         "How far flushes and compactions are behind. From 50 on they are not throttled, and at 100 writes may fail.");
     take("flushes", u.flushes, "ashlar_lsm_flushes_total", "Memtable flushes.");
     take("flushed_bytes", u.flushed_bytes, "ashlar_lsm_flushed_bytes_total", "Bytes written by flushes.");
     take("compactions", u.compactions, "ashlar_lsm_compactions_total", "Compactions.");

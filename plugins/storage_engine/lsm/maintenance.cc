@@ -59,6 +59,19 @@ std::unique_ptr<Work> Maintenance::next(std::uint64_t budget_bytes, WallTime now
     return slice;
 }
 
+std::uint64_t Maintenance::backlog_percent() const {
+    const Tuning& tuning = state_.context.tuning;
+    if (starving_ || !worn_.empty() || is_missing_some_ || state_.in_the_way() != nullptr ||
+        state_.space.near(tuning.disk_reserve_bytes))
+        return 100;
+    // Writes are rejected when frozen_max memtables are waiting and the active one is full, too.
+    const std::uint64_t frozen = state_.version->frozen.size();
+    const std::uint64_t unflushed =
+        frozen == 0 ? 0 : (frozen - 1) * 100 + state_.active->bytes() * 100 / tuning.memtable_bytes;
+    return std::min<std::uint64_t>(std::max(unflushed / tuning.frozen_max, picker_.backlog_percent(*state_.version)),
+                                   100);
+}
+
 Maintenance::Task* Maintenance::choose(WallTime now) {
     // On a full disk what only frees room goes first: a flush would fail before it.
     if (starving_ && flush_ == nullptr && compaction_ == nullptr) {

@@ -46,8 +46,11 @@ public:
     void mend(std::vector<BadBlock>& found, std::uint64_t manifest);
     /// See StorageEngine::rewriting.
     std::vector<BadBlock> rewriting() const;
-    /// Whether a rewrite under way was planned with something that the range tombstone conceals, and so would bring it back.
+    /// Whether a rewrite under way was planned with something that the range tombstone conceals, and so would bring it
+    /// back.
     bool rewrites(const RangeTombstone& range_tombstone) const;
+    /// How close the unfinished work is to blocking writes, from 0 to 100. Work that cannot wait counts as 100.
+    std::uint64_t backlog_percent() const;
     /// The last slice failed for want of room.
     bool starving() const { return starving_; }
 
