@@ -1,1 +1,1 @@
-kernel_sources += files('deadlines.cc', 'pace.cc', 'repeats.cc', 'token_ranges.cc')
+kernel_sources += files('background_pace.cc', 'deadlines.cc', 'pace.cc', 'repeats.cc', 'token_ranges.cc')
