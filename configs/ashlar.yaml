@@ -165,9 +165,12 @@ limits:
   # If a replica has not answered a read within this time, the coordinator also asks another replica. It does
   # so sooner if the table's p99 latency is lower. (duration; 1 ms to 1 h)
   speculative_read_after: 50 ms
-  # Hinted handoff and repair are throttled while the p99 latency of client requests exceeds this value.
-  # (duration; 1 ms to 1 h)
+  # Hinted handoff, repair and rebalancing nearly stop while the p99 latency of client requests exceeds this
+  # value. (duration; 1 ms to 1 h)
   background_backoff_p99: 50 ms
+  # How far compaction, repair and rebalancing may raise the p99 latency of client requests above its quiet
+  # level. A higher value lets them finish sooner. (integer; 10 to 100000)
+  background_slowdown_percent: 50
   # Size of the send queue for each other node. When a queue is full, requests to that node fail. (bytes; 1
   # MiB to 1 GiB)
   peer_queue_bytes: 16 MiB
@@ -206,9 +209,15 @@ repair:
   # Daily time window (UTC) in which replicas are compared, such as 22:00-06:00. If empty, they are compared
   # all day. Repairs of known gaps and repairs requested by an operator run at any time. (text)
   window: ""
-  # Number of keys per Merkle tree leaf. A lower value uses more memory (64 bytes per leaf), and a higher
-  # value causes more reads after each write. (integer; 16 to 1000000)
+  # Number of keys per Merkle tree leaf. A lower value uses more memory (about 120 bytes per leaf), and a
+  # higher value causes more reads when replicas differ. (integer; 16 to 1000000)
   keys_per_bucket: 1000
+  # Time over which a node rereads all its data to detect entries that it has silently lost. (duration; 1 s to
+  # 400 d)
+  verify_interval: 1 h
+  # Maximum rate of that verification. With much data, a pass takes longer than verify_interval. (bytes; 64
+  # KiB to 1 GiB)
+  verify_bytes_per_second: 1 MiB
 
 # Worker threads.
 threads:
@@ -220,7 +229,8 @@ threads:
 
 # Settings that apply to every storage engine.
 storage:
-  # Amount of data that one step of a flush or compaction processes. (bytes; 64 KiB to 1 GiB)
+  # Amount of data that one step of a flush or compaction processes. Steps are smaller while the node serves
+  # clients and is not behind with this work. (bytes; 64 KiB to 1 GiB)
   maintenance_slice_bytes: 4 MiB
 
 # Logging. The log is written to standard error.

@@ -62,12 +62,13 @@ Node::Components::Components(Parts given)
                     [this](ledger::Agreed& state, TableId table, const Replication& replication) {
                         return ring_changes.move_replicas(state, table, replication);
                     }),
-      maintenance(engine, works, parts.limits, *parts.log, catalogue),
+      maintenance(engine, works, parts.limits, *parts.log, catalogue, coordinator.background_pace()),
       joiner(parts.resolvers),
       range_hashes(forest, engine, parts.summing != nullptr ? *parts.summing : joiner, works,
+                   coordinator.background_pace(), *parts.meter,
                    {parts.limits.group_keys_warn, parts.limits.group_bytes_warn}),
       anti_entropy({forest, range_hashes, engine, joiner, works, members, catalogue, fence, entries, commits, hints,
-                    missing, past_actors, parts.limits, *parts.log, *parts.meter},
+                    missing, past_actors, coordinator.background_pace(), parts.limits, *parts.log, *parts.meter},
                    parts.random->next() >> 1),
       block_repair(engine, missing, catalogue, hints, *parts.log, *parts.meter),
       leftovers(engine, forest, works, catalogue, hints, *parts.log),
@@ -83,8 +84,10 @@ Node::Components::Components(Parts given)
       checkpoints(engine, parts.engine_name, parts.engine_disk, works, *parts.log, *parts.meter),
       jobs(catalogue, engine, maintenance, anti_entropy, block_repair, missing, changes),
       saved_trees(parts, forest, works, changes),
-      scans(parts.meter->metric("ashlar_repair_scans_total",
-                                "Merkle tree buckets that were scanned to compute their hashes.")) {
+      background_pressure(parts.meter->metric(
+          "ashlar_background_throttle_percent",
+          "How much background work is slowed down for clients, from 0 (not at all) to 100 (its minimum rate).")),
+      quiet_p99(parts.meter->status_only("request_client_quiet_p99_us")) {
     fence.connect(consensus);
     catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);

@@ -34,7 +34,7 @@ void SavedHashTrees::plant(const port::Turn& turn, const tables::Catalogue& cata
 
 void SavedHashTrees::keep(const port::Turn& turn, std::function<void(const port::Turn&)> then) {
     const repair::ValidityStamp bond = this->bond(turn);
-    forest_.settle();
+    forest_.abandon_waiting();
     if (parts_.trees == nullptr || forest_.trees().empty()) return then(turn);
     // A machine crash could still take away what is not synced.
     if (parts_.engine->synced() != bond.applied) {

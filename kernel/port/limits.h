@@ -27,6 +27,7 @@ struct Limits {
     /// If a replica is silent for so long, another one is asked, too.
     Duration speculative_read_after = milliseconds(50);
     Duration background_backoff_p99 = milliseconds(50);  ///< background work yields when clients wait longer than this
+    std::uint32_t background_slowdown_percent = 50;      ///< or when their p99 is this much above its quiet level
     std::uint64_t maintain_slice_bytes = 4 * 1024 * 1024;
     Sync sync = Sync::always;  ///< what Sync::table_default means
     Duration sync_interval = milliseconds(1000);
@@ -34,6 +35,8 @@ struct Limits {
     Duration tombstone_grace = seconds(600);     ///< no tombstone is purged sooner; also the window of request ids
     Duration convergence_target = seconds(60);   ///< how old the last proof that replicas are equal may become
     DayWindow repair_window;                     ///< when routine comparisons may begin
+    Duration verify_interval = seconds(3600);    ///< one pass of rereading all data takes at least this long
+    std::uint64_t verify_bytes_per_second = 1 << 20;
     std::uint32_t keys_per_bucket = 1000;        ///< of the hash trees, about
     std::uint32_t keys_fetched_whole = 64;       ///< a token with more is repaired key by key
     std::uint32_t group_keys_warn = 100'000;     ///< a group of keys with so many is named in the status,

@@ -1,5 +1,6 @@
 #include "repair/engine_maintenance.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +14,13 @@ namespace {
 constexpr Duration again_pause = milliseconds(10);
 constexpr Duration idle_pause = seconds(1);
 constexpr Duration failure_pause = seconds(1);
+/// The statistic in which an engine says how close its unfinished work is to blocking writes.
+constexpr View backlog_fact = "maintenance_backlog_percent";
+constexpr Duration backlog_pause = milliseconds(50);
+/// From this backlog on, maintenance runs at full speed.
+constexpr std::uint32_t urgent_percent = 50;
+/// Rewriting this many bytes disturbs clients about as much as sending one byte to another node does.
+constexpr std::uint64_t rewritten_bytes_per_cost = 4;
 
 /// One slice of a scrub. Flushes run in between, since writes must not wait until a whole disk is read.
 class ScrubSlice final : public Work {
@@ -68,23 +76,48 @@ void EngineMaintenance::purge_tombstones(const port::Turn& turn) {
     }
 }
 
+void EngineMaintenance::look_at_backlog(Instant now) {
+    if (now < backlog_at_) return;
+    backlog_at_ = now + backlog_pause;
+    backlog_percent_ = 100;
+    for (const auto& [name, value] : engine_.stats().facts)
+        if (name == backlog_fact)
+            backlog_percent_ = static_cast<std::uint32_t>(std::clamp<std::int64_t>(value, 0, 100));
+}
+
+std::uint32_t EngineMaintenance::pressure_milli() const {
+    const std::uint32_t pressure = std::min(pace_.pressure_milli(), base::BackgroundPace::pressure_most);
+    if (pressure == 0 || backlog_percent_ >= urgent_percent) return 0;
+    return std::max(pressure * (urgent_percent - backlog_percent_) / urgent_percent, 1u);
+}
+
 void EngineMaintenance::ask(const port::Turn& turn) {
-    std::unique_ptr<Work> slice = engine_.maintain(limits_.maintain_slice_bytes, turn.now.wall);
+    // The first slice after a rest is a small one in any case, so an idle engine is not asked for its statistics.
+    if (was_idle_) backlog_percent_ = 0;
+    if (!was_idle_ && pace_.pressure_milli() != 0) look_at_backlog(turn.now.steady);
+    const std::uint64_t budget = pressure_milli() == 0
+                                     ? limits_.maintain_slice_bytes
+                                     : std::min(limits_.maintain_slice_bytes, base::BackgroundPace::step_bytes);
+    std::unique_ptr<Work> slice = engine_.maintain(budget, turn.now.wall);
+    const bool is_first = std::exchange(was_idle_, slice == nullptr);
     if (slice == nullptr) {
+        backlog_at_ = Instant{0};
         ask_at_ = turn.now.steady + again_pause;
         wake_at_ = turn.now.steady + idle_pause;
         return;
     }
     working_ = true;
-    works_.start(turn, port::WorkQueue::maintain, std::move(slice),
-                 [this](const port::Turn& later, const Result<void>& outcome) {
-                     working_ = false;
-                     ask_at_ = wake_at_ = later.now.steady;
-                     if (outcome) return;
-                     ask_at_ = wake_at_ = later.now.steady + failure_pause;
-                     log_.write(LogLevel::warn,
-                                "storage maintenance failed and will be retried: " + outcome.error().detail);
-                 });
+    works_.start(
+        turn, port::WorkQueue::maintain, std::move(slice),
+        [this, cost = is_first ? 0 : budget / rewritten_bytes_per_cost](const port::Turn& later,
+                                                                        const Result<void>& outcome) {
+            working_ = false;
+            pace_.worked(cost);
+            ask_at_ = wake_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pressure_milli());
+            if (outcome) return;
+            ask_at_ = wake_at_ = later.now.steady + failure_pause;
+            log_.write(LogLevel::warn, "storage maintenance failed and will be retried: " + outcome.error().detail);
+        });
 }
 
 Result<std::shared_ptr<const ScrubWork>> EngineMaintenance::scrub(const port::Turn& turn, ScrubThen then) {

@@ -8,7 +8,6 @@ std::vector<std::uint64_t> partition_sizes(const std::vector<Token>& firsts, Has
                                            const std::optional<TableSizes>& sizes) {
     std::vector<std::uint64_t> out(firsts.size());
     if (!sizes) return out;
-    forest.settle();
     for (const auto& [table, tree] : forest.trees()) {
         const auto size = sizes->find(table);
         if (size == sizes->end() || size->second.keys == 0) continue;
@@ -23,7 +22,6 @@ std::vector<std::uint64_t> partition_sizes(const std::vector<Token>& firsts, Has
 
 std::vector<Token> cuts_within(const TokenRange& partition, HashTrees& forest) {
     constexpr std::size_t most = 1024;
-    forest.settle();
     const BucketTree* largest = nullptr;
     std::uint64_t keys = 0;
     for (const auto& [table, tree] : forest.trees())

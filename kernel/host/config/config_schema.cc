@@ -203,8 +203,12 @@ struct MemberRows {
                "does so sooner if the table's p99 latency is lower.",
                "speculate_after"),
         member("limits.background_backoff_p99", &Limits::background_backoff_p99, ms, hour,
-               "Hinted handoff and repair are throttled while the p99 latency of client requests exceeds this value.",
+               "Hinted handoff, repair and rebalancing nearly stop while the p99 latency of client requests exceeds "
+               "this value.",
                "foreground_p99"),
+        member("limits.background_slowdown_percent", &Limits::background_slowdown_percent, 10, 100'000,
+               "How far compaction, repair and rebalancing may raise the p99 latency of client requests above its "
+               "quiet level. A higher value lets them finish sooner."),
         member("limits.peer_queue_bytes", &PeerLimits::queue_bytes, mib, gib,
                "Size of the send queue for each other node. When a queue is full, requests to that node fail."),
         member("limits.pipeline_depth", &ListenerLimits::pipeline_depth, 1, 10'000,
@@ -243,13 +247,19 @@ struct MemberRows {
                     "Daily time window (UTC) in which replicas are compared, such as 22:00-06:00. If empty, they are "
                     "compared all day. Repairs of known gaps and repairs requested by an operator run at any time."},
         member("repair.keys_per_bucket", &Limits::keys_per_bucket, 16, 1'000'000,
-               "Number of keys per Merkle tree leaf. A lower value uses more memory (64 bytes per leaf), and a higher "
-               "value causes more reads after each write."),
+               "Number of keys per Merkle tree leaf. A lower value uses more memory (about 120 bytes per leaf), and a "
+               "higher value causes more reads when replicas differ."),
+        member("repair.verify_interval", &Limits::verify_interval, second, 400 * 24 * hour,
+               "Time over which a node rereads all its data to detect entries that it has silently lost."),
+        member("repair.verify_bytes_per_second", &Limits::verify_bytes_per_second, 64 * kib, gib,
+               "Maximum rate of that verification. With much data, a pass takes longer than verify_interval."),
     };
 
     const std::vector<SettingSpec> storage{
         member("storage.maintenance_slice_bytes", &Limits::maintain_slice_bytes, 64 * kib, gib,
-               "Amount of data that one step of a flush or compaction processes.", "maintain_slice_bytes"),
+               "Amount of data that one step of a flush or compaction processes. Steps are smaller while the node "
+               "serves clients and is not behind with this work.",
+               "maintain_slice_bytes"),
     };
 };
 

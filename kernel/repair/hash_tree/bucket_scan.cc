@@ -2,84 +2,81 @@
 
 #include <algorithm>
 
-#include "kit/serial_entry.h"
+#include "repair/hash_tree/entry_timeline.h"
 
 namespace ashlar::repair {
-
 namespace {
 
-/// What one settled entry adds.
-Content content_of(View key, View settled, WallTime now) {
-    Content content;
-    content.sum = hash_of(key, settled);
-    content.keys = 1;
-    // Such a value keeps its bytes when it expires, and waits for its purge as a tombstone does.
-    if (const auto serial = kit::tag_of(settled) == kit::serial_head.tag ? kit::open_serial(settled) : std::nullopt) {
-        if (serial->is_over(now)) {
-            content.forgotten = serial->last_time();
-            content.tombstones = 1;
-        } else if (serial->expires.us != 0) {
-            content.expires = serial->expires;
-        }
-        return content;
-    }
-    WallTime newest{0};  // of its tombstones: the entry is purged as a whole, once the last of them may be
-    bool values = false;
-    kit::EntryWalk walk(kit::without_records(settled));
-    for (kit::StoredVersion version; walk.next(version);) {
-        values = values || version.kind == VersionKind::value;
-        if (version.kind == VersionKind::value && version.expires.us > 0)
-            content.expires = std::min(content.expires, version.expires);
-        if (version.kind != VersionKind::value)
-            newest = std::max(newest, version.kind == VersionKind::removed ? version.wall : version.expires);
-    }
-    if (!values) {
-        content.forgotten = newest;
-        content.tombstones = 1;
-    }
-    return content;
-}
+/// An entry takes about as much time to hash as this many bytes do.
+constexpr std::uint64_t entry_charge_bytes = 200;
+/// Bounds the memory of a scan that meets a very large key group.
+constexpr std::size_t transitions_most = 65'536;
 
 }  // namespace
 
-Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const TokenRange& range,
-                                  const Joiner& joiner, const Keep& keep, std::size_t most,
-                                  const TokenSize& large_from) {
-    ScanRange wanted;
-    wanted.tokens = range;
-    wanted.table = table;
-    auto cursor = snapshot.scan(wanted);
-    if (!cursor) return cursor.error();
+BucketScan::BucketScan(TableId table, const TokenRange& tokens, const Keep& keep, std::size_t most,
+                       const TokenSize& large_from)
+    : keep_(keep), most_(most), large_from_(large_from) {
+    range_.tokens = tokens;
+    range_.table = range_.after_table = table;
+    found_.through = tokens.last;
+    found_.lists_all_transitions = true;
+}
 
-    ScannedBucket out;
-    out.through = range.last;
-    TokenSize size;
-    for (;;) {
+Result<bool> BucketScan::step(const Snapshot& snapshot, const Joiner& joiner, std::uint64_t budget_bytes) {
+    auto cursor = snapshot.scan(range_);
+    if (!cursor) return cursor.error();
+    for (const std::uint64_t began = bytes_;;) {
         auto more = (*cursor)->next();
         if (!more) return more.error();
-        if (!*more) return out;
+        if (!*more) return true;
         const EntryKey at = (*cursor)->key();
-        const bool opens = out.tokens.empty() || out.tokens.back().token != at.token;
-        if (opens && out.tokens.size() == most) {
-            out.through = at.token - 1;  // above the token before it, so not below 0
-            return out;
+        if (found_.tokens.size() == most_ && found_.tokens.back().token != at.token) {
+            found_.through = at.token - 1;
+            return true;
         }
-        auto settled = joiner.settle(table, (*cursor)->entry(), keep);
-        if (!settled) return settled.error();
-        if (settled->empty()) {
-            out.forgot = true;
+        if (auto taken = take(joiner, at, (*cursor)->entry()); !taken) return taken.error();
+        if (bytes_ - began < budget_bytes) continue;
+        range_.resume = true;
+        range_.after_token = at.token;
+        range_.after_key = at.key;
+        return false;
+    }
+}
+
+Result<void> BucketScan::take(const Joiner& joiner, const EntryKey& key, View entry) {
+    bytes_ += entry_charge_bytes + key.key.size() + entry.size();
+    const auto timeline = timeline_of(joiner, key.table, key.key, entry);
+    if (!timeline) return timeline.error();
+    Content content;
+    content += timeline->stored;
+    for (const Transition& transition : timeline->transitions) {
+        if (transition.is_due(keep_)) {
+            content.include(transition);
             continue;
         }
-        if (opens) out.tokens.push_back(TokenContent{at.token, {}});
-        const Content content = content_of(at.key, *settled, keep.now);
-        out.tokens.back().content += content;
-        if (opens) size = {0, 0};
-        if (content.tombstones != 0) continue;
-        size = {size.keys + 1, size.bytes + at.key.size() + settled->size()};
-        if (size.keys < large_from.keys && size.bytes < large_from.bytes) continue;
-        if (out.large.empty() || out.large.back().token != at.token) out.large.push_back({at.token, Bytes(at.key), {}});
-        out.large.back().size = size;
+        content.next(transition.kind) = std::min(content.next(transition.kind), transition.at);
+        if (found_.transitions.size() == transitions_most) found_.lists_all_transitions = false;
+        if (found_.lists_all_transitions) found_.transitions.push_back({key.token, transition});
     }
+    found_.expired = std::max(found_.expired, content.expired);
+    found_.purged = std::max(found_.purged, content.purged);
+    if (content.keys == 0) return {};
+    if (found_.tokens.empty() || found_.tokens.back().token != key.token) {
+        found_.tokens.push_back(TokenContent{key.token, {}});
+        size_ = {0, 0};
+    }
+    found_.tokens.back().content += content;
+    if (content.tombstones == 0) note_size(key, entry.size());
+    return {};
+}
+
+void BucketScan::note_size(const EntryKey& key, std::size_t entry_bytes) {
+    size_ = {size_.keys + 1, size_.bytes + key.key.size() + entry_bytes};
+    if (size_.keys < large_from_.keys && size_.bytes < large_from_.bytes) return;
+    std::vector<LargeToken>& large = found_.large;
+    if (large.empty() || large.back().token != key.token) large.push_back({key.token, Bytes(key.key), {}});
+    large.back().size = size_;
 }
 
 }  // namespace ashlar::repair

@@ -1,9 +1,8 @@
-// Scans a range of a table and hashes it token by token, to fill a bucket tree.
+// Scans a range of a table and hashes it token by token, to fill a Merkle tree.
 //
-// Reads the disk: run it on a work queue, over a snapshot. Entries are hashed in the form that Joiner::settle gives
-// them, so that replicas that expire or purge at different moments have the same hash. What may be purged counts as
-// absent. A scan ends early, between two tokens, once it has `most` of them. Fails if the snapshot or the joiner fails:
-// a block that cannot be read is never left out of a hash.
+// A scan reads the disk, so it runs on a worker thread, over a snapshot. Entries that may be purged count as absent. A
+// scan ends early, between two tokens, once it has found `most` of them. It fails if the snapshot or the joiner fails,
+// because a hash must never leave out a block that cannot be read.
 #pragma once
 
 #include <cstddef>
@@ -12,30 +11,58 @@
 #include "ashlar/host.h"
 #include "ashlar/result.h"
 #include "ashlar/storage_engine.h"
-#include "repair/hash_tree/bucket_tree.h"
+#include "repair/hash_tree/content.h"
 
 namespace ashlar::repair {
 
-/// Of the keys with a value. By default more than any token has.
+/// Counts the keys that have a value. The default is more than any token has.
 struct TokenSize {
     std::uint32_t keys = ~std::uint32_t{0};
     std::uint64_t bytes = ~std::uint64_t{0};
 };
 struct LargeToken {
     Token token = 0;
-    Bytes key;  ///< one of them
+    Bytes key;  ///< one of its keys
     TokenSize size;
+};
+struct TokenTransition {
+    Token token = 0;
+    Transition transition;
 };
 
 struct ScannedBucket {
-    std::vector<TokenContent> tokens;    ///< sorted; without tokens that hold nothing
-    Token through = 0;                   ///< the scan is complete up to here
-    bool forgot = false;                 ///< an entry was left out because it may be purged
-    std::vector<LargeToken> large = {};  ///< those that reach `large_from` in keys or bytes
+    std::vector<TokenContent> tokens;  ///< sorted, and without the tokens that hold nothing
+    Token through = 0;                 ///< the scan is complete up to here
+    /// The latest expiry and purge that the scan has included, also of entries that it has left out.
+    WallTime expired = before_all, purged = before_all;
+    /// The transitions to come, by token. TokenContent has the time of those that were too many to be listed.
+    std::vector<TokenTransition> transitions = {};
+    bool lists_all_transitions = false;
+    std::vector<LargeToken> large = {};  ///< the tokens that reach `large_from` in keys or bytes
 };
 
-Result<ScannedBucket> scan_bucket(const Snapshot& snapshot, TableId table, const TokenRange& range,
-                                  const Joiner& joiner, const Keep& keep, std::size_t most,
-                                  const TokenSize& large_from = {});
+class BucketScan {
+public:
+    BucketScan(TableId table, const TokenRange& tokens, const Keep& keep, std::size_t most,
+               const TokenSize& large_from = {});
+
+    /// Reads about `budget_bytes` further. Returns true when the scan is complete. Every step needs the same snapshot.
+    Result<bool> step(const Snapshot& snapshot, const Joiner& joiner, std::uint64_t budget_bytes);
+    const ScannedBucket& found() const { return found_; }
+    /// The bytes read so far, with a fixed charge for each entry.
+    std::uint64_t bytes() const { return bytes_; }
+
+private:
+    Result<void> take(const Joiner& joiner, const EntryKey& key, View entry);
+    void note_size(const EntryKey& key, std::size_t entry_bytes);
+
+    ScanRange range_;
+    Keep keep_;
+    std::size_t most_;
+    TokenSize large_from_;
+    TokenSize size_;  ///< of the last token so far
+    ScannedBucket found_;
+    std::uint64_t bytes_ = 0;
+};
 
 }  // namespace ashlar::repair

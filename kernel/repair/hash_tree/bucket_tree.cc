@@ -36,7 +36,13 @@ bool BucketTree::is_divided(const TokenRange& tokens) const {
     return next != partitions_->end() && *next <= tokens.last;
 }
 
-void BucketTree::mark(Token token) {
+BucketTree::Place BucketTree::bucket_with(Token token) const {
+    Place at{0, whole_circle};
+    while (nodes_[at.node].quarters != 0) at = quarter_with(at, token);
+    return at;
+}
+
+BucketTree::Node& BucketTree::outdate(Token token) {
     Node* node = nodes_.data();
     node->fresh = false;
     // Two bits of the token for each level: the quarter of the parent that holds it.
@@ -44,7 +50,12 @@ void BucketTree::mark(Token token) {
         node = &nodes_[node->quarters + ((token >> shift) & 3)];
         node->fresh = false;
     }
-    node->scan = 0;
+    node->transitions.reset();
+    return *node;
+}
+
+void BucketTree::mark(Token token) {
+    outdate(token).scan = 0;
 }
 
 void BucketTree::mark_range(const TokenRange& range) {
@@ -56,6 +67,7 @@ void BucketTree::mark_range(const Place& place, const TokenRange& range) {
     Node& node = nodes_[place.node];
     node.fresh = false;
     node.scan = 0;
+    node.transitions.reset();
     if (node.quarters == 0) return;
     for (unsigned which = 0; which < 4; ++which) mark_range(quarter(place, which), range);
 }
@@ -82,7 +94,8 @@ BucketTree::Step BucketTree::first_of(const TokenRange& range, const Keep& keep)
     }
 }
 
-bool BucketTree::knows(TokenRange range, const Keep& keep) const {
+bool BucketTree::knows(TokenRange range, const Keep& keep) {
+    advance(range, keep);
     for (;;) {
         const Step step = first_of(range, keep);
         if (!step.known) {
@@ -95,58 +108,77 @@ bool BucketTree::knows(TokenRange range, const Keep& keep) const {
 }
 
 BucketTree::Step BucketTree::bucket_of(Token token, const Keep& keep) const {
-    Place at{0, whole_circle};
-    while (nodes_[at.node].quarters != 0) at = quarter_with(at, token);
+    const Place at = bucket_with(token);
     const Node& bucket = nodes_[at.node];
     return {at.tokens, bucket.fresh && bucket.content.holds(keep), bucket.content};
 }
 
-std::optional<BucketTree::Place> BucketTree::find(const TokenRange& bucket) const {
-    Place at{0, whole_circle};
-    while (nodes_[at.node].quarters != 0) at = quarter_with(at, bucket.first);
-    return at.tokens == bucket ? std::optional(at) : std::nullopt;
+void BucketTree::list_within(const Place& place, const TokenRange& range, std::vector<Place>& out) const {
+    if (!overlap(place.tokens, range)) return;
+    if (nodes_[place.node].quarters != 0)
+        for (unsigned which = 0; which < 4; ++which) list_within(quarter(place, which), range, out);
+    else if (range.first <= place.tokens.first && place.tokens.last <= range.last)
+        out.push_back(place);
 }
 
 std::uint32_t BucketTree::begin(const TokenRange& tokens) {
     if (++scans_ == 0) ++scans_;
-    if (auto place = find(tokens)) nodes_[place->node].scan = scans_;
+    std::vector<Place> buckets;
+    list_within(Place{0, whole_circle}, tokens, buckets);
+    for (const Place& bucket : buckets) nodes_[bucket.node].scan = scans_;
     return scans_;
 }
 
-void BucketTree::learn(const TokenRange& tokens, std::uint32_t begun, std::span<const TokenContent> found,
-                       Token through, bool forgot) {
-    auto place = find(tokens);
-    if (!place) return;
-    if (nodes_[place->node].scan != begun) {
+BucketTree::Findings BucketTree::Findings::in(const TokenRange& range) const {
+    const auto part = [&range]<class Item>(std::span<const Item> all) {
+        return std::span<const Item>(std::ranges::lower_bound(all, range.first, {}, &Item::token),
+                                     std::ranges::upper_bound(all, range.last, {}, &Item::token));
+    };
+    return {scan, part(tokens), part(transitions)};
+}
+
+void BucketTree::learn(const TokenRange& tokens, std::uint32_t begun, const ScannedBucket& found, bool finer) {
+    std::vector<Place> buckets;
+    list_within(Place{0, whole_circle}, tokens, buckets);
+    std::erase_if(buckets, [&found](const Place& bucket) { return found.through < bucket.tokens.first; });
+    for (const Place& bucket : buckets) {
+        const Findings own = Findings{found, found.tokens, found.transitions}.in(bucket.tokens);
         std::uint64_t keys = 0;
-        for (const TokenContent& token : found) keys += token.content.keys;
-        if (is_too_large(tokens, keys)) cut_in_four(*place);
-        return;
+        for (const TokenContent& token : own.tokens) keys += token.content.keys;
+        if (nodes_[bucket.node].scan == begun)
+            fill(bucket, own, finer && keys >= full_ / 4 && bucket.tokens.first != bucket.tokens.last);
+        else if (is_too_large(bucket.tokens, keys) && !nodes_[bucket.node].fresh)
+            cut_in_four(bucket);
     }
-    fill(*place, found, through, forgot);
-    renew_above(tokens.first);
+    // This may merge buckets, so it must wait until all of them are filled.
+    for (const Place& bucket : buckets) renew_above(bucket.tokens.first);
 }
 
 /// Stores what was found in a bucket, and splits the bucket if that is too much.
-void BucketTree::fill(const Place& place, std::span<const TokenContent> found, Token through, bool forgot) {
+void BucketTree::fill(const Place& place, const Findings& found, bool splits) {
     Node known;
-    for (const TokenContent& token : found) known.content += token.content;
-    known.fresh = place.tokens.last <= through;
-    known.forgot = forgot;
-    if (!is_too_large(place.tokens, known.content.keys)) {
-        nodes_[place.node] = known;
-        return;
+    for (const TokenContent& token : found.tokens) known.content += token.content;
+    if (splits || is_too_large(place.tokens, known.content.keys)) {
+        cut_in_four(place);
+        for (unsigned which = 0; which < 4; ++which) {
+            const Place part = quarter(place, which);
+            fill(part, found.in(part.tokens), false);
+        }
+        return renew(place);
     }
-    cut_in_four(place);
-    for (unsigned which = 0; which < 4; ++which) {
-        const Place part = quarter(place, which);
-        auto end = std::upper_bound(found.begin(), found.end(), part.tokens.last,
-                                    [](Token token, const TokenContent& other) { return token < other.token; });
-        const auto count = static_cast<std::size_t>(end - found.begin());
-        fill(part, found.first(count), through, forgot);
-        found = found.subspan(count);
+    known.fresh = place.tokens.last <= found.scan.through;
+    known.content.expired = found.scan.expired;
+    known.content.purged = found.scan.purged;
+    if (known.fresh && found.scan.lists_all_transitions && !found.transitions.empty()) {
+        std::vector<Transition> ascending;
+        for (const TokenTransition& one : found.transitions) ascending.push_back(one.transition);
+        std::ranges::stable_sort(ascending, {}, &Transition::at);
+        known.content.expires = known.content.forgotten = no_moment;
+        known.transitions = std::make_unique<TransitionQueue>(known.content);
+        for (const Transition& transition : ascending) known.transitions->add(transition, capacity_, known.content);
     }
-    renew(place);
+    nodes_[place.node] = std::move(known);
+    nodes_[place.node].writes_left = writes_allowed(place);
 }
 
 void BucketTree::cut_in_four(const Place& place) {
@@ -160,6 +192,7 @@ void BucketTree::cut_in_four(const Place& place) {
     }
     for (unsigned which = 0; which < 4; ++which) nodes_[first + which] = Node{};
     nodes_[place.node].quarters = first;
+    nodes_[place.node].transitions.reset();
     buckets_ += 3;
 }
 
@@ -178,19 +211,20 @@ void BucketTree::add_up(std::uint32_t at) {
         const Node& part = nodes_[child];
         sum.content += part.content;
         sum.fresh = sum.fresh && part.fresh;
-        sum.forgot = sum.forgot || part.forgot;
     }
-    nodes_[at] = sum;
+    nodes_[at] = std::move(sum);
 }
 
-/// The same, and merges four buckets that are nearly empty.
+/// The same, and merges four buckets that are nearly empty and have no transitions.
 void BucketTree::renew(const Place& place) {
     add_up(place.node);
     const Node& node = nodes_[place.node];
     if (!node.fresh || node.content.keys >= full_ / 4 || is_too_large(place.tokens, node.content.keys)) return;
+    if (!node.content.is_timeless()) return;
     for (std::uint32_t child = node.quarters; child < node.quarters + 4; ++child)
         if (nodes_[child].quarters != 0) return;
     make_one(place.node);
+    nodes_[place.node].writes_left = writes_allowed(place);
 }
 
 void BucketTree::renew_above(Token token) {
@@ -208,8 +242,7 @@ void BucketTree::renew_all(std::uint32_t at) {
 }
 
 BucketTree::Bucket BucketTree::bucket_at(Token token) const {
-    Place at{0, whole_circle};
-    while (nodes_[at.node].quarters != 0) at = quarter_with(at, token);
+    const Place at = bucket_with(token);
     const Node& bucket = nodes_[at.node];
     return lasts(bucket) ? Bucket{at.tokens, true, bucket.content} : Bucket{at.tokens, false, {}};
 }
@@ -226,6 +259,9 @@ bool BucketTree::put(const Bucket& bucket) {
     if (node.quarters != 0) return false;
     node.content = bucket.content;
     node.fresh = bucket.known;
+    // The file does not have the purge times. No value can be purged before it has expired.
+    node.content.forgotten = bucket.content.expires;
+    node.writes_left = writes_allowed(at);
     return true;
 }
 

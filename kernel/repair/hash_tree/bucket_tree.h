@@ -1,72 +1,46 @@
 // The hash tree of one table: remembers the hashes of token ranges, so that they need not be read again.
 //
 // Buckets divide the token space at fixed borders: a bucket is the whole space, or a quarter of a bucket that had too
-// many keys, or keys of several partitions. So the tree knows the hash of each partition, and a write makes that of one
-// unknown. The borders do not depend on ownership: after a change of the ring only buckets that no longer lie in one
+// many keys, or keys of several partitions. So the tree knows the hash of each partition.
+// The borders do not depend on ownership: after a change of the ring only buckets that no longer lie in one
 // partition are scanned. Replicas may have split their buckets differently. They compare ranges, and the hash of a
 // range does not depend on the buckets.
 //
-// A write only marks its bucket stale: one walk of at most 32 steps, without a read, a hash or an allocation. A stale
-// bucket is scanned when it is next compared: begin(), then learn() with what the scan found. A write meanwhile leaves
-// the bucket stale. A bucket is also stale from the moment when one of its values expires or one of its tombstones may
-// be purged.
+// A bucket is either known or stale. A scan makes it known (begin(), then learn()), and from then on its hash follows
+// the writes (update()) and the passage of time (advance()). It becomes stale again when it has to be split, when
+// something has changed in a way that was not tracked (mark()), or after a number of writes that is about as large as
+// the bucket. The last rule costs about one read entry per write. It keeps bulk loads from being tracked key by key.
 //
-// Memory: 56 bytes for each bucket, and a third of that for the inner nodes: 75 MB for 1,000,000 buckets. Loop only.
-// Nothing here fails.
+// A bucket takes 88 bytes, and the inner nodes a third of that. Loop only. Nothing here fails.
 //
 // Source: G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007, section 4.7 (Merkle trees
 // per key range); the fixed borders and the commutative hash are ours, for rings that change.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
 #include "ashlar/host.h"
 #include "ashlar/types.h"
-#include "repair/hash_tree/set_hash.h"
+#include "repair/hash_tree/bucket_scan.h"
+#include "repair/hash_tree/entry_timeline.h"
+#include "repair/hash_tree/transition_queue.h"
 
 namespace ashlar::repair {
-
-inline constexpr TokenRange whole_circle{0, ~Token{0}};
-inline constexpr WallTime no_moment{std::numeric_limits<std::int64_t>::max()};
-
-/// What is known of a set of entries: equal hashes mean equal sets.
-struct Content {
-    SetHash sum;
-    std::uint32_t keys = 0;
-    std::uint32_t tombstones = 0;    ///< of them: keys with nothing but tombstones
-    WallTime expires = no_moment;    ///< the first moment at which a value expires
-    WallTime forgotten = no_moment;  ///< the first permit (Keep::forget_before) that purges one of its tombstones
-
-    /// Whether this is still true as of `keep`.
-    bool holds(const Keep& keep) const { return keep.now < expires && keep.forget_before <= forgotten; }
-    Content& operator+=(const Content& other) {
-        sum += other.sum;
-        keys += other.keys;
-        tombstones += other.tombstones;
-        expires = std::min(expires, other.expires);
-        forgotten = std::min(forgotten, other.forgotten);
-        return *this;
-    }
-};
-
-/// All entries of one token, as a scan found them.
-struct TokenContent {
-    Token token = 0;
-    Content content;
-};
 
 class BucketTree {
 public:
     /// A bucket with more than `full` keys is split in four. Four neighbours with less than a quarter of `full` between
     /// them are merged again. `full`: at least 4.
     explicit BucketTree(std::uint32_t full = 2000) : full_(full), nodes_(1) {}
+
+    /// A bucket with this many keys may hold a large key group. It is scanned more often, which measures the group.
+    void watch_from(std::uint32_t keys) { watched_ = keys; }
+    /// How many expiries, and how many purges, a bucket remembers from now on. At least 1.
+    void limit_transitions(std::size_t capacity) { capacity_ = capacity; }
 
     /// The first tokens of all partitions, ascending.
     using Partitions = std::shared_ptr<const std::vector<Token>>;
@@ -75,7 +49,16 @@ public:
     /// Whether these tokens belong to several partitions.
     bool is_divided(const TokenRange& tokens) const;
 
-    /// An entry of this token was written.
+    /// Counts a write to this token against its bucket, which becomes stale if a scan is the cheaper way to hash it.
+    void count_write(Token token);
+    /// Whether the bucket of this token is not stale, and so needs an update() for each entry that changes.
+    bool follows(Token token) const { return nodes_[bucket_with(token).node].fresh; }
+    /// Replaces one entry in the hash of its bucket, unless the bucket is stale.
+    void update(Token token, const EntryTimeline& before, const EntryTimeline& after);
+    /// Includes the expiries and purges that are due in a range. Until then, the affected buckets are not known as of
+    /// `keep`. Afterwards they are not known as of an earlier time.
+    void advance(const TokenRange& range, const Keep& keep) { advance(Place{0, whole_circle}, range, keep); }
+    /// An entry of this token has changed, and no update() will follow.
     void mark(Token token);
     /// Anything in this range may have changed.
     void mark_range(const TokenRange& range);
@@ -87,25 +70,23 @@ public:
         Content content;
     };
     Step first_of(const TokenRange& range, const Keep& keep) const;
-    /// Whether no scan is needed to answer for a range.
-    bool knows(TokenRange range, const Keep& keep) const;
+    /// Advances a range, and returns whether no scan is needed to answer for it.
+    bool knows(TokenRange range, const Keep& keep);
     /// The whole bucket that holds a token.
     Step bucket_of(Token token, const Keep& keep) const;
 
     /// A scan of these tokens begins now; returns the number to pass to learn().
     std::uint32_t begin(const TokenRange& tokens);
-    /// Takes what that scan found, sorted by token and complete up to `through`. The content becomes known if the
-    /// tokens are a whole bucket, and no write and no other scan has touched it since. If one has, the result still
-    /// shows whether the bucket must be split: smaller buckets are written less often. A scan that ends before its
-    /// bucket does is useful only if it found more than `full` keys. `forgot`: entries were left out because they may
-    /// be purged.
-    void learn(const TokenRange& tokens, std::uint32_t begun, std::span<const TokenContent> found, Token through,
-               bool forgot = false);
+    /// Takes the result of that scan. The buckets that lie within the tokens become known, unless they were marked
+    /// during the scan. Even then the result shows whether they must be split. A scan that ends before its bucket does
+    /// is useful only if it found more than `full` keys. With `finer`, a bucket that is not nearly empty is split in
+    /// any case, because another replica asks for its parts.
+    void learn(const TokenRange& tokens, std::uint32_t begun, const ScannedBucket& found, bool finer = false);
 
     /// Divides the range along the buckets into at most `most` (at least 4) ranges; only itself if it is in one bucket.
     std::vector<TokenRange> cut(const TokenRange& range, std::size_t most) const;
 
-    /// About how many keys are in a range, as the last scans found them. Nothing is known of a bucket never scanned.
+    /// About how many keys are in a range. A stale bucket counts with the keys that it had when it was last known.
     std::uint64_t keys_about(const TokenRange& range) const { return keys_about(Place{0, whole_circle}, range); }
 
     std::size_t buckets() const { return buckets_; }
@@ -126,11 +107,19 @@ public:
 
 private:
     struct Node {
-        Content content;             ///< of a bucket, or of an inner node, if it is fresh
-        std::uint32_t quarters = 0;  ///< the first of its four children; 0: this is a bucket
-        std::uint32_t scan = 0;      ///< of a bucket: the newest scan begun since the last write; 0: none
+        Content content;                               ///< of a bucket, or of an inner node, if it is fresh
+        std::unique_ptr<TransitionQueue> transitions;  ///< of a bucket, if it has had any since its scan
+        std::uint32_t quarters = 0;                    ///< the first of its four children; 0: this is a bucket
+        std::uint32_t scan = 0;         ///< of a bucket: the newest scan begun since the last mark; 0: none
+        std::uint32_t writes_left = 0;  ///< of a bucket: until it becomes stale
         bool fresh = false;
-        bool forgot = false;  ///< of a bucket: its scan left out what may be purged
+    };
+    /// The part of a scan's result that lies in one range.
+    struct Findings {
+        const ScannedBucket& scan;
+        std::span<const TokenContent> tokens;
+        std::span<const TokenTransition> transitions;
+        Findings in(const TokenRange& range) const;
     };
     /// A node with its token range.
     struct Place {
@@ -142,9 +131,16 @@ private:
     std::uint64_t keys_about(const Place& place, const TokenRange& range) const;
     Place quarter(const Place& parent, unsigned which) const;
     Place quarter_with(const Place& parent, Token token) const;
-    /// The bucket with exactly this range, if there is one.
-    std::optional<Place> find(const TokenRange& bucket) const;
-    void fill(const Place& place, std::span<const TokenContent> found, Token through, bool forgot);
+    Place bucket_with(Token token) const;
+    /// The buckets that lie within a range, in order.
+    void list_within(const Place& place, const TokenRange& range, std::vector<Place>& out) const;
+    void fill(const Place& place, const Findings& found, bool splits);
+    std::uint32_t writes_allowed(const Place& bucket) const;
+    /// Makes a bucket stale, and returns it. A scan of it that is in progress stays valid.
+    Node& outdate(Token token);
+    /// Returns false if the bucket did not hold the entry `before`.
+    bool replace(Node& bucket, const EntryTimeline& before, const EntryTimeline& after) const;
+    void advance(const Place& place, const TokenRange& range, const Keep& keep);
     void cut_in_four(const Place& place);
     void make_one(std::uint32_t node);
     /// Whether a bucket with so many keys must be split.
@@ -155,12 +151,16 @@ private:
     void renew(const Place& place);
     void renew_all(std::uint32_t node);
     void add_up(std::uint32_t node);
-    /// A token with more keys than a bucket is read again after a start, which tells its name (large_tokens.h).
+    /// A bucket that may hold a large key group is read again after a start, which tells its name (large_tokens.h).
     bool lasts(const Node& bucket) const {
-        return bucket.fresh && !bucket.forgot && bucket.content.tombstones == 0 && bucket.content.keys <= full_;
+        const Content& content = bucket.content;
+        return bucket.fresh && content.expired == before_all && content.purged == before_all &&
+               content.tombstones == 0 && content.keys <= full_ && content.keys < watched_;
     }
 
     std::uint32_t full_;
+    std::uint32_t watched_ = ~std::uint32_t{0};
+    std::size_t capacity_ = 16;
     Partitions partitions_;  ///< none: one for all tokens
     std::uint32_t scans_ = 0;
     std::vector<Node> nodes_;           ///< the first covers the whole table

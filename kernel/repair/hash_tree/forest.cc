@@ -1,33 +1,26 @@
 #include "repair/hash_tree/forest.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace ashlar::repair {
 namespace {
 
-/// Enough that the upper levels stay in the cache, and few enough to be marked in a fraction of a millisecond.
-constexpr std::size_t written_most = 512;
+/// For the transitions of all buckets, unless there are so many buckets that each has the minimum.
+constexpr std::size_t transition_memory_bytes = 64 << 20;
 
 }  // namespace
 
-void HashTrees::mark(std::span<const Write> batch) {
-    // Without a tree everything is stale anyway.
-    if (trees_.empty()) return;
-    for (const Write& write : batch) {
-        written_.emplace_back(write.key.table, write.key.token);
-        if (written_.size() == written_most) settle();
-    }
+BucketTree* HashTrees::find(TableId table) {
+    const auto at = trees_.find(table);
+    return at == trees_.end() ? nullptr : &at->second;
 }
 
-void HashTrees::settle() {
-    std::sort(written_.begin(), written_.end());
-    auto tree = trees_.begin();
-    for (const auto& [table, token] : written_) {
-        while (tree != trees_.end() && tree->first < table) ++tree;
-        if (tree == trees_.end()) break;
-        if (tree->first == table) tree->second.mark(token);
+void HashTrees::track(std::span<const Write> batch, StorageEngine& engine) {
+    for (const Write& write : batch) {
+        BucketTree* tree = find(write.key.table);
+        if (tree != nullptr && !waiting_.add(write.key, engine)) tree->mark(write.key.token);
     }
-    written_.clear();
 }
 
 void HashTrees::mark_range(TableId table, const TokenRange& tokens) {
@@ -35,28 +28,77 @@ void HashTrees::mark_range(TableId table, const TokenRange& tokens) {
         if (id == table || table == TableId{}) tree.mark_range(tokens);
 }
 
+std::shared_ptr<const WrittenKeys> HashTrees::begin_update() {
+    updating_ = std::make_shared<WrittenKeys>(std::exchange(waiting_, {}));
+    updating_->sort();
+    for (const WrittenKeys::Key& key : updating_->keys())
+        if (BucketTree* tree = find(key.table)) tree->count_write(key.token);
+    updating_->erase_if([this](const WrittenKeys::Key& key) {
+        const BucketTree* tree = find(key.table);
+        return tree == nullptr || !tree->follows(key.token);
+    });
+    return updating_;
+}
+
+void HashTrees::end_update(const std::vector<std::optional<WrittenKeys::Change>>& changes) {
+    const std::shared_ptr<const WrittenKeys> updated = std::move(updating_);
+    for (std::size_t i = 0; i < updated->keys().size(); ++i) {
+        const WrittenKeys::Key& key = updated->keys()[i];
+        BucketTree* tree = find(key.table);
+        if (tree == nullptr) continue;
+        if (i < changes.size() && changes[i])
+            tree->update(key.token, changes[i]->before, changes[i]->after);
+        else
+            tree->mark(key.token);
+    }
+}
+
+void HashTrees::abandon_waiting() {
+    for (const WrittenKeys::Key& key : waiting_.keys())
+        if (BucketTree* tree = find(key.table)) tree->mark(key.token);
+    waiting_ = {};
+}
+
+void HashTrees::configure(TableId table, BucketTree& tree) const {
+    tree.divide(partitions_);
+    tree.watch_from(watched_tables_.contains(table) ? watched_keys_ : ~std::uint32_t{0});
+    tree.limit_transitions(transitions_);
+}
+
 BucketTree& HashTrees::tree(TableId table) {
-    settle();
     const auto [at, is_new] = trees_.try_emplace(table, full_);
-    if (is_new) at->second.divide(partitions_);
+    if (is_new) configure(table, at->second);
     return at->second;
 }
 
 void HashTrees::divide(std::vector<Token> partitions) {
     if (partitions_ != nullptr && *partitions_ == partitions) return;
     partitions_ = std::make_shared<const std::vector<Token>>(std::move(partitions));
-    for (auto& [table, tree] : trees_) tree.divide(partitions_);
+    for (auto& [table, tree] : trees_) configure(table, tree);
+}
+
+void HashTrees::watch(std::set<TableId> tables, std::uint32_t keys) {
+    watched_tables_ = std::move(tables);
+    watched_keys_ = keys;
+    for (auto& [table, tree] : trees_) configure(table, tree);
 }
 
 void HashTrees::plant(std::map<TableId, BucketTree> trees) {
     trees_ = std::move(trees);
-    for (auto& [table, tree] : trees_) tree.divide(partitions_);
+    for (auto& [table, tree] : trees_) configure(table, tree);
 }
 
 std::size_t HashTrees::buckets() const {
     std::size_t sum = 0;
     for (const auto& [table, tree] : trees_) sum += tree.buckets();
     return sum;
+}
+
+void HashTrees::share_transition_memory() {
+    const std::size_t each = transition_memory_bytes / (2 * TransitionQueue::transition_bytes) / (buckets() + 1);
+    const std::size_t share = std::clamp(each, transitions_least, transitions_most);
+    if (std::exchange(transitions_, share) == share) return;
+    for (auto& [table, tree] : trees_) configure(table, tree);
 }
 
 }  // namespace ashlar::repair

@@ -1,18 +1,20 @@
-// The hash trees of all tables of this node.
+// The Merkle trees of all tables of this node, and the writes that they do not include yet.
 //
-// Written tokens are collected, sorted and marked a few hundred at a time, but always before anybody looks at a tree.
-// Marked one by one, each write would wait for memory at every level. A table gets its tree at the first request, with
-// every bucket stale, so nothing needs to be known at a start. The node's own records (tables/hint_record.h) have no
-// tree. Loop only.
+// A table gets its tree at the first request, with every bucket stale, so nothing needs to be known at a start. Writes
+// to a table without a tree are not tracked, and the node's own records (tables/hint_record.h) never have one. A write
+// that does not fit into the batch makes its bucket stale instead. RangeHashes moves the batches into the trees. Loop
+// only.
 #pragma once
 
 #include <map>
+#include <memory>
+#include <set>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "ashlar/storage_engine.h"
 #include "repair/hash_tree/bucket_tree.h"
+#include "repair/hash_tree/written_keys.h"
 
 namespace ashlar::repair {
 
@@ -21,18 +23,35 @@ public:
     /// `full`: a bucket with more keys is split (BucketTree).
     explicit HashTrees(std::uint32_t full = 2000) : full_(full) {}
 
-    void mark(std::span<const Write> batch);
+    /// Call this before the engine applies the writes. It does no harm if the engine then rejects them.
+    void track(std::span<const Write> batch, StorageEngine& engine);
     /// Anything in a range may have changed (a block was discarded, a range was dropped); table {0}: in all tables.
     void mark_range(TableId table, const TokenRange& tokens);
-    /// The tree of a table, with all writes marked.
+
+    /// The number of tracked writes that are waiting for begin_update().
+    std::size_t waiting() const { return waiting_.keys().size(); }
+    /// Whether the tree of a table includes all writes so far.
+    bool is_current(TableId table) const {
+        return !waiting_.touches(table) && (updating_ == nullptr || !updating_->touches(table));
+    }
+    /// Takes the waiting writes, and returns those of their keys that lie in known buckets. Only one update may be in
+    /// progress, and no scan may end before it does.
+    std::shared_ptr<const WrittenKeys> begin_update();
+    /// Applies the changes of those keys.
+    void end_update(const std::vector<std::optional<WrittenKeys::Change>>& changes);
+    /// Makes the buckets of the waiting writes stale, so that the trees can be saved without reading anything.
+    void abandon_waiting();
+
     BucketTree& tree(TableId table);
-    /// Marks the collected writes. tree() does so itself; call this before trees().
-    void settle();
     /// The first tokens of all partitions of the ring, ascending (BucketTree::divide).
     void divide(std::vector<Token> partitions);
+    /// Names the tables with key groups, and the number of keys from which a group may be large.
+    void watch(std::set<TableId> tables, std::uint32_t keys);
     /// The table was dropped.
     void forget(TableId table) { trees_.erase(table); }
     std::size_t buckets() const;
+    /// Divides the memory for expiries and purges among the present buckets. Call it from time to time.
+    void share_transition_memory();
 
     /// To save the trees and to restore them (tree_codec.h).
     std::uint32_t full() const { return full_; }
@@ -40,10 +59,19 @@ public:
     void plant(std::map<TableId, BucketTree> trees);
 
 private:
+    static constexpr std::size_t transitions_least = 32, transitions_most = 512;
+
+    BucketTree* find(TableId table);
+    void configure(TableId table, BucketTree& tree) const;
+
     std::uint32_t full_;
+    std::set<TableId> watched_tables_;
+    std::uint32_t watched_keys_ = 0;
+    std::size_t transitions_ = transitions_most;  ///< of each kind in a bucket
     BucketTree::Partitions partitions_;
     std::map<TableId, BucketTree> trees_;
-    std::vector<std::pair<TableId, Token>> written_;  ///< not marked yet; at most written_most
+    WrittenKeys waiting_;
+    std::shared_ptr<WrittenKeys> updating_;
 };
 
 }  // namespace ashlar::repair

@@ -1,6 +1,7 @@
 // The tokens with very many keys or bytes that hashing has met: groups of keys that grow too large.
 //
-// A token that is written is hashed again within one round of comparisons, so this costs no read of its own. Loop only.
+// The bucket of such a token is scanned again whenever a small share of its keys has been written (BucketTree), so the
+// sizes are nearly current. Loop only.
 #pragma once
 
 #include <map>

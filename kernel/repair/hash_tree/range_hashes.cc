@@ -9,35 +9,64 @@ namespace {
 
 /// The cost of a scan that finds nothing, in tokens.
 constexpr std::size_t scan_cost = 8;
+/// Hashing this many bytes disturbs clients about as much as sending one byte to another node does.
+constexpr std::uint64_t scanned_bytes_per_cost = 8;
 
-class GatherWork final : public Work {
+class ScanStep final : public Work {
 public:
-    GatherWork(std::shared_ptr<const Snapshot> snapshot, TableId table, const TokenRange& tokens, const Keep& keep,
-               const Joiner& joiner, const TokenSize& large_from)
-        : snapshot_(std::move(snapshot)),
-          table_(table),
-          tokens_(tokens),
-          joiner_(joiner),
-          keep_(keep),
-          large_from_(large_from) {}
+    ScanStep(BucketScan& scan, const Snapshot& snapshot, const Joiner& joiner, std::uint64_t budget_bytes)
+        : scan_(scan), snapshot_(snapshot), joiner_(joiner), budget_bytes_(budget_bytes) {}
 
-    void run() noexcept override {
-        found_ = scan_bucket(*snapshot_, table_, tokens_, joiner_, keep_, RangeHashes::tokens_max, large_from_);
-    }
-    Result<void> finish() noexcept override { return found_ ? Result<void>() : Result<void>(found_.error()); }
-    const ScannedBucket& found() const { return *found_; }
+    void run() noexcept override { is_complete_ = scan_.step(snapshot_, joiner_, budget_bytes_); }
+    Result<void> finish() noexcept override { return is_complete_ ? Result<void>() : is_complete_.error(); }
+    bool is_complete() const { return *is_complete_; }
 
 private:
-    std::shared_ptr<const Snapshot> snapshot_;
-    TableId table_;
-    TokenRange tokens_;
+    BucketScan& scan_;
+    const Snapshot& snapshot_;
     const Joiner& joiner_;
-    Keep keep_;
-    TokenSize large_from_;
-    Result<ScannedBucket> found_ = ScannedBucket{};
+    std::uint64_t budget_bytes_;
+    Result<bool> is_complete_ = false;
+};
+
+class ChangeLookups final : public Work {
+public:
+    ChangeLookups(std::shared_ptr<const WrittenKeys> keys, std::shared_ptr<const Snapshot> now, const Joiner& joiner)
+        : keys_(std::move(keys)), now_(std::move(now)), joiner_(joiner) {}
+
+    void run() noexcept override { changes = keys_->changes_until(*now_, joiner_); }
+    Result<void> finish() noexcept override { return {}; }
+
+    std::vector<std::optional<WrittenKeys::Change>> changes;
+
+private:
+    std::shared_ptr<const WrittenKeys> keys_;
+    std::shared_ptr<const Snapshot> now_;
+    const Joiner& joiner_;
 };
 
 }  // namespace
+
+RangeHashes::RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works,
+                         base::BackgroundPace& pace, Meter& meter, TokenSize large_from)
+    : forest_(forest),
+      engine_(engine),
+      joiner_(joiner),
+      works_(works),
+      pace_(pace),
+      large_from_(large_from),
+      scans_(
+          meter.metric("ashlar_repair_scans_total", "Merkle tree buckets that were scanned to compute their hashes.")),
+      scanned_bytes_(
+          meter.metric("ashlar_repair_scanned_bytes_total", "Approximate bytes read by scans of Merkle tree buckets.")),
+      tracked_keys_(meter.metric("ashlar_repair_tracked_keys_total",
+                                 "Written keys that were looked up to update a Merkle tree without a scan.")) {}
+
+/// A value cannot be purged before it has expired, so a permit never counts beyond the clock.
+Keep RangeHashes::Waiting::keep() const {
+    const WallTime permit = request.permits.empty() ? request.keep.forget_before : request.permits[piece];
+    return {request.keep.now, std::min(permit, request.keep.now)};
+}
 
 void RangeHashes::ask(const port::Turn& turn, HashRequest request, Then then) {
     if (waiting_.size() >= waiting_max) return then(turn, fail(Code::overloaded, "too many hash requests are waiting"));
@@ -49,18 +78,60 @@ void RangeHashes::ask(const port::Turn& turn, HashRequest request, Then then) {
     go_on(turn);
 }
 
+void RangeHashes::pump(const port::Turn& turn) {
+    if (forest_.waiting() != 0 && update_at_ == port::never) update_at_ = turn.now.steady + batch_delay;
+    go_on(turn);
+}
+
+Instant RangeHashes::due() const {
+    if (working_ || stopped_) return port::never;
+    if (scan_ != nullptr) return scan_at_;
+    return waiting_.empty() ? update_at_ : std::min(update_at_, scan_at_);
+}
+
 void RangeHashes::go_on(const port::Turn& turn) {
-    while (!scanning_ && !stopped_ && !waiting_.empty()) {
+    while (!working_ && !stopped_) {
+        const bool may_scan = scan_at_ <= turn.now.steady;
+        if (scan_ != nullptr) return may_scan ? continue_scan(turn) : void();
+        Waiting* front = waiting_.empty() ? nullptr : &waiting_.front();
+        if (front != nullptr && !std::exchange(front->is_current, true) && !forest_.is_current(front->request.table)) {
+            update_trees(turn, engine_.snapshot());
+            continue;
+        }
         Scan next;
-        if (!advance(waiting_.front(), next)) return scan(turn, next);
-        answer(turn, {});
+        if (front != nullptr && advance(*front, next))
+            answer(turn, {});
+        else if (front != nullptr && may_scan)
+            begin_scan(turn, next);
+        else if (forest_.waiting() >= batch_keys || update_at_ <= turn.now.steady)
+            update_trees(turn, engine_.snapshot());
+        else
+            return;
     }
+}
+
+void RangeHashes::update_trees(const port::Turn& turn, std::shared_ptr<const Snapshot> now) {
+    update_at_ = port::never;
+    std::shared_ptr<const WrittenKeys> keys = forest_.begin_update();
+    if (keys->empty()) return forest_.end_update({});
+    tracked_keys_.add(static_cast<std::int64_t>(keys->keys().size()));
+    working_ = true;
+    auto work = std::make_unique<ChangeLookups>(std::move(keys), std::move(now), joiner_);
+    const ChangeLookups* lookups = work.get();
+    works_.start(turn, port::WorkQueue::read, std::move(work),
+                 [this, lookups](const port::Turn& later, const Result<void>&) {
+                     working_ = false;
+                     forest_.end_update(lookups->changes);
+                     if (!waiting_.empty()) waiting_.front().is_advanced = false;
+                     go_on(later);
+                 });
 }
 
 bool RangeHashes::advance(Waiting& front, Scan& next) {
     BucketTree& tree = forest_.tree(front.request.table);
     while (front.piece < front.request.pieces.size()) {
         const Keep keep = front.keep();
+        if (!std::exchange(front.is_advanced, true)) tree.advance(front.left, keep);
         if (front.request.by_token) {
             next = Scan{front.left, keep};
             return false;
@@ -89,9 +160,9 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
                 next = Scan{bucket.tokens, Keep{keep.now, WallTime{0}}, true};
                 return false;
             }
-            // Only a scan of the whole bucket makes it and its parts known. While it is written all the time, only the
-            // requested part is scanned, for this report alone.
-            next = Scan{front.wide && pays(front.request.table, bucket.tokens) ? bucket.tokens : step.tokens, keep};
+            // Only a scan of the whole bucket makes it and its parts known. A scan of a part serves this report alone.
+            const bool whole = front.wide && pays(front.request.table, bucket.tokens);
+            next = Scan{whole ? bucket.tokens : step.tokens, keep, false, bucket.known};
             return false;
         }
         front.report.pieces[front.piece] += step.content;
@@ -100,31 +171,57 @@ bool RangeHashes::advance(Waiting& front, Scan& next) {
     return true;
 }
 
-void RangeHashes::scan(const port::Turn& turn, const Scan& next) {
+/// The next batch of written keys must begin at the snapshot that the scan reads, so the waiting writes go first.
+void RangeHashes::begin_scan(const port::Turn& turn, const Scan& next) {
     const TableId table = waiting_.front().request.table;
     ++waiting_.front().report.scans;
-    scanning_ = true;
-    ++scans_;
-    const std::uint32_t begun = forest_.tree(table).begin(next.tokens);
-    auto work = std::make_unique<GatherWork>(engine_.snapshot(), table, next.tokens, next.keep, joiner_, large_from_);
-    const GatherWork* gathered = work.get();
-    works_.start(turn, port::WorkQueue::read, std::move(work),
-                 [this, table, next, begun, gathered](const port::Turn& later, const Result<void>& outcome) {
-                     scanning_ = false;
-                     if (stopped_) return;
-                     if (!outcome) {
-                         answer(later, outcome);
-                     } else {
-                         Waiting& front = waiting_.front();
-                         const ScannedBucket& found = gathered->found();
-                         forest_.tree(table).learn(next.tokens, begun, found.tokens, found.through, found.forgot);
-                         large_.learn(table, {next.tokens.first, found.through}, found.large);
-                         remember(table, next, found);
-                         account(front, next.tokens, found);
-                         scanned(front, next, found);
-                     }
-                     go_on(later);
-                 });
+    scans_.add();
+    scan_ =
+        std::make_unique<RunningScan>(RunningScan{next, engine_.snapshot(), forest_.tree(table).begin(next.tokens),
+                                                  BucketScan(table, next.tokens, next.keep, tokens_max, large_from_)});
+    if (forest_.waiting() != 0) update_trees(turn, scan_->snapshot);
+}
+
+void RangeHashes::continue_scan(const port::Turn& turn) {
+    working_ = true;
+    const std::uint64_t budget = pace_.pressure_milli() == 0 ? ~std::uint64_t{0} : base::BackgroundPace::step_bytes;
+    auto work = std::make_unique<ScanStep>(scan_->reader, *scan_->snapshot, joiner_, budget);
+    auto stepped = [this, step = work.get(), before = scan_->reader.bytes()](const port::Turn& later,
+                                                                             const Result<void>& outcome) {
+        working_ = false;
+        const std::uint64_t bytes = scan_->reader.bytes() - before, cost = bytes / scanned_bytes_per_cost;
+        scanned_bytes_.add(static_cast<std::int64_t>(bytes));
+        pace_.worked(cost);
+        scan_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pace_.pressure_milli());
+        if (stopped_ || !outcome) scan_.reset();
+        if (stopped_) return;
+        if (!outcome)
+            answer(later, outcome);
+        else if (step->is_complete())
+            end_scan();
+        go_on(later);
+    };
+    works_.start(turn, port::WorkQueue::read, std::move(work), std::move(stepped));
+}
+
+void RangeHashes::end_scan() {
+    const std::unique_ptr<RunningScan> ended = std::move(scan_);
+    const Scan& done = ended->wanted;
+    const ScannedBucket& found = ended->reader.found();
+    Waiting& front = waiting_.front();
+    const TableId table = front.request.table;
+    BucketTree& tree = forest_.tree(table);
+    front.report.scanned_bytes += ended->reader.bytes();
+    if (front.request.by_token) {
+        tree.advance(done.tokens, done.keep);
+        const BucketTree::Step known = tree.first_of(done.tokens, done.keep);
+        if (known.known && known.tokens == done.tokens) front.report.expected = known.content;
+    }
+    tree.learn(done.tokens, ended->begun, found, done.finer);
+    large_.learn(table, {done.tokens.first, found.through}, found.large);
+    remember(table, done, found);
+    account(front, done.tokens, found);
+    scanned(front, done, found);
 }
 
 bool RangeHashes::pays(TableId table, const TokenRange& bucket) const {
@@ -153,7 +250,8 @@ void RangeHashes::remember(TableId table, const Scan& done, const ScannedBucket&
 
 void RangeHashes::scanned(Waiting& front, const Scan& done, const ScannedBucket& found) {
     if (done.divides) {
-        // It was written meanwhile, and held nothing before: the next scan finds something to split.
+        front.is_advanced = false;
+        // If the bucket was marked during the scan, only the requested part is scanned next.
         const BucketTree::Step now = forest_.tree(front.request.table).bucket_of(done.tokens.first, done.keep);
         front.wide = now.known || now.tokens != done.tokens;
         return;
@@ -185,6 +283,7 @@ void RangeHashes::pass(Waiting& front, Token last) {
 
 void RangeHashes::next_piece(Waiting& front) {
     front.wide = true;
+    front.is_advanced = false;
     if (++front.piece < front.request.pieces.size()) front.left = front.request.pieces[front.piece];
 }
 

@@ -1,20 +1,25 @@
-// Computes hashes of token ranges. What the hash tree does not know is scanned, one scan at a time, on the read queue.
+// Computes the hashes of token ranges, and keeps the Merkle trees up to date.
 //
-// Requests are answered in order. What a scan finds goes into the tree, so the next request is answered from memory,
-// and so is one for a part of a bucket that was scanned recently. If a stale bucket is larger than the requested range,
-// only the requested part is scanned, until such parts have cost as much as the whole bucket. So a bucket with constant
-// writes is not scanned whole for every partition in it, and a quiet one is soon known. A bucket of several partitions
-// is scanned whole, which splits it. Loop only. If a scan fails (a block that cannot be read), the request fails: an
-// incomplete hash would prove something false.
+// Requests are answered in order, and each answer includes all writes that were applied before the request. The writes
+// reach the trees in batches (written_keys.h), and whatever the trees do not know is scanned. One batch or one scan
+// runs at a time, on the read queue. A scan reads the snapshot with which the last batch ended, so its result stays
+// valid while the bucket is being written. While the node has clients, scans are throttled (base/background_pace.h).
+//
+// If a stale bucket is larger than the requested range, only the requested part is scanned, until such parts have cost
+// as much as the whole bucket. A bucket with keys of several partitions is scanned whole, which splits it. If a scan
+// fails, so does the request, because an incomplete hash would prove something false. Loop only.
 #pragma once
 
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "ashlar/host.h"
+#include "base/background_pace.h"
 #include "port/works.h"
 #include "repair/hash_tree/bucket_scan.h"
 #include "repair/hash_tree/forest.h"
@@ -27,7 +32,7 @@ namespace ashlar::repair {
 struct HashRequest {
     TableId table;
     Keep keep;
-    bool by_token = false;
+    bool by_token = false;  ///< the range is scanned even if the tree knows it
     std::vector<TokenRange> pieces;
     std::vector<WallTime> permits{};           ///< one for each range instead of keep.forget_before; or none
     std::size_t scans_most = ~std::size_t{0};  ///< what then is still unknown is reported as that
@@ -36,28 +41,32 @@ struct HashReport {
     std::vector<Content> pieces;       ///< one for each requested range
     std::vector<std::size_t> unknown;  ///< indices of ranges that would have taken more scans than allowed
     std::size_t scans = 0;             ///< that this request took
+    std::uint64_t scanned_bytes = 0;   ///< by those scans (BucketScan::bytes)
     std::vector<TokenContent> tokens;  ///< by_token: sorted, at most tokens_max
     Token through = 0;                 ///< by_token: complete up to here
+    std::optional<Content> expected;   ///< by_token: what the tree had for the range before the scan, if it knew
 };
 
 class RangeHashes {
 public:
     static constexpr std::size_t tokens_max = 16'384;
     static constexpr std::size_t waiting_max = 256;
+    /// Written keys are looked up when there are this many, or after this time.
+    static constexpr std::size_t batch_keys = 64;
+    static constexpr Duration batch_delay = milliseconds(500);
 
     using Then = std::function<void(const port::Turn&, const Result<HashReport>&)>;
 
     RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner& joiner, port::Works& works,
-                TokenSize large_from = {})
-        : forest_(forest), engine_(engine), joiner_(joiner), works_(works), large_from_(large_from) {}
+                base::BackgroundPace& pace, Meter& meter, TokenSize large_from = {});
 
     /// `then` gets the report later, or within the call if everything is known; overloaded: too many requests wait.
     void ask(const port::Turn& turn, HashRequest request, Then then);
-    /// Scans nothing more; waiting requests get no answer.
+    void pump(const port::Turn& turn);
+    Instant due() const;
+    /// Reads nothing more; waiting requests get no answer.
     void stop() { stopped_ = true; }
-    /// Scans begun since the start.
-    std::uint64_t scans() const { return scans_; }
-    /// The largest groups of keys that they have met, of those that reach `large_from`.
+    /// The largest groups of keys that scans have met, of those that reach `large_from`.
     std::vector<wire::LargeGroup> large_groups(tables::Catalogue& catalogue) {
         return large_.groups(catalogue, large_from_);
     }
@@ -67,23 +76,34 @@ private:
         HashRequest request;
         Then then;
         HashReport report;
-        std::size_t piece = 0;  ///< the range being hashed
-        TokenRange left;        ///< what is left of it
-        bool wide = true;       ///< a stale bucket may be scanned whole, though only a part is requested
-        Keep keep() const {
-            return request.permits.empty() ? request.keep : Keep{request.keep.now, request.permits[piece]};
-        }
+        std::size_t piece = 0;     ///< the range being hashed
+        TokenRange left;           ///< what is left of it
+        bool wide = true;          ///< a stale bucket may be scanned whole, though only a part is requested
+        bool is_current = false;   ///< the tree includes the writes from before the request
+        bool is_advanced = false;  ///< the tree includes the transitions that are due in this range
+        Keep keep() const;
     };
     /// What to read next for the first request.
     struct Scan {
         TokenRange tokens;
         Keep keep;
         bool divides = false;  ///< a bucket of several partitions: read for the tree alone
+        bool finer = false;    ///< a known bucket of which only a part is requested
+    };
+    struct RunningScan {
+        Scan wanted;
+        std::shared_ptr<const Snapshot> snapshot;
+        std::uint32_t begun = 0;
+        BucketScan reader;
     };
     void go_on(const port::Turn& turn);
+    /// Moves the waiting writes into the trees, as of a snapshot that was taken just now.
+    void update_trees(const port::Turn& turn, std::shared_ptr<const Snapshot> now);
     /// Adds what is known. False: `next` must be scanned first.
     bool advance(Waiting& front, Scan& next);
-    void scan(const port::Turn& turn, const Scan& next);
+    void begin_scan(const port::Turn& turn, const Scan& next);
+    void continue_scan(const port::Turn& turn);
+    void end_scan();
     /// Whether to scan a stale bucket whole, though only a part is requested.
     bool pays(TableId table, const TokenRange& bucket) const;
     void account(const Waiting& front, const TokenRange& tokens, const ScannedBucket& found);
@@ -99,6 +119,7 @@ private:
     StorageEngine& engine_;
     const Joiner& joiner_;
     port::Works& works_;
+    base::BackgroundPace& pace_;
     TokenSize large_from_;
     LargeTokens large_;
     /// In tokens: the cost of the last scan of the whole bucket, and of the scans of its parts since.
@@ -111,9 +132,13 @@ private:
     RecentBuckets recent_;
     std::map<std::pair<TableId, Token>, Cost> costs_;  ///< of buckets larger than the requested range, by first token
     std::deque<Waiting> waiting_;
-    bool scanning_ = false;
+    std::unique_ptr<RunningScan> scan_;
+    base::Throttle throttle_;
+    Instant scan_at_{0};               ///< the next step of a scan must wait until then
+    Instant update_at_ = port::never;  ///< when the waiting writes have waited long enough
+    bool working_ = false;
     bool stopped_ = false;
-    std::uint64_t scans_ = 0;
+    Meter::Counter &scans_, &scanned_bytes_, &tracked_keys_;
 };
 
 }  // namespace ashlar::repair

@@ -25,7 +25,13 @@ struct SetHash {
         high += other.high + (low < other.low ? 1 : 0);
         return *this;
     }
+    SetHash& operator-=(const SetHash& other) {
+        high -= other.high + (low < other.low ? 1 : 0);
+        low -= other.low;
+        return *this;
+    }
     friend SetHash operator+(SetHash a, const SetHash& b) { return a += b; }
+    friend SetHash operator-(SetHash a, const SetHash& b) { return a -= b; }
     bool operator==(const SetHash&) const = default;
 };
 

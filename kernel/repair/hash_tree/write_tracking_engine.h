@@ -1,7 +1,7 @@
-// The storage engine as the modules of a node see it: what they write or drop is marked in the hash trees.
+// The storage engine as the modules of a node see it: whatever they write or drop is reported to the Merkle trees.
 //
-// All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. Costs one walk
-// down a tree for each write, and nothing for tables without a tree. Loop only, like the engine.
+// All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
+// a copy of its key. Loop only, like the engine.
 #pragma once
 
 #include "base/forwarding_engine.h"
@@ -14,14 +14,12 @@ public:
     WriteTrackingEngine(StorageEngine& engine, HashTrees& forest) : ForwardingEngine(engine), forest_(forest) {}
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
-        auto applied = engine_.apply(batch);
-        if (applied) forest_.mark(batch);
-        return applied;
+        forest_.track(batch, engine_);
+        return engine_.apply(batch);
     }
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
-        auto applied = engine_.apply_update(write, seen);
-        if (applied) forest_.mark(std::span<const Write>(&write, 1));
-        return applied;
+        forest_.track(std::span<const Write>(&write, 1), engine_);
+        return engine_.apply_update(write, seen);
     }
     Result<void> retire(const Retirement& retirement) noexcept override {
         auto retired = engine_.retire(retirement);

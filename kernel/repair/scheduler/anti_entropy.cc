@@ -49,21 +49,16 @@ AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
       missing_(parts.missing),
       past_(parts.past),
       requests_(parts.members, first_ref),
-      tools_{parts.forest,
-             parts.sums,
-             parts.engine,
-             parts.joiner,
-             parts.works,
-             parts.members,
-             parts.catalogue,
-             parts.fence,
-             parts.entries,
-             parts.commits,
-             parts.missed,
-             requests_,
-             parts.limits.keys_fetched_whole},
+      tools_{parts.forest,    parts.sums,
+             parts.engine,    parts.joiner,
+             parts.works,     parts.members,
+             parts.catalogue, parts.fence,
+             parts.entries,   parts.commits,
+             parts.missed,    requests_,
+             parts.pace,      parts.limits.keys_fetched_whole},
       permits_(parts.engine, parts.catalogue, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
+      verifier_(tools_, permits_, parts.limits, parts.log, parts.meter, first_ref),
       counters_{
           parts.meter.metric("ashlar_repair_rounds_total", "Anti-entropy comparisons of a partition's replicas."),
           parts.meter.metric("ashlar_repair_rounds_failed_total", "Anti-entropy comparisons that did not complete."),
@@ -128,6 +123,7 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     tables_ = compared_tables(tools_.catalogue);
     std::vector<TableId> tables;
     for (const ComparedTable& table : tables_) tables.push_back(table.id);
+    watch_key_groups();
     if (moved) {
         std::vector<Token> partitions;
         for (const Claim& claim : ring.claims) partitions.push_back(claim.first);
@@ -157,6 +153,16 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
     prioritise_joint(turn);
     check_at_ = turn.now.steady;
     look_at_ = turn.now.steady;  // this node may own more than it has
+}
+
+void AntiEntropy::watch_key_groups() {
+    std::set<TableId> grouped;
+    for (const ComparedTable& table : tables_)
+        if (const auto* served = tools_.catalogue.find(table.id); served != nullptr && served->separator)
+            grouped.insert(table.id);
+    const std::uint64_t keys_for_bytes = limits_.group_bytes_warn / limits_.entry_bytes;
+    tools_.forest.watch(std::move(grouped),
+                        static_cast<std::uint32_t>(std::min<std::uint64_t>(limits_.group_keys_warn, keys_for_bytes)));
 }
 
 bool AntiEntropy::holds_still(const Running& running, const TokenRange& tokens) const {
@@ -210,6 +216,7 @@ void AntiEntropy::pump(const port::Turn& turn) {
         look_at_ = turn.now.steady + look_pause;
         check_at_ = std::min(check_at_, turn.now.steady);
         oldest_ = partitions_.oldest(turn.now.steady);
+        tools_.forest.share_transition_memory();
         look_who_is_up(turn.now.steady);
         prioritise_missed(turn);
         prioritise_missing(turn);
@@ -218,12 +225,13 @@ void AntiEntropy::pump(const port::Turn& turn) {
         has_priority_work_ = partitions_.has_priority_work(turn.now.steady);
     }
     group_watch_.pump(turn, interval(), limits_.repair_window);
+    verifier_.pump(turn);
     begin_rounds(turn);
 }
 
 Instant AntiEntropy::due() const {
     if (stopped_) return port::never;
-    Instant due = std::min({requests_.due(), look_at_, group_watch_.due()});
+    Instant due = std::min({requests_.due(), look_at_, group_watch_.due(), verifier_.due()});
     if (running() < most_rounds()) due = std::min(due, check_at_);
     return due;
 }

@@ -24,6 +24,7 @@
 #include "repair/scheduler/group_watch.h"
 #include "repair/scheduler/partition_schedule.h"
 #include "repair/scheduler/repair_jobs.h"
+#include "repair/scheduler/tree_verifier.h"
 #include "repair/session/group_exchange.h"
 #include "repair/session/sync_round.h"
 #include "repair/tombstones/purge_permits.h"
@@ -42,7 +43,7 @@ struct ComparedTable {
 struct Dependencies {
     HashTrees& forest;
     RangeHashes& sums;
-    StorageEngine& engine;  ///< every apply to it marks the forest
+    StorageEngine& engine;  ///< reports every write to the forest
     const Joiner& joiner;
     port::Works& works;
     member::Members& members;
@@ -53,6 +54,7 @@ struct Dependencies {
     tables::MissedWrites& missed;    ///< writes that other owners missed
     tables::MissingRanges& missing;  ///< ranges that this node is missing
     tables::PastActors& past;        ///< partitions in which actors are over
+    base::BackgroundPace& pace;
     const port::Limits& limits;
     Log& log;
     Meter& meter;
@@ -140,6 +142,7 @@ private:
     // anti_entropy.cc
     Duration interval() const;
     void update_schedule(const port::Turn& turn);
+    void watch_key_groups();
     std::vector<Job> joined(std::vector<Job> jobs) const;
     std::size_t running() const { return running_.size() + running_groups_.size(); }
     Duration even_pause() const;
@@ -194,6 +197,7 @@ private:
     PartitionSchedule partitions_;
     RepairJobs jobs_;
     GroupWatch group_watch_{tools_};
+    TreeVerifier verifier_;
     std::map<TableId, PurgeProofs> proofs_;
     std::map<std::uint64_t, Running> running_;
     std::map<std::uint64_t, RunningGroup> running_groups_;

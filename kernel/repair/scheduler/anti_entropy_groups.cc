@@ -7,13 +7,13 @@
 namespace ashlar::repair {
 
 /// Partitions that were set apart and are not ready to return to their group: they have something to repair or to
-/// purge, or are being written.
+/// purge, or need a scan.
 GroupCells AntiEntropy::not_quiet(const port::Turn& turn, std::uint32_t index) const {
     GroupCells out;
     for (const auto& [place, age] : partitions_.apart()) {
         if (age.group != index) continue;
         const bool is_busy = age.running || age.prioritised || age.differs || age.waiting_tombstones != 0;
-        const Keep keep{turn.now.wall, permits_.known(place.first, age.tokens)};
+        const Keep keep{turn.now.wall, std::min(permits_.known(place.first, age.tokens), turn.now.wall)};
         if (is_busy || !tools_.forest.tree(place.first).knows(age.tokens, keep)) out.add(place.first, age.number);
     }
     return out;

@@ -1,7 +1,7 @@
 // Finds the groups of keys that grow too large on a ring of one, where no comparison hashes them (large_tokens.h).
 //
 // As often as replicas would be compared, it hashes those partitions of tables with groups that the trees do not know:
-// what was written or has expired since. So a node that is idle, or has no such table, reads nothing. One partition at
+// those with a stale bucket. So a node that is idle, or has no such table, reads nothing. One partition at
 // a time, spread over half an interval. Loop only. What cannot be read is tried again in the next interval.
 #pragma once
 

@@ -30,6 +30,7 @@ SetHash hash_of(const std::vector<TableHashes>& tables) {
 }
 
 bool GroupHashes::is_empty(TableId table) const {
+    if (!tools_.forest.is_current(table)) return false;
     const BucketTree::Step all = tools_.forest.tree(table).first_of(whole_circle, Keep{group_.as_of, WallTime{0}});
     // A table with a stale part is told of its first part alone.
     return all.known && all.tokens == whole_circle && all.content.keys == 0;

@@ -11,6 +11,7 @@
 
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
+#include "base/background_pace.h"
 #include "base/pace.h"
 #include "kit/text.h"
 #include "port/works.h"
@@ -27,7 +28,8 @@ namespace ashlar::repair {
 /// Shared by all rounds of a node.
 struct RoundTools {
     static constexpr Duration busy_pause = milliseconds(100);
-    static constexpr std::size_t page_entries = 256;  ///< about those of a usual page
+    /// The size of a page while either node has clients: applying it delays them by a fraction of a millisecond.
+    static constexpr std::size_t short_page_entries = 128;
 
     HashTrees& forest;
     RangeHashes& sums;
@@ -41,9 +43,16 @@ struct RoundTools {
     tables::GroupCommit& commits;
     tables::MissedWrites& missed;
     PendingRequests& requests;
+    base::BackgroundPace& pace;
     std::uint32_t keys_fetched_whole;  ///< Limits::keys_fetched_whole
-    std::map<NodeId, base::Pace> paces{};
-    WallTime told{0};  ///< the latest clock that this node reported in a proof
+    struct PeerPace {
+        base::Pace window;
+        base::Throttle throttle;
+        std::uint32_t pressure_milli = 0;  ///< as the peer last reported it
+    };
+    std::map<NodeId, PeerPace> paces{};
+    base::Throttle throttle{};  ///< of all transfers that this node drives
+    WallTime told{0};           ///< the latest clock that this node reported in a proof
 
     /// The node's name, for log lines and errors.
     std::string name(NodeId node) const {
@@ -51,16 +60,29 @@ struct RoundTools {
         return entry == nullptr ? kit::hex16(node.value) : entry->name;
     }
     /// How many entries may be in flight at once between this node and the peer.
-    std::size_t window(NodeId peer) { return paces[peer].window(); }
-    /// A message with so many entries was processed; returns how long to wait before the next one.
-    Duration answered(NodeId peer, std::size_t entries, std::uint32_t load_milli) {
-        // This node has clients, too, so its own load counts as well.
-        const std::uint32_t load = std::max(load_milli, members.self().load_milli);
-        for (std::size_t i = 0; i < std::max<std::size_t>(entries, 1); ++i) paces[peer].answered(load);
-        if (load > base::Pace::busy_milli) return busy_pause;
-        // None without clients. The longer they wait, and the more there was to do, the longer.
-        const auto done = static_cast<std::int64_t>(std::min(entries, page_entries));
-        return Duration{busy_pause.us * load / base::Pace::busy_milli * done / std::int64_t{page_entries}};
+    std::size_t window(NodeId peer) {
+        const PeerPace& of = paces[peer];
+        const bool has_clients = of.pressure_milli != 0 || pace.pressure_milli() != 0;
+        return has_clients ? std::min<std::size_t>(of.window.window(), short_page_entries) : of.window.window();
+    }
+    /// The cost of transferring a page, for base::Throttle. Each entry costs about as much as 300 bytes do.
+    static std::uint64_t cost_of(std::size_t entries, std::size_t bytes) { return entries * 300 + bytes; }
+    /// A peer has responded to a request for so many entries, and has reported its pressure.
+    void answered(NodeId peer, std::size_t entries, std::uint32_t pressure_milli) {
+        PeerPace& of = paces[peer];
+        of.pressure_milli = pressure_milli;
+        // This node has clients, too, so its own pressure counts as well.
+        const std::uint32_t both = std::max(pressure_milli, pace.pressure_milli());
+        for (std::size_t i = 0; i < std::max<std::size_t>(entries, 1); ++i) of.window.answered(both);
+    }
+    /// A page was transferred. Returns how long to wait before the next one.
+    Duration pause_after(Instant now, NodeId peer, std::size_t entries, std::size_t bytes) {
+        PeerPace& of = paces[peer];
+        const std::uint64_t cost = cost_of(entries, bytes);
+        pace.worked(cost);
+        if (std::max(of.pressure_milli, pace.pressure_milli()) > base::Pace::busy_milli) return busy_pause;
+        return std::max(of.throttle.pause_after(now, cost, of.pressure_milli),
+                        throttle.pause_after(now, cost, pace.pressure_milli()));
     }
 };
 

@@ -74,6 +74,7 @@ public:
     /// Whether this node still coordinates a write, which may leave a hint when it ends. Visits all requests.
     bool has_writes();
     const LatencyTracker& timings() const { return ops_.timings(); }
+    base::BackgroundPace& background_pace() { return ops_.timings().pace(); }
     /// From now on refuses every request.
     void close() {
         ops_.close();

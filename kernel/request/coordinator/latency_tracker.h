@@ -10,6 +10,7 @@
 #include <map>
 
 #include "ashlar/host.h"
+#include "base/background_pace.h"
 #include "base/latencies.h"
 #include "port/limits.h"
 
@@ -18,7 +19,9 @@ namespace ashlar::request {
 class LatencyTracker {
 public:
     LatencyTracker(const port::Limits& limits, Meter& meter)
-        : limits_(limits), p99_us_(meter.status_only("request_client_p99_us")) {}
+        : limits_(limits),
+          p99_us_(meter.status_only("request_client_p99_us")),
+          pace_(limits.background_slowdown_percent) {}
 
     /// What replicas are asked to read: a page takes longer than a key, and is compared with pages.
     enum class Read : std::uint8_t { key, page };
@@ -29,7 +32,11 @@ public:
     void forget(const std::function<bool(TableId)>& is_dropped);
 
     /// A client's request for a key was answered.
-    void client(Duration took) { clients_.add(took); }
+    void client(Duration took) {
+        clients_.add(took);
+        pace_.client(took);
+    }
+    base::BackgroundPace& pace() { return pace_; }
     /// Share (x 1000) of what clients may have to wait that they do: 500 when p99 is limits.foreground_p99.
     std::uint32_t load_milli() const { return load_milli_; }
 
@@ -46,6 +53,7 @@ private:
     Meter::Counter& p99_us_;
     std::map<std::pair<TableId, Read>, Table> tables_;
     base::Latencies clients_;
+    base::BackgroundPace pace_;
     std::uint32_t load_milli_ = 0;
     Instant look_at_{0};
     Instant fade_at_{0};

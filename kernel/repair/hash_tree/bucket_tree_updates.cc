@@ -1,0 +1,71 @@
+// How the known buckets of a BucketTree follow writes, expiries and purges.
+#include "kit/hash.h"
+#include "repair/hash_tree/bucket_tree.h"
+
+namespace ashlar::repair {
+namespace {
+
+/// Even the scan of an empty bucket costs as much as tracking this many writes.
+constexpr std::uint32_t writes_allowed_least = 16;
+/// A large key group is measured again when about one in this many of its keys has been written.
+constexpr std::uint32_t watched_part = 16;
+
+}  // namespace
+
+/// Between 0.5 and 2.5 writes per key. The number varies so that evenly written buckets do not all become stale at
+/// once.
+std::uint32_t BucketTree::writes_allowed(const Place& bucket) const {
+    const std::uint32_t keys = nodes_[bucket.node].content.keys;
+    if (keys >= watched_) return keys / watched_part;
+    const std::uint64_t spread = kit::hash64({}, bucket.tokens.first + scans_) % (2 * std::uint64_t{keys} + 1);
+    return writes_allowed_least + keys / 2 + static_cast<std::uint32_t>(spread);
+}
+
+void BucketTree::count_write(Token token) {
+    Node& bucket = nodes_[bucket_with(token).node];
+    if (bucket.fresh && bucket.writes_left-- == 0) outdate(token);
+}
+
+bool BucketTree::replace(Node& bucket, const EntryTimeline& before, const EntryTimeline& after) const {
+    Content& content = bucket.content;
+    content += after.stored - before.stored;
+    if (bucket.transitions == nullptr && !(before.transitions.empty() && after.transitions.empty()))
+        bucket.transitions = std::make_unique<TransitionQueue>(content);
+    for (const Transition& transition : before.transitions)
+        if (!bucket.transitions->remove(transition, content)) return false;
+    for (const Transition& transition : after.transitions) bucket.transitions->add(transition, capacity_, content);
+    return static_cast<std::int32_t>(content.keys) >= 0 && content.tombstones <= content.keys;
+}
+
+void BucketTree::update(Token token, const EntryTimeline& before, const EntryTimeline& after) {
+    const Place place = bucket_with(token);
+    Node& bucket = nodes_[place.node];
+    if (!bucket.fresh) return;
+    const Content was = bucket.content;
+    if (!replace(bucket, before, after)) {
+        bucket.content = was;
+        outdate(token);
+        return;
+    }
+    // The inner nodes may keep a transition time that is too early. advance() corrects it when that time has come.
+    Content change = bucket.content;
+    change += Delta{} - was.totals();
+    for (Place at{0, whole_circle}; at.node != place.node; at = quarter_with(at, token))
+        nodes_[at.node].content += change;
+    const std::uint32_t keys = bucket.content.keys;
+    if (is_too_large(place.tokens, keys) || (was.keys < watched_ && watched_ <= keys)) outdate(token);
+}
+
+void BucketTree::advance(const Place& place, const TokenRange& range, const Keep& keep) {
+    Node& node = nodes_[place.node];
+    if (range.last < place.tokens.first || place.tokens.last < range.first) return;
+    if (node.fresh && !node.content.has_due_transitions(keep)) return;
+    if (node.quarters == 0) {
+        if (node.transitions != nullptr) node.transitions->advance(keep, node.content);
+        return;
+    }
+    for (unsigned which = 0; which < 4; ++which) advance(quarter(place, which), range, keep);
+    add_up(place.node);
+}
+
+}  // namespace ashlar::repair

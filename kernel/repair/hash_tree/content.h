@@ -1,0 +1,92 @@
+// What a Merkle tree knows about a set of entries, and how that changes when values expire and tombstones are purged.
+//
+// Plain values, usable on any thread.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+
+#include "ashlar/host.h"
+#include "ashlar/types.h"
+#include "repair/hash_tree/set_hash.h"
+
+namespace ashlar::repair {
+
+inline constexpr TokenRange whole_circle{0, ~Token{0}};
+inline constexpr WallTime no_moment{std::numeric_limits<std::int64_t>::max()};
+/// Earlier than every clock reading and every purge permit.
+inline constexpr WallTime before_all{-1};
+
+/// The difference between two sets of entries. Its arithmetic wraps around, so differences can be applied in any order.
+struct Delta {
+    SetHash sum;
+    std::uint32_t keys = 0;
+    std::uint32_t tombstones = 0;
+
+    friend Delta operator-(const Delta& a, const Delta& b) {
+        return {a.sum - b.sum, a.keys - b.keys, a.tombstones - b.tombstones};
+    }
+    bool operator==(const Delta&) const = default;
+};
+
+/// A change of one entry that needs no write: one of its values expires, or its tombstones become purgeable.
+struct Transition {
+    enum class Kind : std::uint8_t { expiry, purge };
+    Kind kind = Kind::expiry;
+    WallTime at;
+    Delta delta;
+
+    bool is_due(const Keep& keep) const { return kind == Kind::expiry ? at <= keep.now : at < keep.forget_before; }
+};
+
+/// The hash and the size of a set of entries, and the clock readings and purge permits for which they are valid.
+struct Content {
+    SetHash sum;
+    std::uint32_t keys = 0;
+    std::uint32_t tombstones = 0;    ///< keys that have only tombstones
+    WallTime expires = no_moment;    ///< no expiry that is still to come is earlier
+    WallTime forgotten = no_moment;  ///< no purge that is still to come is earlier
+    WallTime expired = before_all;   ///< the latest expiry that is included
+    WallTime purged = before_all;    ///< the latest purge that is included
+
+    bool has_due_transitions(const Keep& keep) const { return expires <= keep.now || forgotten < keep.forget_before; }
+    bool holds(const Keep& keep) const {
+        return !has_due_transitions(keep) && expired <= keep.now && purged < keep.forget_before;
+    }
+    /// Whether it is valid for every clock reading and permit.
+    bool is_timeless() const {
+        return expires == no_moment && forgotten == no_moment && expired == before_all && purged == before_all;
+    }
+    WallTime& next(Transition::Kind kind) { return kind == Transition::Kind::expiry ? expires : forgotten; }
+    WallTime& latest(Transition::Kind kind) { return kind == Transition::Kind::expiry ? expired : purged; }
+    Delta totals() const { return {sum, keys, tombstones}; }
+
+    Content& operator+=(const Delta& delta) {
+        sum += delta.sum;
+        keys += delta.keys;
+        tombstones += delta.tombstones;
+        return *this;
+    }
+    Content& operator+=(const Content& other) {
+        *this += other.totals();
+        expires = std::min(expires, other.expires);
+        forgotten = std::min(forgotten, other.forgotten);
+        expired = std::max(expired, other.expired);
+        purged = std::max(purged, other.purged);
+        return *this;
+    }
+    /// Includes a transition that is due.
+    void include(const Transition& transition) {
+        *this += transition.delta;
+        latest(transition.kind) = std::max(latest(transition.kind), transition.at);
+    }
+};
+
+/// All entries of one token, as a scan found them.
+struct TokenContent {
+    Token token = 0;
+    Content content;
+};
+
+}  // namespace ashlar::repair

@@ -1,0 +1,69 @@
+#include "repair/hash_tree/entry_timeline.h"
+
+#include <algorithm>
+
+#include "kit/serial_entry.h"
+
+namespace ashlar::repair {
+namespace {
+
+/// The content of an entry that was settled as of `now`.
+Content content_of(View key, View settled, WallTime now) {
+    Content content;
+    if (settled.empty()) return content;
+    content.sum = hash_of(key, settled);
+    content.keys = 1;
+    // The value of a serial table keeps its bytes when it expires, and waits for its purge as a tombstone does.
+    if (const auto serial = kit::tag_of(settled) == kit::serial_head.tag ? kit::open_serial(settled) : std::nullopt) {
+        if (serial->is_over(now)) {
+            content.forgotten = serial->last_time();
+            content.tombstones = 1;
+        } else if (serial->expires.us != 0) {
+            content.expires = serial->expires;
+        }
+        return content;
+    }
+    WallTime newest{0};  // The entry is purged as a whole, when its newest tombstone may be.
+    bool has_values = false;
+    kit::EntryWalk walk(kit::without_records(settled));
+    for (kit::StoredVersion version; walk.next(version);) {
+        has_values = has_values || version.kind == VersionKind::value;
+        if (version.kind == VersionKind::value && version.expires > now)
+            content.expires = std::min(content.expires, version.expires);
+        if (version.kind != VersionKind::value)
+            newest = std::max(newest, version.kind == VersionKind::removed ? version.wall : version.expires);
+    }
+    if (!has_values) {
+        content.forgotten = newest;
+        content.tombstones = 1;
+    }
+    return content;
+}
+
+}  // namespace
+
+Result<EntryTimeline> timeline_of(const Joiner& joiner, TableId table, View key, View entry) {
+    Keep keep{WallTime{0}, WallTime{0}};
+    auto settled = joiner.settle(table, entry, keep);
+    if (!settled) return settled.error();
+    Content content = content_of(key, *settled, keep.now);
+    EntryTimeline timeline{content.totals(), {}};
+    while (content.expires != no_moment || (content.forgotten != no_moment && keep.forget_before.us == 0)) {
+        Transition transition{Transition::Kind::expiry, content.expires, {}};
+        if (content.expires != no_moment) {
+            keep.now = content.expires;
+        } else {
+            transition = {Transition::Kind::purge, content.forgotten, {}};
+            keep.forget_before = WallTime{content.forgotten.us + 1};
+        }
+        settled = joiner.settle(table, entry, keep);
+        if (!settled) return settled.error();
+        const Content next = content_of(key, *settled, keep.now);
+        transition.delta = next.totals() - content.totals();
+        timeline.transitions.push_back(transition);
+        content = next;
+    }
+    return timeline;
+}
+
+}  // namespace ashlar::repair

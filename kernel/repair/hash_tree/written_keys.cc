@@ -1,0 +1,48 @@
+#include "repair/hash_tree/written_keys.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace ashlar::repair {
+namespace {
+
+Result<EntryTimeline> timeline_in(const Snapshot& snapshot, const Joiner& joiner, const EntryKey& key) {
+    const auto found = snapshot.get(key);
+    if (!found) return found.error();
+    if (found->state == Found::State::absent) return EntryTimeline{};
+    return timeline_of(joiner, key.table, key.key, found->entry());
+}
+
+}  // namespace
+
+bool WrittenKeys::add(const EntryKey& key, StorageEngine& engine) {
+    if (keys_.size() == keys_most || bytes_.size() + key.key.size() > key_bytes_most) return false;
+    if (before_ == nullptr) before_ = engine.snapshot();
+    if (keys_.empty() || keys_.back().table != key.table) tables_.insert(key.table);
+    keys_.push_back(
+        {key.token, key.table, static_cast<std::uint32_t>(bytes_.size()), static_cast<std::uint32_t>(key.key.size())});
+    bytes_.append(key.key);
+    return true;
+}
+
+void WrittenKeys::sort() {
+    const auto order = [this](const Key& key) { return std::tuple(key.token, key.table, full_key(key).key); };
+    std::ranges::sort(keys_, {}, order);
+    const auto duplicates = std::ranges::unique(keys_, {}, order);
+    keys_.erase(duplicates.begin(), duplicates.end());
+}
+
+std::vector<std::optional<WrittenKeys::Change>> WrittenKeys::changes_until(const Snapshot& later,
+                                                                           const Joiner& joiner) const {
+    std::vector<std::optional<Change>> changes(keys_.size());
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+        auto before = timeline_in(*before_, joiner, full_key(keys_[i]));
+        if (!before) continue;
+        auto after = timeline_in(later, joiner, full_key(keys_[i]));
+        if (after) changes[i] = Change{std::move(*before), std::move(*after)};
+    }
+    return changes;
+}
+
+}  // namespace ashlar::repair

@@ -1,0 +1,58 @@
+// A batch of written keys whose changes are not in the Merkle trees yet.
+//
+// Replicas apply writes without reading, so the write path does not know the entry that a write replaces. The batch
+// therefore holds a snapshot of the engine from before its first write. Looking each key up in that snapshot and in a
+// later one gives the change of its hash, however often the key was written in between. The lookups run on a worker
+// thread, and everything else on the event loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "ashlar/storage_engine.h"
+#include "repair/hash_tree/entry_timeline.h"
+
+namespace ashlar::repair {
+
+class WrittenKeys {
+public:
+    static constexpr std::size_t keys_most = 32'768;
+    static constexpr std::size_t key_bytes_most = 4 << 20;
+
+    struct Key {
+        Token token = 0;
+        TableId table;
+        std::uint32_t offset = 0, length = 0;  ///< of the key's bytes within the batch
+    };
+    struct Change {
+        EntryTimeline before, after;
+    };
+
+    /// Call this before the key is written. Returns false if the batch is full.
+    bool add(const EntryKey& key, StorageEngine& engine);
+    const std::vector<Key>& keys() const { return keys_; }
+    bool empty() const { return keys_.empty(); }
+    /// Whether a key of this table was ever added.
+    bool touches(TableId table) const { return tables_.contains(table); }
+
+    /// Sorts the keys in the engine's order and removes duplicates.
+    void sort();
+    void erase_if(const std::function<bool(const Key&)>& is_unwanted) { std::erase_if(keys_, is_unwanted); }
+    /// Returns the change of each key up to a later snapshot, or no value for a key that could not be read.
+    std::vector<std::optional<Change>> changes_until(const Snapshot& later, const Joiner& joiner) const;
+
+private:
+    EntryKey full_key(const Key& key) const {
+        return {key.token, key.table, View(bytes_).substr(key.offset, key.length)};
+    }
+
+    std::shared_ptr<const Snapshot> before_;
+    std::vector<Key> keys_;
+    Bytes bytes_;
+    std::set<TableId> tables_;
+};
+
+}  // namespace ashlar::repair

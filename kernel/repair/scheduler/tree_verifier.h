@@ -1,0 +1,48 @@
+// Slowly rereads all data, to find entries that this node has lost without noticing.
+//
+// The Merkle trees follow the writes, so by themselves they would go on claiming an entry that a faulty disk or engine
+// has dropped. The verifier scans one known bucket after another. A scan replaces the bucket's hash, and the next
+// comparison then repairs any difference. A pass is spread over repair.verify_interval, and takes longer if it would
+// exceed repair.verify_bytes_per_second. It begins at a random token, so that a node which is restarted more often than
+// a pass takes still covers all of its data in time. Loop only.
+#pragma once
+
+#include <optional>
+
+#include "port/limits.h"
+#include "repair/session/round_state.h"
+#include "repair/tombstones/purge_permits.h"
+
+namespace ashlar::repair {
+
+class TreeVerifier {
+public:
+    TreeVerifier(RoundTools& tools, const PurgePermits& permits, const port::Limits& limits, Log& log, Meter& meter,
+                 std::uint64_t seed);
+
+    /// Call it about once a second, and when it is due.
+    void pump(const port::Turn& turn);
+    Instant due() const { return is_scanning_ ? port::never : scan_at_; }
+
+private:
+    /// Moves on to the next bucket that is worth a scan. Gives up after a bounded search.
+    std::optional<TokenRange> next_bucket(const port::Turn& turn);
+    void scanned(const port::Turn& turn, TableId table, const TokenRange& bucket, const Result<HashReport>& report);
+    Duration pause_after(Instant now, std::uint64_t keys, std::uint64_t bytes);
+
+    RoundTools& tools_;
+    const PurgePermits& permits_;
+    const port::Limits& limits_;
+    Log& log_;
+    Meter::Counter &verified_keys_, &lost_keys_;
+    /// The trees are visited in turn, each from this token once around the ring.
+    const Token origin_;
+    TableId table_;
+    std::optional<Token> token_;  ///< the next one in that table; no value: the table is complete
+    std::uint64_t all_keys_ = 0;
+    Instant counted_at_{0};
+    Instant scan_at_{0};
+    bool is_scanning_ = false;
+};
+
+}  // namespace ashlar::repair
