@@ -222,7 +222,7 @@ def measure(keys: int, quiet_s: float, join_only: bool) -> dict[str, Any]:
         if join_only:
             return found
         # What they still have of their former shares they would not need to get again.
-        wait_until("former shares are dropped", lambda: all("dropped what was left" in daemon.log() for daemon in cluster.daemons))
+        wait_until("former shares are dropped", lambda: all("token ranges that have moved" in daemon.log() for daemon in cluster.daemons))
         time.sleep(5)
         clients = Clients(client, stores, TWO, keys)
         leaves = move.run(keys * 3 // 4, leave=["n4"])
