@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """What it costs to grow a cluster from three nodes to four, and back.
 
-    tests/bench/elastic/run.py [--build DIR] [--quick] [--json] [--join-only]
+    tests/bench/elastic/run.py [--build DIR] [--quick] [--keys N] [--json] [--join-only | --latency-only]
 
 Three real daemons (N=3) hold 300,000 keys of 1,000-byte values on their disks (--quick: 50,000). First clients read and write
 while nothing moves. Then a fourth node joins without any client, which gives the speed of the copy, beside `cp` and `sync`
-of as many bytes on the same disk. Then it leaves while the same clients read and write, at R=W=2. Bytes are counted by the
-nodes themselves. "Waits" says what the move waited for, as `ashlar cluster status` tells it.
+of as many bytes on the same disk. Then it leaves while the same clients read and write, at R=W=2, and another node joins under that
+load. Bytes are counted by the nodes themselves. "Waits" says what the move waited for, as `ashlar cluster status` tells it.
+The exit code is 1 if a client read a wrong value.
 """
 
 import argparse
@@ -183,7 +184,7 @@ def copy_s(folder: str, size: int) -> float:
     return took
 
 
-def measure(keys: int, quiet_s: float, join_only: bool) -> dict[str, Any]:
+def measure(keys: int, quiet_s: float, join_only: bool, latency_only: bool) -> dict[str, Any]:
     sys.path.insert(0, os.path.join(ROOT, "tests", "process"))
     import client  # type: ignore[import]
     from cluster import Cluster  # type: ignore[import]
@@ -207,33 +208,49 @@ def measure(keys: int, quiet_s: float, join_only: bool) -> dict[str, Any]:
             time.sleep(quiet_s)
             quiet = clients.ended()
             progress("clients were measured while nothing moves")
-        newcomer = cluster.newcomer("n4", cluster__join="manual", node__rack="r4").start()
-        daemons = [*cluster.daemons, newcomer]
-        move = Move(client.admin, [client.Operator(daemon.admin_port) for daemon in daemons], daemons)
-        wait_until("n4 waits", lambda: "n4" in next(move.states()).waiting)
-        # Nodes copy slowly while clients wait long, and remember for some seconds how long they did.
-        wait_until("clients are forgotten", lambda: not any(cluster.counter(number, "request_client_p99_us") for number in range(3)))
-        # Each of four holds 3/4 of the keys then; back among three, each of them gets 1/4.
-        joins = move.run(keys * 3 // 4, join=["n4"])
-        copy = copy_s(workspace.path, joins["copied_bytes"])
-        progress("n4 joined without clients")
-        found = {"schema": 1, "keys": keys, "value_bytes": VALUE_BYTES, "joins": joins, "cp_and_sync_s": round(copy, 2),
-                 "copy_speed_over_cp": round(copy / joins["copied_s"], 3)}
+
+        def waiting(name: str) -> Move:
+            daemons = [*cluster.daemons, cluster.newcomer(name, cluster__join="manual", node__rack="r4").start()]
+            move = Move(client.admin, [client.Operator(daemon.admin_port) for daemon in daemons], daemons)
+            wait_until(name + " waits", lambda: name in next(move.states()).waiting)
+            return move
+
+        def under_load(move: Move, **change: list[str]) -> tuple[dict[str, Any], dict[str, Any]]:
+            clients = Clients(client, stores, TWO, keys)
+            moved = move.run(share, **change)
+            progress("%s %s while clients read and wrote" % (move.daemons[-1].settings["node.name"], "joined" if "join" in change else "left"))
+            return moved, clients.ended()
+
+        share = keys * 3 // 4  # Each of four holds 3/4 of the keys; back among three, each of them gets 1/4.
+        found: dict[str, Any] = {"schema": 1, "keys": keys, "value_bytes": VALUE_BYTES}
+        move = waiting("n4")
+        if latency_only:
+            found["joins_with_clients"], joining = under_load(move, join=["n4"])
+        else:
+            # Nodes copy slowly while clients wait long, and remember for some seconds how long they did.
+            wait_until("clients are forgotten", lambda: not any(cluster.counter(number, "request_client_p99_us") for number in range(3)))
+            joins = move.run(share, join=["n4"])
+            copy = copy_s(workspace.path, joins["copied_bytes"])
+            progress("n4 joined without clients")
+            found.update(joins=joins, cp_and_sync_s=round(copy, 2), copy_speed_over_cp=round(copy / joins["copied_s"], 3))
         if join_only:
             return found
         # What they still have of their former shares they would not need to get again.
         wait_until("former shares are dropped", lambda: all("token ranges that have moved" in daemon.log() for daemon in cluster.daemons))
         time.sleep(5)
-        clients = Clients(client, stores, TWO, keys)
-        leaves = move.run(keys * 3 // 4, leave=["n4"])
-        busy = clients.ended()
-        progress("n4 left while clients read and wrote")
-    return {**found, "leaves": leaves, "clients_quiet": quiet, "clients_while_moving": busy,
-            "p99_over_quiet": {kind: round(busy[kind]["p99_ms"] / quiet[kind]["p99_ms"], 2) for kind in ("get", "put")}}
+        leaves, leaving = under_load(move, leave=["n4"])
+        if not latency_only:
+            move.daemons[-1].kill()
+            found["joins_with_clients"], joining = under_load(waiting("n5"), join=["n5"])
+    if wrong := sum(clients["wrong"] for clients in (quiet, joining, leaving)):
+        sys.exit("This run is not a valid result: %d reads returned a wrong value" % wrong)
+    over = [{kind: round(busy[kind]["p99_ms"] / quiet[kind]["p99_ms"], 2) for kind in ("get", "put")} for busy in (leaving, joining)]
+    return {**found, "leaves": leaves, "clients_quiet": quiet, "clients_while_moving": leaving, "clients_while_joining": joining,
+            "p99_over_quiet": over[0], "p99_over_quiet_while_joining": over[1]}
 
 
 def show(found: dict[str, Any]) -> None:
-    joins, leaves, over = found["joins"], found["leaves"], found["p99_over_quiet"]
+    joins, leaves = found["joins"], found["leaves"]
 
     def row(what: str, figure: str, target: str, holds: bool) -> None:
         print("%-58s %12s   %-14s %s" % (what, figure, target, "" if holds else "NOT REACHED"))
@@ -241,15 +258,17 @@ def show(found: dict[str, Any]) -> None:
     most = max(joins["moved_over_least"], leaves["moved_over_least"])
     row("entries moved over the least possible: joins, leaves", "%.2f, %.2f" % (joins["moved_over_least"], leaves["moved_over_least"]), "at most 1.1", most <= 1.1)
     row("speed of the copy over cp and sync, without clients", "%.2f" % found["copy_speed_over_cp"], "at least 0.3", found["copy_speed_over_cp"] >= 0.3)
-    row("clients' p99 while it moves over the quiet one: get, put", "%.1f, %.1f" % (over["get"], over["put"]), "at most 2", max(over.values()) <= 2)
+    for change, over in ("joins", found["p99_over_quiet_while_joining"]), ("leaves", found["p99_over_quiet"]):
+        row("clients' p99 while it %s over the quiet one: get, put" % change, "%.1f, %.1f" % (over["get"], over["put"]), "at most 2", max(over.values()) <= 2)
     print()
-    for name, one in (("joins, no clients", joins), ("leaves, clients", leaves)):
+    for name, one in (("joins, no clients", joins), ("leaves, clients", leaves), ("joins, clients", found["joins_with_clients"])):
         print("%-18s %6.1f s, of which %.1f s to copy %.0f MB (%.0f MB/s); the nodes sent %.0f MB in %d messages" % (
             name, one["seconds"], one["copied_s"], one["copied_bytes"] / 1e6, one["copied_bytes"] / 1e6 / one["copied_s"], one["sent_bytes"] / 1e6, one["messages"]))
         print("%-18s %s" % ("  waits", ", ".join("%s %.1f s" % pair for pair in one["waits_s"].items())))
         print("%-18s %s" % ("  processor", ", ".join("%s %.1f s, waited %.1f s for one" % (node, *had) for node, had in one["processor_s"].items())))
     print("%-18s %6.2f s" % ("cp and sync", found["cp_and_sync_s"]))
-    for name, told in (("clients, quiet", found["clients_quiet"]), ("clients, moving", found["clients_while_moving"])):
+    for name, told in (("clients, quiet", found["clients_quiet"]), ("clients, leaving", found["clients_while_moving"]),
+                       ("clients, joining", found["clients_while_joining"])):
         print("%-18s %s; %d refused, %d wrong" % (name, "; ".join("%s %d/s, p50 %.1f ms, p99 %.1f ms, longest %.0f ms" % (
             kind, told[kind]["per_second"], told[kind]["p50_ms"], told[kind]["p99_ms"], told[kind]["longest_ms"]) for kind in ("get", "put")),
             told["refused"], told["wrong"]))
@@ -260,11 +279,14 @@ def main() -> None:
     words.add_argument("--build", default=os.path.join(ROOT, "build"))
     words.add_argument("--quick", action="store_true", help="50,000 keys instead of 300,000")
     words.add_argument("--json", action="store_true")
-    words.add_argument("--join-only", action="store_true", help="only the copy to the node that joins, as JSON")
+    words.add_argument("--keys", type=int, help="another number of keys")
+    only = words.add_mutually_exclusive_group()
+    only.add_argument("--join-only", action="store_true", help="only the copy to the node that joins, as JSON")
+    only.add_argument("--latency-only", action="store_true", help="only a join and a leave under load, as JSON")
     given = words.parse_args()
     os.environ["ASHLAR_BUILD"] = os.path.abspath(given.build)
-    found = measure(50_000 if given.quick else 300_000, 10 if given.quick else 20, given.join_only)
-    print(json.dumps(found)) if given.json or given.join_only else show(found)
+    found = measure(given.keys or (50_000 if given.quick else 300_000), 10 if given.quick else 20, given.join_only, given.latency_only)
+    print(json.dumps(found)) if given.json or given.join_only or given.latency_only else show(found)
 
 
 if __name__ == "__main__":
