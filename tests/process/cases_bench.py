@@ -101,7 +101,10 @@ class OneServer(OneNode):
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stderr.decode(), "cannot write the initial keys: .*nowhere")
         for words, why in ((["--mix", "read"], "is not of the form read=90"), (["-w", "x"], "one of a, b, c"), (["--for", "0"], "1s to 24h"),
-                           (["--value-bytes", "8"], "from 16"), (["--redis", "127.0.0.1:1"], "cannot be reached")):
+                           (["--value-bytes", "8"], "from 16"), (["--redis", "127.0.0.1:1"], "cannot be reached"),
+                           (["--etcd", "127.0.0.1:1", "--redis", "127.0.0.1:1"], "one store at a time"),
+                           (["--etcd", "127.0.0.1:1", "--workload", "e"], "only gets and puts"),
+                           (["--etcd", "127.0.0.1:1", "--value-bytes", "64k"], "at most 16000")):
             done = self.cli("bench", *words)
             self.assertIn(done.returncode, (2, 3), done)
             self.assertIn(why, done.stderr.decode())

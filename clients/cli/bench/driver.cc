@@ -85,6 +85,7 @@ Result<Done> Driver::connect() {
 }
 
 void Driver::watch(std::size_t at) {
+    connections_[at].prefix = protocol_.preface();
     epoll_event event{};
     event.events = EPOLLIN | EPOLLOUT | EPOLLET;
     event.data.u64 = at;
@@ -252,7 +253,8 @@ void Driver::send(std::size_t at) {
                                    : request.call == Call::get
                                        ? protocol_.get(key_of(request.key))
                                        : protocol_.put(key_of(request.key), value_, request.context, request.id);
-    if (!connection.link->send(bytes)) lose(at, "the connection broke");
+    std::string prefix = std::exchange(connection.prefix, {});
+    if (!connection.link->send(prefix.empty() ? bytes : prefix.append(bytes))) lose(at, "the connection broke");
 }
 
 void Driver::hear(std::size_t at) {
@@ -262,10 +264,12 @@ void Driver::hear(std::size_t at) {
     std::string& heard = connection.link->heard;
     if (heard.empty()) return;
     const auto size = protocol_.size_of(heard);
-    if (!size || !connection.is_busy) return lose(at, "the server does not speak this protocol");
+    // An idle connection may receive bytes that are not an answer, such as the control frames of HTTP/2.
+    if (!size || (*size != 0 && !connection.is_busy)) return lose(at, "the server does not speak this protocol");
     if (*size == 0 || heard.size() < *size) return;
     const Answer answer = protocol_.read(connection.request.call, std::string_view(heard).substr(0, *size));
     heard.erase(0, *size);
+    connection.prefix = answer.acknowledgement;
     take(at, answer);
 }
 

@@ -76,6 +76,7 @@ private:
         bool is_busy = false;
         Clock::time_point rests_until;  ///< not at all: it does not rest
         std::string page;               ///< where its next scan begins
+        std::string prefix;             ///< sent together with its next request
         Request request;
     };
     enum class Work : std::uint8_t { fills, runs, applies, reads_back };

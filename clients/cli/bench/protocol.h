@@ -1,4 +1,4 @@
-// The bytes of requests and answers: Ashlar's own protocol, by the generated client, and Redis', to set it beside.
+// The bytes of requests and answers: Ashlar's own protocol, by the generated client, and those of Redis and etcd.
 //
 // A connection has one request under way, so an answer belongs to the last one. Sends nothing itself.
 #pragma once
@@ -32,11 +32,15 @@ struct Answer {
     bool may_have_landed = false;     ///< it is not done, and a write may be there all the same
     int retry_after_ms = 0;
     std::int32_t error_code = 0;  ///< ERROR_*; 0: the server has none
+    std::string acknowledgement;  ///< for flow control: bytes that must precede the connection's next request
 };
 
 class Protocol {
 public:
     virtual ~Protocol() = default;
+
+    /// The bytes that must precede the first request of a connection.
+    virtual std::string preface() const { return {}; }
 
     // Each gives the bytes of a whole request, valid until the next call.
     virtual std::string_view get(const std::string& key) = 0;
@@ -56,5 +60,8 @@ public:
 std::unique_ptr<Protocol> ashlar_protocol(std::string table, const thrift::RequestOptions& options,
                                           bool conditional = false);
 std::unique_ptr<Protocol> redis_protocol();
+/// A key and its value must fit into one HTTP/2 frame, which values up to this size do.
+inline constexpr int etcd_value_bytes_max = 16'000;
+std::unique_ptr<Protocol> etcd_protocol();
 
 }  // namespace ashlar::cli::bench

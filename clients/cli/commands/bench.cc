@@ -24,7 +24,8 @@ struct Bench {
     int connections = 16;
     double rate = 0;  ///< requests a second; 0: as many as are answered
     int seconds = 10;
-    std::vector<Endpoint> redis;  ///< to ask instead
+    std::vector<Endpoint> others;  ///< servers of Redis or etcd, to ask instead
+    bool asks_etcd = false;
 };
 
 /// A fill that nobody accepts for so long is given up.
@@ -86,16 +87,19 @@ std::vector<Endpoint> servers_of(const bench::Target& target, Session& session) 
     return out;
 }
 
+std::unique_ptr<bench::Protocol> protocol_of(const Bench& wanted) {
+    if (wanted.others.empty()) return bench::ashlar_protocol(wanted.table, wanted.options, wanted.workload.conditional);
+    return wanted.asks_etcd ? bench::etcd_protocol() : bench::redis_protocol();
+}
+
 Exit run(const Bench& wanted, Session& session) {
-    const bool asks_redis = !wanted.redis.empty();
-    const auto protocol = asks_redis
-                              ? bench::redis_protocol()
-                              : bench::ashlar_protocol(wanted.table, wanted.options, wanted.workload.conditional);
+    const bool asks_others = !wanted.others.empty();
+    const auto protocol = protocol_of(wanted);
     if (wanted.workload.share[static_cast<std::size_t>(bench::Step::scan)] != 0 && !protocol->can_scan())
         return session.fail(misused("Redis does not support ordered scans: choose a workload other than e"));
     bench::Target target;
-    target.endpoints = asks_redis ? wanted.redis : session.data_route.endpoints;
-    if (!asks_redis) target.keys = session.data_route.keys;
+    target.endpoints = asks_others ? wanted.others : session.data_route.endpoints;
+    if (!asks_others) target.keys = session.data_route.keys;
     target.timeout_ms = static_cast<int>(session.data_route.timeout_ms);
     target.connections = wanted.connections;
 
@@ -103,7 +107,7 @@ Exit run(const Bench& wanted, Session& session) {
     bench::Driver driver(*protocol, wanted.workload, target, std::random_device()());
     if (auto ready = driver.connect(); !ready) return session.fail(ready.failure());
     bool is_new = false;
-    if (!asks_redis && wanted.makes_table) {
+    if (!asks_others && wanted.makes_table) {
         auto made = make_table(wanted, session);
         if (!made) return session.fail(made.failure());
         is_new = *made;
@@ -125,7 +129,7 @@ Exit run(const Bench& wanted, Session& session) {
     if (!session.json) session.out.line(wanted.workload.text());
     session.out.flush();
 
-    bench::Servers servers(asks_redis ? target.endpoints : servers_of(target, session));
+    bench::Servers servers(asks_others ? target.endpoints : servers_of(target, session));
     servers.begin();
     const double began_s = own_cpu_s();
     const bench::Tally tally = driver.run(wanted.rate, wanted.seconds, [&](const bench::Tally& so_far) {
@@ -162,7 +166,7 @@ constexpr std::int64_t value_max = 64 * 1024 * 1024;
 constexpr int value_min = 16;  ///< a key's number, a run's and a write's, by which a value is checked
 
 struct TypedBench {
-    std::string workload = "a", mix, spread, time = "10s", redis, table;
+    std::string workload = "a", mix, spread, time = "10s", redis, etcd, table;
     bool conditional = false;
     std::int64_t keys = 0, hot_keys = 0, value_bytes = 0;
     int hot_percent = 0, scan_max = 0;
@@ -215,6 +219,20 @@ std::optional<Failure> finish_workload(const TypedBench& typed, bench::Workload&
     return std::nullopt;
 }
 
+std::optional<Failure> finish_etcd(const TypedBench& typed, Bench& out) {
+    if (!typed.redis.empty()) return misused("--etcd cannot be used with --redis: measure one store at a time");
+    if (typed.conditional || out.workload.share[static_cast<std::size_t>(bench::Step::scan)] != 0)
+        return misused("--etcd sends only gets and puts, so it cannot be used with --conditional or with scans");
+    if (out.workload.value_bytes > bench::etcd_value_bytes_max)
+        return misused("--value-bytes must be at most " + std::to_string(bench::etcd_value_bytes_max) + " with --etcd");
+    constexpr std::uint16_t etcd_port = 2379;
+    auto members = parse_endpoints(typed.etcd, etcd_port);
+    if (!members) return members.failure();
+    out.others = *members;
+    out.asks_etcd = true;
+    return std::nullopt;
+}
+
 std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
     if (auto bad = finish_workload(typed, out.workload)) return bad;
     out.workload.conditional = typed.conditional;
@@ -227,11 +245,12 @@ std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
     out.seconds = static_cast<int>(*seconds);
     out.makes_table = typed.table.empty();
     if (!out.makes_table) out.table = typed.table;
+    if (!typed.etcd.empty()) return finish_etcd(typed, out);
     if (typed.redis.empty()) return std::nullopt;
     constexpr std::uint16_t redis_port = 6379;
     auto redis = parse_endpoints(typed.redis, redis_port);
     if (!redis) return redis.failure();
-    out.redis = *redis;
+    out.others = *redis;
     return std::nullopt;
 }
 
@@ -268,6 +287,7 @@ void add_bench(Verb& ashlar) {
     verb.option("-t,--table", &typed.table, "Table to use (default: bench, which is created if necessary)")
         .offers(Offers::tables);
     verb.option("--redis", &typed.redis, "Benchmark a Redis-compatible server at host:port instead");
+    verb.option("--etcd", &typed.etcd, "Benchmark the etcd members at host:port,... instead");
     verb.request_options(asked.options, Verb::Requests::write);
     verb.check([&](const Common&) { return finish_bench(typed, asked); });
 }

@@ -4,6 +4,7 @@ bench_parties = declare_dependency(include_directories: include_directories('.')
     'etcd_frames.cc',
     'parties.cc',
     'quorum_loop.cc',
+    include_directories: include_directories('../../../clients/cli'),
     dependencies: [bench_load, kernel, boost_json]))
 bench_cluster = executable('bench-cluster',
   'main.cc',
