@@ -1,7 +1,7 @@
 """Three members of etcd, and a closed loop of linearizable gets or of compare-and-set against them.
 
 Debian's etcd brings no program for load, and its gateway for JSON would cost it more than gRPC. So this writes the few frames
-of HTTP/2 and fields of protobuf itself, as tests/bench/cluster/etcd_frames.cc does for puts.
+of HTTP/2 and fields of protobuf itself, as clients/cli/bench/grpc_frames.h does for gets and puts.
 """
 
 import selectors
@@ -100,8 +100,8 @@ class Connection:
 
 
 class Etcd:
-    def __init__(self, folder: str, ports: list[int]) -> None:
-        """`ports`: three for clients, then three for the members."""
+    def __init__(self, folder: str, ports: list[int], *options: str) -> None:
+        """`ports`: three for clients, then three for the members. `options` are passed to each member."""
         self.ports = ports[:3]
         self.connections: list[Connection] = []
         urls = ["http://127.0.0.1:%d" % port for port in ports]
@@ -109,7 +109,7 @@ class Etcd:
         self.processes = [subprocess.Popen(
             ["etcd", "--name", "e%d" % number, "--data-dir", "%s/e%d" % (folder, number), "--listen-client-urls", urls[number],
              "--advertise-client-urls", urls[number], "--listen-peer-urls", urls[3 + number], "--initial-advertise-peer-urls",
-             urls[3 + number], "--initial-cluster", members], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+             urls[3 + number], "--initial-cluster", members, *options], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             for number in range(3)]
 
     def fill(self, connections: int, keys: int, value_bytes: int) -> None:
