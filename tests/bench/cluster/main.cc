@@ -2,10 +2,10 @@
 // side in one run: three of our nodes with N=3 at (R,W) = (1,1) and (2,2), the same with TLS, one of them alone, three
 // processes that exchange the same frames with no store behind them, and etcd with three members.
 //
-// usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD] [--targets] [--earlier BUILD]
+// usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD] [--targets]
 //
-// --earlier adds three nodes of another build. --targets measures only what tests/bench/targets prints, in more and
-// shorter rounds.
+// --targets measures only what tests/bench/targets prints, which is synced puts beside etcd, in more and shorter
+// rounds.
 //
 // Connections are spread over the nodes. An update is a put with the context of its key's last one: all it replaces is
 // known. A put without one replaces what is there: it looks first, at R. "synced" ones are acknowledged when they are
@@ -33,7 +33,7 @@ constexpr int sync_always = 1;  // SYNC_ALWAYS of ashlar.thrift
 
 struct Options {
     bool quick = false, json = false, targets = false;
-    std::string only, earlier;
+    std::string only;
 };
 
 /// What a quorum is compared with, to see where its time goes.
@@ -55,15 +55,7 @@ std::vector<Party> gather(const Programs& programs, const Options& options) {
     auto three = start_playground(programs, 3, "interval");
     if (!options.targets) add_yardsticks(programs, three, out);
     auto of_two = std::make_shared<Contexts>();
-    if (!options.earlier.empty()) {
-        const std::filesystem::path build = std::filesystem::absolute(options.earlier);
-        const Programs earlier{programs.scratch / "earlier", programs.ashlar, build / "kernel/main/ashlard",
-                               build / "plugins"};
-        std::filesystem::create_directory(earlier.scratch);
-        out.push_back({"earlier (2,2)", start_playground(earlier, 3, "interval"),
-                       thrift_frames("two", {.contexts = std::make_shared<Contexts>()})});
-    }
-    out.push_back({"three (2,2)", three, thrift_frames("two", {.contexts = of_two})});
+    if (!options.targets) out.push_back({"three (2,2)", three, thrift_frames("two", {.contexts = of_two})});
     out.push_back({"three (2,2) synced", three, thrift_frames("two", {.sync = sync_always, .contexts = of_two})});
     if (auto etcd = start_etcd(programs))
         out.push_back({"etcd", etcd, etcd_frames()});
@@ -113,8 +105,7 @@ int run(const Programs& programs, const Options& options) {
             for (int c : connections)
                 for (const Party& party : parties) {
                     if (op == Op::get && party.name.ends_with("synced")) continue;
-                    const bool is_for_etcd = party.name == "etcd" || party.name.ends_with("synced");
-                    if (options.targets && is_for_etcd && op != Op::put) continue;
+                    if (options.targets && op != Op::put) continue;
                     measure(party, op, c, seconds, static_cast<std::uint64_t>(round + 1), table);
                 }
     if (options.json)
@@ -131,13 +122,13 @@ int main(int count, char** argv) {
     using std::filesystem::absolute;
     ashlar::bench::Words words(count, argv);
     const ashlar::bench::Options options{words.flag("--quick"), words.flag("--json"), words.flag("--targets"),
-                                         words.value("--only", ""), words.value("--earlier", "")};
+                                         words.value("--only", "")};
     if (words.flag("--spread")) ashlar::bench::let_processes_spread();
     const auto& files = words.rest();
     if (files.size() != 3) {
         std::fprintf(stderr,
                      "usage: bench-cluster ASHLAR ASHLARD PLUGINS [--quick] [--spread] [--json] [--only WORD]\n"
-                     "                     [--targets] [--earlier BUILD]\n");
+                     "                     [--targets]\n");
         return 2;
     }
     return ashlar::bench::in_scratch("bench-cluster", [&](const std::filesystem::path& scratch) {

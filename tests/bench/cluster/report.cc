@@ -30,9 +30,6 @@ constexpr Comparison comparisons[] = {
     {"get", "three (2,2)", "etcd", "0.1"},
     {"update", "three (2,2) synced", "etcd", "0.25"},
     {"put", "three (2,2) synced", "etcd", "0.25"},
-    {"get", "three (2,2)", "earlier (2,2)", "0.65"},
-    {"update", "three (2,2)", "earlier (2,2)", "0.65"},
-    {"put", "three (2,2)", "earlier (2,2)", "0.65"},
 };
 
 }  // namespace

@@ -1,10 +1,21 @@
 #!/usr/bin/python3
-"""Prints the project's targets beside what is measured: ratios to Redis, etcd, RocksDB, LevelDB, `cp` and an earlier build.
+"""Prints the project's targets beside the measured ratios.
 
-    tests/bench/targets/targets.py [--build DIR] [--earlier DIR] [--quick] [--json]
+Each ratio is formed within one run of another benchmark. A target whose rival is not installed is "not measured". The exit code is 1 if a
+benchmark fails, but not if a target is missed. tools/bench builds what this script needs.
 
-Each ratio is formed by one of the other benchmarks, between two parties that it runs in turns. A rival that is not there has
-"not measured". Ends with 1 if a benchmark fails, not if a target is missed. tools/bench builds what this needs.
+Parts:
+  interval      one node against Valkey or Redis in YCSB A, both syncing once a second
+  synced        the same, both syncing before they respond
+  etcd          three nodes against three members of etcd in YCSB A
+  rebalancing   the p99 while a node joins or leaves, against a quiet cluster
+  large         a million keys against 5,000, in steady state
+  small         ten million small keys against one million, in steady state
+  data-plane    single operations on one node against Redis
+  cluster       synced puts on three nodes against etcd
+  engine        the storage engine against RocksDB and LevelDB
+  copy          the speed of a joining node against cp and sync
+  cores         two nodes on two cores against one node on one core
 """
 
 import argparse
@@ -13,9 +24,11 @@ import os
 import pathlib
 import subprocess
 import sys
-from typing import Any, Iterator, NamedTuple, Union
+from typing import Any, Callable, Iterator, NamedTuple, Union
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.append(str(ROOT / "tests/bench/workloads"))
+from phases import positive, some_of
 
 
 class Row(NamedTuple):
@@ -33,8 +46,9 @@ class Row(NamedTuple):
 
 
 class Benchmarks:
-    def __init__(self, build: pathlib.Path, earlier: Union[str, None], quick: bool) -> None:
-        self.build, self.earlier, self.quick = build, earlier, ["--quick"] if quick else []
+    def __init__(self, build: pathlib.Path, quick: bool, keys: int | None, seconds: int | None) -> None:
+        self.build, self.quick = build, ["--quick"] if quick else []
+        self.keys, self.seconds = ["--keys", str(keys)] if keys else [], ["--seconds", str(seconds)] if seconds else []
         self.programs = build / "tests/bench"
         self.command, self.daemon, self.plugins = build / "clients/cli/ashlar", build / "kernel/main/ashlard", build / "plugins"
 
@@ -45,6 +59,28 @@ class Benchmarks:
             sys.exit("%s ended with %d: requests have failed, or it has said why" % (program, ran.returncode))
         return json.loads(ran.stdout)
 
+    def script(self, name: str, *words: str) -> Any:
+        return self.told(ROOT / "tests/bench" / name, f"--build={self.build}", *words)
+
+    def half_reads(self, ours: str, rival: str, sync: str, target: float) -> Iterator[Row]:
+        # The nodes keep their default cache, and --quick only shortens the run, because the ratio depends on the amount of data.
+        told = self.script("workloads/ycsb.py", "--stores", ours + "," + rival, "--sync", sync, "--workloads", "a", "--phases", "closed", "--cache-mib", "256",
+                           *(self.keys or ["--keys", "200000"]), *(self.seconds or ["--seconds", "8" if self.quick else "30"]))
+        titles = [told["stores"].get(name, {"title": name})["title"] for name in (ours, rival)]
+        yield Row(f"{' / '.join(titles)}, server CPU per request: {told['keys']:,} keys, half reads, Zipf, {told['connections']} connections",
+                  "synced before replying" if sync == "always" else "synced each second",
+                  [one["cpu_us"] for one in told["ratios"] if one["cpu_us"] is not None], target)
+
+    def rebalancing(self) -> Iterator[Row]:
+        told = self.script("elastic/run.py", "--latency-only", *self.quick, *self.keys)
+        for what, figure in (("a node joins", "p99_over_quiet_while_joining"), ("a node leaves", "p99_over_quiet")):
+            yield Row(f"rebalancing / a quiet cluster, p99 of get and put: {told['keys']:,} keys", what, [told[figure]["get"], told[figure]["put"]], 2)
+
+    def steady(self, part: str) -> Iterator[Row]:
+        for one in self.script("workloads/steady.py", "--parts", part, *self.quick, *self.keys, *self.seconds)["ratios"]:
+            yield Row(f"{one['keys']:,} keys / {one['baseline_keys']:,} keys of {one['value_bytes']:,} bytes, three nodes in steady state", one["what"],
+                      [] if one["ratio"] is None else [one["ratio"]], one["target"])
+
     def one_node(self) -> Iterator[Row]:
         told = self.told(self.programs / "data_plane/bench-data-plane", self.daemon, self.plugins, self.programs / "data_plane/count_allocations.so",
                          self.command, "--targets", *self.quick)
@@ -54,11 +90,7 @@ class Benchmarks:
         yield Row(group, "synced put", ratios_of(told, "put", "redis always"), 1.1)
 
     def three_nodes(self) -> Iterator[Row]:
-        told = self.told(self.programs / "cluster/bench-cluster", self.command, self.daemon, self.plugins, "--targets", *self.quick,
-                         *(("--earlier", self.earlier) if self.earlier else ()))
-        for operation in ("get", "update", "put"):
-            yield Row("three nodes, R=W=2 / the earlier build, server CPU at 3, 16, 64 connections", operation,
-                      ratios_of(told, operation, "earlier (2,2)"), 0.65)
+        told = self.told(self.programs / "cluster/bench-cluster", self.command, self.daemon, self.plugins, "--targets", *self.quick)
         yield Row("three nodes / etcd, server CPU at 3, 16, 64 connections", "synced put", ratios_of(told, "put", "etcd"), 0.25)
 
     def engine(self) -> Iterator[Row]:
@@ -76,7 +108,7 @@ class Benchmarks:
 
     def copy(self) -> Iterator[Row]:
         # Never --quick: a tenth of a second of copying says nothing.
-        told = self.told(ROOT / "tests/bench/elastic/run.py", "--build", str(self.build), "--join-only")
+        told = self.script("elastic/run.py", "--join-only")
         yield Row("a joining node / cp and sync, speed", "copy", [told["copy_speed_over_cp"]], 0.3, True)
 
     def cores(self) -> Iterator[Row]:
@@ -84,6 +116,21 @@ class Benchmarks:
         for what, figure in (("requests a second", "requests"), ("by processor time", "by_processor_time")):
             yield Row("two nodes on two cores / one node on one core, clients that know the ring: get, put", what,
                       [told[operation][figure] for operation in ("get", "put") if operation in told], 1.8, True)
+
+
+PARTS: dict[str, Callable[[Benchmarks], Iterator[Row]]] = {
+    "interval": lambda run: run.half_reads("ashlar", "redis", "interval", 1.1),
+    "synced": lambda run: run.half_reads("ashlar", "redis", "always", 1.2),
+    "etcd": lambda run: run.half_reads("ashlar3", "etcd", "always", 0.15),
+    "rebalancing": Benchmarks.rebalancing,
+    "large": lambda run: run.steady("large"),
+    "small": lambda run: run.steady("small"),
+    "data-plane": Benchmarks.one_node,
+    "cluster": Benchmarks.three_nodes,
+    "engine": Benchmarks.engine,
+    "copy": Benchmarks.copy,
+    "cores": Benchmarks.cores,
+}
 
 
 def ratios_of(told: Any, operation: str, rival: str) -> list[float]:
@@ -100,22 +147,33 @@ def show(rows: list[Row]) -> None:
                                           "at %s %g" % ("least" if row.at_least else "most", row.target), row.verdict()))
 
 
+def system_call_us(benchmarks: Benchmarks) -> float | None:
+    """None in a build without the compiled benchmarks, which the first six parts do not need."""
+    program = benchmarks.programs / "targets/bench-system-call"
+    return float(subprocess.run([program], capture_output=True, check=True).stdout) if program.exists() else None
+
+
 def main() -> None:
-    words = argparse.ArgumentParser(description="The targets beside what is measured.")
+    words = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     words.add_argument("--build", type=pathlib.Path, default=ROOT / "build-release")
-    words.add_argument("--earlier", help="the build that three nodes are compared with")
+    words.add_argument("--parts", type=some_of(*PARTS), default=list(PARTS), help="a comma-separated list (default: all)")
+    words.add_argument("--keys", type=positive, help="another number of keys for the first six parts")
+    words.add_argument("--seconds", type=positive, help="another duration for the parts that run `ycsb` or `steady`")
     words.add_argument("--quick", action="store_true")
     words.add_argument("--json", action="store_true")
     given = words.parse_args()
-    benchmarks = Benchmarks(given.build.resolve(), given.earlier, given.quick)
+    benchmarks = Benchmarks(given.build.resolve(), given.quick, given.keys, given.seconds)
     load = os.getloadavg()[0]
-    rows = [*benchmarks.one_node(), *benchmarks.three_nodes(), *benchmarks.engine(), *benchmarks.copy(), *benchmarks.cores()]
+    rows: list[tuple[str, Row]] = []
+    try:
+        for part in given.parts:
+            rows += [(part, row) for row in PARTS[part](benchmarks)]
+    finally:
+        if not given.json:  # also after a failure, because the parts before it may have taken many minutes
+            show([row for _, row in rows])
     if given.json:
-        call_us = float(subprocess.run([benchmarks.programs / "targets/bench-system-call"], capture_output=True, check=True).stdout)
-        print(json.dumps({"schema": 1, "system_call_us": call_us, "load_before": load,
-                          "targets": [{**row._asdict(), "verdict": row.verdict()} for row in rows]}))
-    else:
-        show(rows)
+        print(json.dumps({"schema": 1, "system_call_us": system_call_us(benchmarks), "load_before": load,
+                          "targets": [{"part": part, **row._asdict(), "verdict": row.verdict()} for part, row in rows]}))
 
 
 if __name__ == "__main__":

@@ -1,0 +1,66 @@
+"""The benchmarks `tools/bench ycsb` and `steady` at tiny sizes. The cases check counts and structure, never a timing."""
+
+import json
+import os
+import shutil
+import subprocess
+import unittest
+
+import cluster  # noqa: F401 (the scripts use it, so a change to it must rerun these cases)
+from harness import BUILD, PATIENCE_S, ROOT
+
+SCRIPTS = os.path.join(ROOT, "tests", "bench")
+# One request a second is a rate that a busy machine sustains, too: the only request is sent at once.
+TINY = ["--keys", "300", "--seconds", "1", "--rate", "1", "--set", "repair.convergence_target=3s",
+        "--set", "partitioner.equal_partitions.partitions=16"]
+
+
+def run(script, *options):
+    return subprocess.run([os.path.join(SCRIPTS, script), "--build", BUILD, *options], capture_output=True, text=True, timeout=3 * PATIENCE_S)
+
+
+class Workloads(unittest.TestCase):
+    def document(self, script, *options):
+        ran = run(script, "--json", *options)
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        return json.loads(ran.stdout)
+
+    def check_pair(self, ours, rival, is_installed):
+        document = self.document("workloads/ycsb.py", *TINY, "--workloads", "a", "--stores", ours + "," + rival)
+        self.assertTrue(document["valid"])
+        self.assertEqual(document["skipped"], [] if is_installed else [rival])
+        self.assertEqual([result["store"] for result in document["results"]], [ours, rival] if is_installed else [ours])
+        self.assertEqual([(one["store"], one["to"]) for one in document["ratios"]], [(ours, rival)] if is_installed else [])
+        for result in document["results"]:
+            self.assertGreater(result["closed"]["values_checked"], 0)
+            self.assertGreater(result["closed"]["resident_bytes"], 0)
+            self.assertEqual((result["fixed"]["requests"], result["fixed"]["failed"]), (1, 0))
+
+    def test_one_node_beside_redis(self):
+        self.check_pair("ashlar", "redis", shutil.which("valkey-server") or shutil.which("redis-server"))
+
+    def test_three_nodes_beside_etcd(self):
+        self.check_pair("ashlar3", "etcd", shutil.which("etcd"))
+
+    def test_steady_compares_two_sizes(self):
+        ran = run("workloads/steady.py", *TINY, "--parts", "large", "--baseline-keys", "100", "--ttl", "1h")
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        self.assertIn("300 keys / 100 keys, CPU per request: ", ran.stdout)
+        self.assertIn("300 keys / 100 keys, p99: ", ran.stdout)
+        self.assertEqual(ran.stdout.count(", 0 failed"), 2)
+
+    def test_a_run_that_misses_values_is_not_a_result(self):
+        ran = run("workloads/steady.py", *TINY, "--json", "--parts", "large", "--ttl", "1s", "--settle", "0", "--rate", "100", "--seconds", "2",
+                  "--baseline-keys", "0")
+        document = json.loads(ran.stdout)
+        self.assertEqual((ran.returncode, document["valid"], document["runs"]), (1, False, []))
+        self.assertRegex(ran.stderr, r"not a valid result: .* values were (absent|missing)")
+
+    def test_targets_runs_one_part(self):
+        document = self.document("targets/targets.py", "--parts", "synced", "--keys", "300", "--seconds", "1")
+        self.assertEqual([(row["part"], row["target"]) for row in document["targets"]], [("synced", 1.2)])
+
+    def test_the_comparison_with_an_earlier_build_is_rejected(self):
+        ran = subprocess.run([os.path.join(ROOT, "tools", "bench"), "--earlier", BUILD], capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual(ran.returncode, 2)
+        self.assertRegex(ran.stderr, r"\Atools/bench: --earlier has been removed[^\n]*\n\Z")
