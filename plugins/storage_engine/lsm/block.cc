@@ -29,6 +29,15 @@ bool read_coded(kit::Reader& in, Coded& out) {
     return in.ok();
 }
 
+/// An empty buffer for an unpacked block. With only a few different capacities, the allocator can reuse the buffer of
+/// the last block instead of searching its free lists.
+Bytes block_buffer(std::size_t bytes) {
+    constexpr std::size_t step = 512;
+    Bytes buffer;
+    buffer.reserve(bytes < 4 * step ? bytes : (bytes + step - 1) / step * step);
+    return buffer;
+}
+
 /// The entries and restart points of a raw block; false if they cannot be told apart.
 bool split(View raw, View& entries, View& restarts) {
     if (raw.size() < 4) return false;
@@ -76,11 +85,12 @@ Result<Bytes> open_block(View sealed, std::uint64_t seed) {
     View packed = body.substr(0, body.size() - 5);
     auto packing = static_cast<Packing>(body[packed.size()]);
     auto raw_bytes = kit::load<std::uint32_t>(body.data() + packed.size() + 1);
-    if (packing == Packing::raw && raw_bytes == packed.size()) return Bytes(packed);
+    if (packing == Packing::raw && raw_bytes == packed.size()) return std::move(block_buffer(raw_bytes).append(packed));
     // LZ4 makes at most 255 bytes of one: a larger claim is false and is not given memory.
     if (packing != Packing::lz4 || raw_bytes > block_raw_max || raw_bytes / 255 > packed.size())
         return fail(Code::corrupt, "unknown compression type or invalid block size");
-    Bytes raw(raw_bytes, 0);
+    Bytes raw = block_buffer(raw_bytes);
+    raw.resize(raw_bytes);
     int got =
         LZ4_decompress_safe(packed.data(), raw.data(), static_cast<int>(packed.size()), static_cast<int>(raw_bytes));
     if (got < 0 || static_cast<std::uint32_t>(got) != raw_bytes)

@@ -8,6 +8,8 @@
 
 namespace ashlar::lsm {
 
+constexpr WallTime end_of_time{std::numeric_limits<std::int64_t>::max()};
+
 Rewrite::Rewrite(EngineContext& context, RewritePlan plan) : context_(context), plan_(std::move(plan)) {}
 
 std::vector<TablePtr> Rewrite::inputs() const {
@@ -50,15 +52,21 @@ Result<bool> Rewrite::step(std::uint64_t budget_bytes) {
 }
 
 Result<void> Rewrite::take(const EntryKey& key, View entry) {
+    // Most entries never change by themselves, and one look shows that.
+    const auto some_day = context_.joiner.settle(key.table, entry, Keep{end_of_time, end_of_time});
+    if (!some_day || *some_day == entry) return write(key, entry, Lasting::lives);
+    const auto write_settled = [&](View kept) {
+        return write(key, kept, some_day->empty() ? mortality(key.table, kept) : Lasting::lives);
+    };
     Keep keep{plan_.now, {}};
     if (!plan_.permits.empty()) {
         keep.forget_before = plan_.permits.before(key.token, key.table);
         if (keep.forget_before.us != 0 && held_elsewhere(key)) keep.forget_before.us = 0;
     }
     auto settled = context_.joiner.settle(key.table, entry, keep);
-    if (!settled) return write(key, entry);  // not understood: nothing of it leaves
-    if (!settled->empty()) return write(key, *settled);
-    if (keep.forget_before.us == 0) return write(key, entry);  // nothing was permitted to leave
+    if (!settled) return write_settled(entry);  // not understood: nothing of it leaves
+    if (!settled->empty()) return write_settled(*settled);
+    if (keep.forget_before.us == 0) return write_settled(entry);  // nothing was permitted to leave
     ++forgotten_;
     return {};
 }
@@ -89,15 +97,13 @@ bool Rewrite::held_elsewhere(const EntryKey& key) const {
     return false;
 }
 
-Lasting Rewrite::lasting(TableId table, View entry) const {
-    static constexpr WallTime end{std::numeric_limits<std::int64_t>::max()};
-    auto some_day = context_.joiner.settle(table, entry, Keep{end, end});
-    if (!some_day || !some_day->empty()) return Lasting::lives;
-    auto today = context_.joiner.settle(table, entry, Keep{plan_.now, end});
+/// For an entry of which nothing will be left some day.
+Lasting Rewrite::mortality(TableId table, View entry) const {
+    auto today = context_.joiner.settle(table, entry, Keep{plan_.now, end_of_time});
     return today && today->empty() ? Lasting::dead : Lasting::mortal;
 }
 
-Result<void> Rewrite::write(const EntryKey& key, View entry) {
+Result<void> Rewrite::write(const EntryKey& key, View entry, Lasting lasting) {
     if (builder_ != nullptr && plan_.split && builder_->bytes() >= context_.tuning.table_bytes)
         if (auto done = end_file(); !done) return done;
     if (builder_ == nullptr) {
@@ -108,7 +114,7 @@ Result<void> Rewrite::write(const EntryKey& key, View entry) {
         if (!made) return made.error();
         builder_ = std::move(*made);
     }
-    return builder_->add(key, entry, lasting(key.table, entry), merge_->wanted());
+    return builder_->add(key, entry, lasting, merge_->wanted());
 }
 
 Result<void> Rewrite::end_file() {

@@ -55,8 +55,8 @@ private:
     Result<void> take(const EntryKey& key, View entry);
     bool held_elsewhere(const EntryKey& key) const;
     bool is_input(const Table& table) const;
-    Lasting lasting(TableId table, View entry) const;
-    Result<void> write(const EntryKey& key, View entry);
+    Lasting mortality(TableId table, View entry) const;
+    Result<void> write(const EntryKey& key, View entry, Lasting lasting);
     Result<void> end_file();
 
     EngineContext& context_;

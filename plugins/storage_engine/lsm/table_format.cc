@@ -1,6 +1,7 @@
 #include "table_format.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "kit/format.h"
 #include "kit/hash.h"
@@ -155,8 +156,22 @@ bool BlockIndex::behind(std::size_t i, const EntryKey& key) const {
     return before(last, key);
 }
 
+/// Hashed tokens are spread evenly, so interpolation finds the neighbourhood with fewer cache misses than bisection
+/// does. With any other distribution, the search takes at most twice as many steps.
+std::size_t BlockIndex::first_not_below(Token token) const {
+    if (tokens_.empty() || token <= tokens_.front()) return 0;
+    if (tokens_.back() < token) return tokens_.size();
+    const Token stride = (tokens_.back() - tokens_.front()) / tokens_.size() + 1;
+    const std::size_t last = tokens_.size() - 1;
+    std::size_t low = std::min<std::size_t>((token - tokens_.front()) / stride, last), high = low;
+    for (std::size_t step = 8; token <= tokens_[low]; step *= 2) high = std::exchange(low, low - std::min(low, step));
+    for (std::size_t step = 8; tokens_[high] < token; step *= 2) low = std::exchange(high, std::min(high + step, last));
+    const Token* first = tokens_.data();
+    return static_cast<std::size_t>(std::lower_bound(first + low, first + high, token) - first);
+}
+
 std::size_t BlockIndex::find(const EntryKey& key) const {
-    auto at = static_cast<std::size_t>(std::lower_bound(tokens_.begin(), tokens_.end(), key.token) - tokens_.begin());
+    const std::size_t at = first_not_below(key.token);
     if (at == tokens_.size() || tokens_[at] != key.token || bounds_[at] == 0) return at;
     std::size_t low = at;
     std::size_t high = static_cast<std::size_t>(

@@ -59,6 +59,7 @@ public:
     std::size_t memory_bytes() const;
 
 private:
+    std::size_t first_not_below(Token token) const;
     bool behind(std::size_t i, const EntryKey& key) const;  ///< the key lies behind block i
     View bound(std::size_t i) const;
 

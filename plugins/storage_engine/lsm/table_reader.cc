@@ -182,7 +182,10 @@ Result<Table::Lookup> Table::get(const EntryKey& key, std::uint64_t hash, Reach 
 
 Result<BlockPtr> Table::read_block(std::size_t i, Reach reach) const {
     const BlockPlace place = index_.place(i);
-    Bytes sealed;
+    // Allocating a buffer of this size takes longer than reading the block from the page cache.
+    thread_local Bytes reused;
+    Bytes large;
+    Bytes& sealed = place.bytes <= loop_block_bytes_max ? reused : large;
     if (reach == Reach::disk) {
         if (auto done = read_sealed(i, i, sealed); !done) return done.error();
     } else if (reach == Reach::cache || place.bytes > loop_block_bytes_max ||
