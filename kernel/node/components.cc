@@ -87,7 +87,8 @@ Node::Components::Components(Parts given)
       background_pressure(parts.meter->metric(
           "ashlar_background_throttle_percent",
           "How much background work is slowed down for clients, from 0 (not at all) to 100 (its minimum rate).")),
-      quiet_p99(parts.meter->status_only("request_client_quiet_p99_us")) {
+      quiet_read_p99(parts.meter->status_only("request_quiet_read_p99_us")),
+      quiet_write_p99(parts.meter->status_only("request_quiet_write_p99_us")) {
     fence.connect(consensus);
     catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);

@@ -294,7 +294,7 @@ void AntiEntropy::prioritise_past(const port::Turn& turn) {
 }
 
 /// The pause between two rounds. Rounds are spread over half an interval: all partitions of a new cluster are due at
-/// once, and would stay in step. A priority repair is delayed only while clients wait too long.
+/// once, and would stay in step. Priority repairs are delayed only for the sake of clients.
 Duration AntiEntropy::even_pause() const {
     const auto spread = [](Duration span, std::size_t rounds) {
         return Duration{span.us / static_cast<std::int64_t>(std::max<std::size_t>(rounds, 1))};
@@ -302,7 +302,8 @@ Duration AntiEntropy::even_pause() const {
     if (!has_priority_work_) return spread(Duration{interval().us / 2}, std::max(led_, led_least));
     const bool is_busy = tools_.members.self().load_milli > base::Pace::busy_milli;
     const std::size_t all = partitions_.groups().size() + partitions_.apart().size();
-    return is_busy ? spread(std::min(haste_span, interval()), std::max(all, led_least)) : Duration{0};
+    const Duration longest = spread(std::min(haste_span, interval()), std::max(all, led_least));
+    return is_busy ? longest : std::min(priority_pause_, longest);
 }
 
 std::size_t AntiEntropy::most_rounds() const {
@@ -328,6 +329,7 @@ void AntiEntropy::begin_rounds(const port::Turn& turn) {
             return;
         }
         begun_at_ = turn.now.steady;
+        priority_pause_ = has_priority_work_ ? tools_.pause_after_round(turn.now.steady) : Duration{0};
         if (next->is_group())
             begin_group(turn, next->group);
         else

@@ -212,6 +212,7 @@ private:
     Instant look_at_{0};
     Instant check_at_{0};              ///< ages_ may have a partition that is due
     Instant begun_at_{0};              ///< the last round that belonged to no job
+    Duration priority_pause_{0};       ///< after that round, if it was a priority repair
     std::size_t led_ = 0;              ///< groups and partitions that this node compares, given which nodes are up
     std::set<NodeId> down_;            ///< members, as of the last check
     std::uint32_t busiest_milli_ = 0;  ///< the highest load of a member, as of the last check

@@ -89,7 +89,7 @@ void FetchEntries::heard(const port::Turn& turn, const wire::FetchResponse& answ
         while (first_ < pieces_.size() && pieces_[first_].last <= asked.last) ++first_;
     }
     task_->tally.entries_too_large += answer.too_large;
-    tools_.answered(peer_, lines.size(), answer.load_milli);
+    tools_.answered(turn.now.steady, peer_, lines.size(), answer.load_milli);
     const Duration pause = tools_.pause_after(turn.now.steady, peer_, lines.size(), bytes_of(lines));
     join_in(turn, std::move(lines), pause, 0);
 }

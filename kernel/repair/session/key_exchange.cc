@@ -65,7 +65,7 @@ void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within,
         if (self->task_->stopped) return self->end(later, fail(Code::closed, "the comparison was stopped"));
         auto heard = [self, bits = ask.slice_bits, mine = std::move(scan->sums)](const port::Turn& then,
                                                                                  const wire::Message* message) {
-            const auto theirs = hashes_in(self->tools_, *self->task_, self->peer_, message);
+            const auto theirs = hashes_in(then.now.steady, self->tools_, *self->task_, self->peer_, message);
             theirs ? self->told(then, bits, mine, **theirs) : self->end(then, theirs.error());
         };
         self->tools_.requests.ask(later, self->peer_, port::Channel::background, ask, std::move(heard));

@@ -39,12 +39,13 @@ wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces)
     return ask;
 }
 
-Result<const wire::HashResponse*> hashes_in(RoundTools& tools, Task& task, NodeId peer, const wire::Message* message) {
+Result<const wire::HashResponse*> hashes_in(Instant now, RoundTools& tools, Task& task, NodeId peer,
+                                            const wire::Message* message) {
     if (task.stopped) return fail(Code::closed, "the comparison was stopped");
     const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
     if (answer == nullptr) return fail(Code::timed_out, "a replica did not respond");
     if (!answer->fault.none()) return answer->fault.error();
-    tools.answered(peer, 1, answer->load_milli);
+    tools.answered(now, peer, 1, answer->load_milli);
     if (answer->forget_before <= task.keep.forget_before) return answer;
     task.newer_permit = std::max(task.newer_permit, answer->forget_before);
     return fail(Code::conflict, "a replica has a newer tombstone purge cutoff");
@@ -116,7 +117,8 @@ void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, Told told
                         self->tools_.requests.ask(
                             later, self->peer_, port::Channel::background, ask,
                             [self, told, report = *mine](const port::Turn& then, const wire::Message* message) {
-                                const auto theirs = hashes_in(self->tools_, *self->task_, self->peer_, message);
+                                const auto theirs =
+                                    hashes_in(then.now.steady, self->tools_, *self->task_, self->peer_, message);
                                 theirs ? told(then, report, **theirs) : self->end(then, theirs.error());
                             });
                     });

@@ -23,7 +23,8 @@ Result<std::vector<DifferingPiece>> differing(const std::vector<TokenRange>& pie
 
 wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces);
 /// A peer's answer to it (nullptr: none came). Fails if the comparison cannot go on.
-Result<const wire::HashResponse*> hashes_in(RoundTools& tools, Task& task, NodeId peer, const wire::Message* message);
+Result<const wire::HashResponse*> hashes_in(Instant now, RoundTools& tools, Task& task, NodeId peer,
+                                            const wire::Message* message);
 
 class PeerExchange : public std::enable_shared_from_this<PeerExchange> {
 public:

@@ -28,6 +28,8 @@ namespace ashlar::repair {
 /// Shared by all rounds of a node.
 struct RoundTools {
     static constexpr Duration busy_pause = milliseconds(100);
+    static constexpr Duration pressure_lasts = seconds(2);
+    static constexpr std::uint64_t round_cost = 256 << 10;
     /// The size of a page while either node has clients: applying it delays them by a fraction of a millisecond.
     static constexpr std::size_t short_page_entries = 128;
 
@@ -49,6 +51,7 @@ struct RoundTools {
         base::Pace window;
         base::Throttle throttle;
         std::uint32_t pressure_milli = 0;  ///< as the peer last reported it
+        Instant heard_at{0};
     };
     std::map<NodeId, PeerPace> paces{};
     base::Throttle throttle{};  ///< of all transfers that this node drives
@@ -68,12 +71,22 @@ struct RoundTools {
     /// The cost of transferring a page, for base::Throttle. Each entry costs about as much as 300 bytes do.
     static std::uint64_t cost_of(std::size_t entries, std::size_t bytes) { return entries * 300 + bytes; }
     /// A peer has responded to a request for so many entries, and has reported its pressure.
-    void answered(NodeId peer, std::size_t entries, std::uint32_t pressure_milli) {
+    void answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli) {
         PeerPace& of = paces[peer];
         of.pressure_milli = pressure_milli;
+        of.heard_at = now;
         // This node has clients, too, so its own pressure counts as well.
         const std::uint32_t both = std::max(pressure_milli, pace.pressure_milli());
         for (std::size_t i = 0; i < std::max<std::size_t>(entries, 1); ++i) of.window.answered(both);
+    }
+    /// A priority round has begun. Returns how long to wait before the next one. Even a round that transfers little
+    /// costs every replica some messages and a sync.
+    Duration pause_after_round(Instant now) {
+        std::uint32_t highest = pace.pressure_milli();
+        for (const auto& [peer, of] : paces)
+            if (now < of.heard_at + pressure_lasts) highest = std::max(highest, of.pressure_milli);
+        pace.worked(round_cost);
+        return base::Throttle().pause_after(now, round_cost, highest);
     }
     /// A page was transferred. Returns how long to wait before the next one.
     Duration pause_after(Instant now, NodeId peer, std::size_t entries, std::size_t bytes) {

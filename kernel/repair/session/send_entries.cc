@@ -60,7 +60,7 @@ void SendEntries::taken(const port::Turn& turn, const wire::EntriesAck& answer, 
     if (!answer.fault.none()) return end(turn, answer.fault.error());
     task_->tally.entries_given += entries;
     task_->tally.bytes_given += bytes;
-    tools_.answered(peer_, entries, answer.load_milli);
+    tools_.answered(turn.now.steady, peer_, entries, answer.load_milli);
     const Duration pause = tools_.pause_after(turn.now.steady, peer_, entries, bytes);
     if (pause.us == 0) return go_on(turn);
     tools_.requests.later(turn, pause, [self = shared_from_this()](const port::Turn& later) { self->go_on(later); });

@@ -32,9 +32,9 @@ public:
     void forget(const std::function<bool(TableId)>& is_dropped);
 
     /// A client's request for a key was answered.
-    void client(Duration took) {
+    void client(Duration took, base::BackgroundPace::Request kind = base::BackgroundPace::Request::read) {
         clients_.add(took);
-        pace_.client(took);
+        pace_.client(kind, took);
     }
     base::BackgroundPace& pace() { return pace_; }
     /// Share (x 1000) of what clients may have to wait that they do: 500 when p99 is limits.foreground_p99.

@@ -101,7 +101,8 @@ void Replies::send(const port::Turn& turn, const Operation& op, port::Reply& rep
     reply.call = op.call;
     reply.item.key = op.key;
     reply.item.achieved = achieved(op);
-    ops_.timings().client(turn.now.steady - op.began);
+    using Kind = base::BackgroundPace::Request;
+    ops_.timings().client(turn.now.steady - op.began, op.writes() ? Kind::write : Kind::read);
     if (op.batch.given()) {
         add_to_batch(op, reply.item);
         count_answer(turn, op.batch);
