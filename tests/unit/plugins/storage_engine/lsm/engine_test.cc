@@ -313,5 +313,22 @@ TEST_F(LsmTest, TakesNoTableForEmptyWhereAnEarlierBuildKeptNoAccount) {
     }
 }
 
+TEST_F(LsmTest, TheBacklogIsUrgentLongBeforeWritesAreRejected) {
+    ASSERT_TRUE(fine(open()));
+    EXPECT_EQ(fact("maintenance_backlog_percent"), 0);
+    std::uint64_t written = 0, urgent_from = 0;
+    for (; put(spread(written), kit::text("key-", written), "a"); ++written) {
+        if (urgent_from == 0 && fact("maintenance_backlog_percent") >= 50) urgent_from = written;
+        if (written % 100 == 0) {
+            ASSERT_TRUE(fine(sync()));
+        }
+    }
+    EXPECT_EQ(fact("maintenance_backlog_percent"), 100);
+    EXPECT_GT(urgent_from, written / 2);
+    EXPECT_LT(urgent_from, written * 3 / 4);
+    maintain();
+    EXPECT_EQ(fact("maintenance_backlog_percent"), 0);
+}
+
 }  // namespace
 }  // namespace ashlar::lsm

@@ -1,4 +1,5 @@
 // Blocks, filters and table files.
+#include <functional>
 #include <set>
 
 #include "block_cache.h"
@@ -255,6 +256,27 @@ TEST(BlockCache, AFullOneTakesABlockThatIsReadAgain) {
     EXPECT_NE(cache.find(3, 0), nullptr);
     cache.keep(4, 0, block, true);
     EXPECT_NE(cache.find(4, 0), nullptr) << "what a flush knows to be read";
+}
+
+TEST(BlockIndexSearch, FindsTheFirstBlockThatMayHoldAKeyHoweverTheTokensAreSpread) {
+    const std::function<Token(std::uint64_t)> layouts[] = {
+        [](std::uint64_t n) { return spread(n); },
+        [](std::uint64_t n) { return n * n * n * 2; },
+        [](std::uint64_t n) { return ~Token{0} - n * n * n * 2; },
+        [](std::uint64_t n) { return n % 2 == 0 ? n : ~Token{0} - n + 1; },
+    };
+    for (const auto& layout : layouts) {
+        for (const std::uint64_t blocks : {1u, 2u, 9u, 700u}) {
+            std::set<Token> tokens;
+            for (std::uint64_t n = 0; n < blocks; ++n) tokens.insert(layout(n));
+            BlockIndex index;
+            for (const Token token : tokens) index.add(at(token, "z"), nullptr, BlockPlace{index.size() * 100, 100});
+            for (const Token token : tokens)
+                for (const Token sought : {token - 1, token, token + 1})
+                    EXPECT_EQ(index.find(at(sought, "a")),
+                              static_cast<std::size_t>(std::distance(tokens.begin(), tokens.lower_bound(sought))));
+        }
+    }
 }
 
 }  // namespace
