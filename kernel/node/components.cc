@@ -13,7 +13,7 @@ namespace ashlar::node {
 
 Node::Components::Components(Parts given)
     : parts(std::move(given)),
-      forest(parts.limits.keys_per_bucket * 2),
+      forest(parts.limits.keys_per_bucket * 2, parts.limits.tracked_keys_most),
       engine(*parts.engine, forest),
       changes(*parts.ledger, works),
       guard(changes, *parts.log, *parts.meter),

@@ -38,6 +38,7 @@ struct Limits {
     Duration verify_interval = seconds(3600);    ///< one pass of rereading all data takes at least this long
     std::uint64_t verify_bytes_per_second = 1 << 20;
     std::uint32_t keys_per_bucket = 1000;        ///< of the hash trees, about
+    std::uint32_t tracked_keys_most = 32'768;    ///< writes that may wait to enter the hash trees; not a setting
     std::uint32_t keys_fetched_whole = 64;       ///< a token with more is repaired key by key
     std::uint32_t group_keys_warn = 100'000;     ///< a group of keys with so many is named in the status,
     std::uint64_t group_bytes_warn = 100 << 20;  ///< and so is one of this size

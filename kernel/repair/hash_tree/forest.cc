@@ -19,7 +19,8 @@ BucketTree* HashTrees::find(TableId table) {
 void HashTrees::track(std::span<const Write> batch, StorageEngine& engine) {
     for (const Write& write : batch) {
         BucketTree* tree = find(write.key.table);
-        if (tree != nullptr && !waiting_.add(write.key, engine)) tree->mark(write.key.token);
+        if (tree == nullptr) continue;
+        if (waiting() >= waiting_most_ || !waiting_.add(write.key, engine)) tree->mark(write.key.token);
     }
 }
 

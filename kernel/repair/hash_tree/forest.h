@@ -20,8 +20,9 @@ namespace ashlar::repair {
 
 class HashTrees {
 public:
-    /// `full`: a bucket with more keys is split (BucketTree).
-    explicit HashTrees(std::uint32_t full = 2000) : full_(full) {}
+    /// A bucket with more than `full` keys is split (BucketTree). A batch holds at most `waiting_most` writes.
+    explicit HashTrees(std::uint32_t full = 2000, std::size_t waiting_most = 32'768)
+        : full_(full), waiting_most_(waiting_most) {}
 
     /// Call this before the engine applies the writes. It does no harm if the engine then rejects them.
     void track(std::span<const Write> batch, StorageEngine& engine);
@@ -65,6 +66,7 @@ private:
     void configure(TableId table, BucketTree& tree) const;
 
     std::uint32_t full_;
+    std::size_t waiting_most_;
     std::set<TableId> watched_tables_;
     std::uint32_t watched_keys_ = 0;
     std::size_t transitions_ = transitions_most;  ///< of each kind in a bucket

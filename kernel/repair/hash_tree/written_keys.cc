@@ -17,7 +17,7 @@ Result<EntryTimeline> timeline_in(const Snapshot& snapshot, const Joiner& joiner
 }  // namespace
 
 bool WrittenKeys::add(const EntryKey& key, StorageEngine& engine) {
-    if (keys_.size() == keys_most || bytes_.size() + key.key.size() > key_bytes_most) return false;
+    if (bytes_.size() + key.key.size() > key_bytes_most) return false;
     if (before_ == nullptr) before_ = engine.snapshot();
     if (keys_.empty() || keys_.back().table != key.table) tables_.insert(key.table);
     keys_.push_back(

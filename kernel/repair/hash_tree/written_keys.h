@@ -19,7 +19,6 @@ namespace ashlar::repair {
 
 class WrittenKeys {
 public:
-    static constexpr std::size_t keys_most = 32'768;
     static constexpr std::size_t key_bytes_most = 4 << 20;
 
     struct Key {
@@ -31,7 +30,7 @@ public:
         EntryTimeline before, after;
     };
 
-    /// Call this before the key is written. Returns false if the batch is full.
+    /// Call this before the key is written. Returns false if the key would exceed key_bytes_most.
     bool add(const EntryKey& key, StorageEngine& engine);
     const std::vector<Key>& keys() const { return keys_; }
     bool empty() const { return keys_.empty(); }
