@@ -6,6 +6,7 @@
 // only.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <set>
@@ -20,9 +21,12 @@ namespace ashlar::repair {
 
 class HashTrees {
 public:
+    /// A bucket that one scan cannot read to its end would never become known, so it must be split.
+    static constexpr std::uint32_t full_most = 16'000;
+
     /// A bucket with more than `full` keys is split (BucketTree). A batch holds at most `waiting_most` writes.
     explicit HashTrees(std::uint32_t full = 2000, std::size_t waiting_most = 32'768)
-        : full_(full), waiting_most_(waiting_most) {}
+        : full_(std::min(full, full_most)), waiting_most_(waiting_most) {}
 
     /// Call this before the engine applies the writes. It does no harm if the engine then rejects them.
     void track(std::span<const Write> batch, StorageEngine& engine);

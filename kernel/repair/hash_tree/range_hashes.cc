@@ -12,6 +12,8 @@ constexpr std::size_t scan_cost = 8;
 /// Hashing this many bytes disturbs clients about as much as sending one byte to another node does.
 constexpr std::uint64_t scanned_bytes_per_cost = 8;
 
+static_assert(HashTrees::full_most < RangeHashes::tokens_max);
+
 class ScanStep final : public Work {
 public:
     ScanStep(BucketScan& scan, const Snapshot& snapshot, const Joiner& joiner, std::uint64_t budget_bytes)
