@@ -218,6 +218,8 @@ void RangeHashes::end_scan() {
         tree.advance(done.tokens, done.keep);
         const BucketTree::Step known = tree.first_of(done.tokens, done.keep);
         if (known.known && known.tokens == done.tokens) front.report.expected = known.content;
+        // Tokens are requested when hashes differ. The cache may be the cause, if the engine has purged an entry since.
+        recent_.forget(table, done.tokens);
     }
     tree.learn(done.tokens, ended->begun, found, done.finer);
     large_.learn(table, {done.tokens.first, found.through}, found.large);

@@ -5,14 +5,18 @@
 
 namespace ashlar::repair {
 
-void RecentBuckets::remember(TableId table, const TokenRange& bucket, const Keep& keep,
-                             const std::vector<TokenContent>& tokens) {
-    // What overlaps is older, or has other bucket borders.
+void RecentBuckets::forget(TableId table, const TokenRange& range) {
     for (auto at = kept_.begin(); at != kept_.end();) {
-        const bool overlaps = at->table == table && at->bucket.first <= bucket.last && bucket.first <= at->bucket.last;
+        const bool overlaps = at->table == table && at->bucket.first <= range.last && range.first <= at->bucket.last;
         if (overlaps) tokens_ -= at->tokens.size();
         at = overlaps ? kept_.erase(at) : std::next(at);
     }
+}
+
+void RecentBuckets::remember(TableId table, const TokenRange& bucket, const Keep& keep,
+                             const std::vector<TokenContent>& tokens) {
+    // What overlaps is older, or has other bucket borders.
+    forget(table, bucket);
     if (tokens.size() > tokens_most) return;
     Kept& kept = kept_.emplace_front(Kept{table, bucket, keep, {}, tokens});
     for (const TokenContent& token : tokens) kept.whole += token.content;

@@ -23,6 +23,8 @@ public:
 
     /// `tokens`: all tokens of the bucket as of `keep`, sorted.
     void remember(TableId table, const TokenRange& bucket, const Keep& keep, const std::vector<TokenContent>& tokens);
+    /// Drops the buckets that overlap a range.
+    void forget(TableId table, const TokenRange& range);
     /// The content of a part of a bucket that the tree knows (Step::known); nothing: it is not cached.
     std::optional<Content> part(TableId table, const TokenRange& part, const Keep& keep,
                                 const BucketTree::Step& bucket);
