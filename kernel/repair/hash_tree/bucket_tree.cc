@@ -175,7 +175,8 @@ void BucketTree::fill(const Place& place, const Findings& found, bool splits) {
         std::ranges::stable_sort(ascending, {}, &Transition::at);
         known.content.expires = known.content.forgotten = no_moment;
         known.transitions = std::make_unique<TransitionQueue>(known.content);
-        for (const Transition& transition : ascending) known.transitions->add(transition, capacity_, known.content);
+        const std::size_t capacity = transitions_allowed(known.content);
+        for (const Transition& transition : ascending) known.transitions->add(transition, capacity, known.content);
     }
     nodes_[place.node] = std::move(known);
     nodes_[place.node].writes_left = writes_allowed(place);

@@ -136,6 +136,7 @@ private:
     void list_within(const Place& place, const TokenRange& range, std::vector<Place>& out) const;
     void fill(const Place& place, const Findings& found, bool splits);
     std::uint32_t writes_allowed(const Place& bucket) const;
+    std::size_t transitions_allowed(const Content& bucket) const;
     /// Makes a bucket stale, and returns it. A scan of it that is in progress stays valid.
     Node& outdate(Token token);
     /// Returns false if the bucket did not hold the entry `before`.

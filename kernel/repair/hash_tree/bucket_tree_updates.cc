@@ -7,7 +7,7 @@ namespace {
 
 /// Even the scan of an empty bucket costs as much as tracking this many writes.
 constexpr std::uint32_t writes_allowed_least = 16;
-/// A large key group is measured again when about one in this many of its keys has been written.
+/// A large key group is measured again when about one in this many of its keys has been written or has expired.
 constexpr std::uint32_t watched_part = 16;
 
 }  // namespace
@@ -19,6 +19,10 @@ std::uint32_t BucketTree::writes_allowed(const Place& bucket) const {
     if (keys >= watched_) return keys / watched_part;
     const std::uint64_t spread = kit::hash64({}, bucket.tokens.first + scans_) % (2 * std::uint64_t{keys} + 1);
     return writes_allowed_least + keys / 2 + static_cast<std::uint32_t>(spread);
+}
+
+std::size_t BucketTree::transitions_allowed(const Content& bucket) const {
+    return bucket.keys >= watched_ ? std::min<std::size_t>(capacity_, bucket.keys / watched_part + 1) : capacity_;
 }
 
 void BucketTree::count_write(Token token) {
@@ -33,7 +37,8 @@ bool BucketTree::replace(Node& bucket, const EntryTimeline& before, const EntryT
         bucket.transitions = std::make_unique<TransitionQueue>(content);
     for (const Transition& transition : before.transitions)
         if (!bucket.transitions->remove(transition, content)) return false;
-    for (const Transition& transition : after.transitions) bucket.transitions->add(transition, capacity_, content);
+    const std::size_t capacity = transitions_allowed(content);
+    for (const Transition& transition : after.transitions) bucket.transitions->add(transition, capacity, content);
     return static_cast<std::int32_t>(content.keys) >= 0 && content.tombstones <= content.keys;
 }
 
