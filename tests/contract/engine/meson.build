@@ -16,6 +16,7 @@ engine_sums = executable('engine_sums',
   'settings.cc',
   'slot_entry.cc',
   'sums_test.cc',
+  include_directories: include_directories('../../unit/repair'),
   dependencies: [kernel, all_static_plugins, plugin_cores['storage_engine/memory'], plugin_cores['storage_engine/lsm'],
     plugin_cores['conflict_resolver/dotted_version_vector'], faulty_disk, gtest, threads])
 test('contract sums', engine_sums, suite: 'contract', protocol: 'gtest', timeout: 300)

@@ -4,9 +4,8 @@
 
 #include "dotted_version_vector.h"
 #include "engine_test.h"
+#include "hash_driver.h"
 #include "node/entry_joiner.h"
-#include "repair/hash_tree/bucket_scan.h"
-#include "repair/hash_tree/write_tracking_engine.h"
 
 namespace ashlar::contract {
 namespace {
@@ -24,11 +23,11 @@ class EngineSums : public EngineTest {
 protected:
     /// A node starts on what the disk holds: it knows nothing of it.
     void start(const std::shared_ptr<sim::FaultyDisk>& disk) {
-        forest_.emplace(full);
+        trees_.reset();
         rig_ = std::make_unique<Rig>(GetParam(), disk, small(),
                                      std::shared_ptr<const Joiner>(resolving_, &resolving_->joiner));
         ASSERT_TRUE(rig_->open()) << rig_->log();
-        marked_.emplace(**rig_, *forest_);
+        trees_.emplace(**rig_, resolving_->joiner, full);
     }
     void write(const Key& key, bool remove, WallTime expires = {}) {
         Change change;
@@ -41,11 +40,11 @@ protected:
         auto entry = resolving_->resolver.update({}, change);
         ASSERT_OK(entry);
         const Write writes[] = {Write{key.at(), *entry}};
-        auto done = marked_->apply(writes);
+        auto done = trees_->tracked.apply(writes);
         for (int patience = 0; !done && patience < 10; ++patience) {
             ASSERT_EQ(code_of(done), static_cast<int>(Code::overloaded)) << done.error().detail;
             tidy();
-            done = marked_->apply(writes);
+            done = trees_->tracked.apply(writes);
         }
         ASSERT_OK(done);
     }
@@ -54,33 +53,14 @@ protected:
         ASSERT_OK(rig_->maintain(keep_.now));
     }
     void retire(const TokenRange& tokens, bool whole, WallTime forget_before = {}) {
-        ASSERT_OK(marked_->retire(Retirement{tokens, followed, whole, forget_before}));
+        ASSERT_OK(trees_->tracked.retire(Retirement{tokens, followed, whole, forget_before}));
     }
 
-    /// By the tree: what is not known is scanned, bucket by bucket, and brought in.
+    /// By the tree, which scans what it does not know.
     repair::Content told(const TokenRange& range) {
-        repair::BucketTree& tree = forest_->tree(followed);
-        repair::Content sum;
-        for (TokenRange left = range;;) {
-            const auto step = tree.first_of(left, keep_);
-            if (!step.known) {
-                const auto bucket = tree.bucket_of(left.first, keep_);
-                // A bucket that is known but cut off by the range is scanned for this answer alone.
-                const TokenRange wanted = bucket.known ? step.tokens : bucket.tokens;
-                const std::uint32_t begun = tree.begin(wanted);
-                auto found = repair::scan_bucket(*(*rig_)->snapshot(), followed, wanted, resolving_->joiner, keep_, 1'000'000);
-                EXPECT_OK(found);
-                if (!found) return {};
-                ++scans_;
-                tree.learn(wanted, begun, found->tokens, found->through);
-                if (!bucket.known) continue;
-                for (const auto& token : found->tokens) sum += token.content;
-            } else {
-                sum += step.content;
-            }
-            if (step.tokens.last == left.last) return sum;
-            left.first = step.tokens.last + 1;
-        }
+        const auto report = trees_->ask(repair::HashRequest{followed, keep_, false, {range}});
+        EXPECT_OK(report);
+        return report ? report->pieces.front() : repair::Content{};
     }
     /// By what the engine answers to a plain scan of everything.
     void expect_followed(const TokenRange& range) {
@@ -131,20 +111,18 @@ protected:
     }
 
     std::shared_ptr<Resolving> resolving_ = std::make_shared<Resolving>();
-    std::optional<repair::HashTrees> forest_;
     std::unique_ptr<Rig> rig_;
-    std::optional<repair::WriteTrackingEngine> marked_;
+    std::optional<repair::HashDriver> trees_;
     Keep keep_{WallTime{1'000}, WallTime{0}};
     sim::SeededRandom random_{11};
     std::uint64_t counter_ = 0;
-    std::size_t scans_ = 0;
 };
 INSTANTIATE_TEST_SUITE_P(Engines, EngineSums, testing::ValuesIn(all_engines()), case_name);
 
 TEST_P(EngineSums, FollowTheContents) {
     start(disk_);
     live(static_cast<int>(scaled(600, 6000)));
-    EXPECT_GT(forest_->buckets(), 16u);
+    EXPECT_GT(trees_->forest.buckets(), 16u);
 }
 
 TEST_P(EngineSums, FollowTheContentsOverStartsAndPowerCuts) {
@@ -157,9 +135,9 @@ TEST_P(EngineSums, FollowTheContentsOverStartsAndPowerCuts) {
         if (life % 2 == 0) {
             tidy();
             const repair::Content before = told(repair::whole_circle);
+            trees_.reset();
             ASSERT_TRUE(rig_->reopen()) << rig_->log();
-            forest_.emplace(full);
-            marked_.emplace(**rig_, *forest_);
+            trees_.emplace(**rig_, resolving_->joiner, full);
             expect_followed(repair::whole_circle);
             if (GetParam().persistent()) {
                 EXPECT_EQ(told(repair::whole_circle).sum, before.sum) << "a clean restart changed the hashes";
@@ -169,27 +147,28 @@ TEST_P(EngineSums, FollowTheContentsOverStartsAndPowerCuts) {
     }
 }
 
-TEST_P(EngineSums, AreKnownWithoutAScanUntilAWrite) {
+TEST_P(EngineSums, StayKnownWithoutAScan) {
     start(disk_);
     for (std::uint64_t n = 0; n < 200; ++n) write(Key{kit::hash64(kit::text(n)), 1, kit::text(n)}, false);
     (void)told(repair::whole_circle);
-    scans_ = 0;
+    const std::int64_t scans = trees_->scans();
     tidy();  // flushes and compaction change no content
     write(Key{7, 2, "of another table"}, false);
     expect_followed(repair::whole_circle);
-    EXPECT_EQ(scans_, 0u);
-    write(Key{7, 1, "one"}, false);
+    EXPECT_EQ(trees_->scans(), scans);
+    write(Key{kit::hash64("0"), 1, "0"}, false);
+    tidy();
     expect_followed(repair::whole_circle);
-    EXPECT_EQ(scans_, 1u);
+    EXPECT_EQ(trees_->scans(), scans);
 }
 
 TEST_P(EngineSums, LetGoOfADroppedTable) {
     start(disk_);
     for (std::uint64_t n = 0; n < 200; ++n) write(Key{kit::hash64(kit::text(n)), 1, kit::text(n)}, false);
     (void)told(repair::whole_circle);
-    ASSERT_GT(forest_->buckets(), 16u);
+    ASSERT_GT(trees_->forest.buckets(), 16u);
     retire(TokenRange{}, true);
-    EXPECT_EQ(forest_->buckets(), 0u);
+    EXPECT_EQ(trees_->forest.buckets(), 0u);
     expect_followed(repair::whole_circle);
     EXPECT_EQ(told(repair::whole_circle).keys, 0u);
 }
@@ -198,9 +177,8 @@ TEST_P(EngineSums, AreNotMadeOfAnEntryThatCannotBeRead) {
     start(disk_);
     for (std::uint64_t n = 0; n < 50; ++n) write(Key{kit::hash64(kit::text(n)), 1, kit::text(n)}, false);
     const Write spoiled[] = {Write{EntryKey{5, followed, "spoiled"}, "no resolver wrote this"}};
-    ASSERT_OK(marked_->apply(spoiled));
-    auto found = repair::scan_bucket(*(*rig_)->snapshot(), followed, {0, 10}, resolving_->joiner, keep_, 100);
-    EXPECT_FALSE(found);
+    ASSERT_OK(trees_->tracked.apply(spoiled));
+    EXPECT_FALSE(trees_->ask(repair::HashRequest{followed, keep_, false, {{0, 10}}}));
     retire({5, 5}, true);
     expect_followed(repair::whole_circle);
 }

@@ -48,7 +48,7 @@ public:
                 }
                 for (const TokenContent& token : found) sum += token.content.sum;
                 scanned += found.size();
-                tree.learn(step.tokens, begun, found, through);
+                tree.learn(step.tokens, begun, {found, through});
                 step.tokens.last = through;
             }
             if (step.tokens.last == range.last) return sum;
@@ -88,7 +88,7 @@ TEST(BucketTreeTest, AnEmptyTableIsOneBucketThatNobodyHasLookedAt) {
     BucketTree tree;
     EXPECT_FALSE(tree.first_of(whole_circle, now).known);
     EXPECT_EQ(tree.first_of(whole_circle, now).tokens, whole_circle);
-    tree.learn(whole_circle, tree.begin(whole_circle), {}, whole_circle.last);
+    tree.learn(whole_circle, tree.begin(whole_circle), {{}, whole_circle.last});
     EXPECT_TRUE(tree.first_of(whole_circle, now).known);
     EXPECT_EQ(tree.first_of(whole_circle, now).content.sum, SetHash{});
     EXPECT_FALSE(tree.first_of({5, 9}, now).known) << "a piece of a bucket is always scanned";
@@ -171,7 +171,7 @@ TEST(BucketTreeTest, WhatIsWrittenDuringAScanIsNotKnown) {
     const std::uint32_t begun = holding.tree.begin(whole_circle);
     const auto seen = holding.tokens(whole_circle);
     holding.put(2, 1);
-    holding.tree.learn(whole_circle, begun, seen, whole_circle.last);
+    holding.tree.learn(whole_circle, begun, {seen, whole_circle.last});
     EXPECT_FALSE(holding.tree.first_of(whole_circle, now).known);
     EXPECT_EQ(holding.sum(whole_circle), holding.truth(whole_circle));
 }
@@ -183,9 +183,9 @@ TEST(BucketTreeTest, AnOlderScanIsNotTakenForANewerOne) {
     const auto before = holding.tokens(whole_circle);
     holding.put(2, 1);
     const std::uint32_t newer = holding.tree.begin(whole_circle);
-    holding.tree.learn(whole_circle, older, before, whole_circle.last);
+    holding.tree.learn(whole_circle, older, {before, whole_circle.last});
     EXPECT_FALSE(holding.tree.first_of(whole_circle, now).known);
-    holding.tree.learn(whole_circle, newer, holding.tokens(whole_circle), whole_circle.last);
+    holding.tree.learn(whole_circle, newer, {holding.tokens(whole_circle), whole_circle.last});
     EXPECT_EQ(holding.tree.first_of(whole_circle, now).content.sum, holding.truth(whole_circle));
 }
 
@@ -248,7 +248,7 @@ TEST(BucketTreeTest, CutsCoverTheRangeOnceAndNarrowDownToABucket) {
 TEST(BucketTreeTest, ManyKeysOfOneTokenAreOneBucket) {
     BucketTree tree(10);
     const TokenContent crowded{123, Content{SetHash{1, 0}, 1'000'000, 0, no_moment, no_moment}};
-    tree.learn(whole_circle, tree.begin(whole_circle), {&crowded, 1}, whole_circle.last);
+    tree.learn(whole_circle, tree.begin(whole_circle), {{crowded}, whole_circle.last});
     EXPECT_EQ(tree.first_of({123, 123}, now).content.keys, 1'000'000u);
     EXPECT_TRUE(tree.first_of(whole_circle, now).known);
 }

@@ -22,12 +22,13 @@ HashTrees some_forest(std::uint64_t seed, std::size_t keys = 100) {
         for (std::size_t i = 0; i < keys; ++i) {
             TokenContent token{random.next(), {SetHash{random.next(), random.next()}, 1}};
             if (random.one_in(5)) token.content.expires = WallTime{2'000 + static_cast<std::int64_t>(random.below(99))};
+            token.content.forgotten = token.content.expires;
             held[token.token] = token;
         }
         std::vector<TokenContent> found;
         for (const auto& [token, content] : held) found.push_back(content);
         BucketTree& tree = forest.tree(table);
-        tree.learn(whole_circle, tree.begin(whole_circle), found, ~Token{0});
+        tree.learn(whole_circle, tree.begin(whole_circle), {found, ~Token{0}});
         for (std::size_t i = 0; i < keys / 20; ++i) tree.mark(random.next());
     }
     return forest;
@@ -89,16 +90,17 @@ TEST(TreeRecord, WhatPermitsMayChangeIsStale) {
     TokenContent tombstone{5, {SetHash{1, 2}, 1, 1}};
     tombstone.content.forgotten = WallTime{4};
     BucketTree& with = forest.tree(TableId{1});
-    with.learn(whole_circle, with.begin(whole_circle), {&tombstone, 1}, ~Token{0});
+    with.learn(whole_circle, with.begin(whole_circle), {{tombstone}, ~Token{0}});
     BucketTree& left_out = forest.tree(TableId{2});
-    left_out.learn(whole_circle, left_out.begin(whole_circle), {}, ~Token{0}, true);
+    left_out.learn(whole_circle, left_out.begin(whole_circle), {{}, ~Token{0}, before_all, WallTime{4}});
     BucketTree& empty = forest.tree(TableId{3});
-    empty.learn(whole_circle, empty.begin(whole_circle), {}, ~Token{0});
+    empty.learn(whole_circle, empty.begin(whole_circle), {{}, ~Token{0}});
     auto again = read_trees(recorded(forest), bond);
     ASSERT_TRUE(again);
     for (std::uint32_t table : {1u, 2u, 3u}) {
-        EXPECT_TRUE(forest.tree(TableId{table}).first_of(whole_circle, as_of).known);
-        EXPECT_EQ(again->at(TableId{table}).first_of(whole_circle, as_of).known, table == 3) << table;
+        const Keep keep{as_of.now, WallTime{table == 2 ? 5 : 0}};
+        EXPECT_TRUE(forest.tree(TableId{table}).first_of(whole_circle, keep).known);
+        EXPECT_EQ(again->at(TableId{table}).first_of(whole_circle, keep).known, table == 3) << table;
     }
 }
 
