@@ -75,6 +75,7 @@ void Cluster::draw() {
     if (plan_.serial) draw_serial(SeededRandom(plan_.seed ^ 0x7365617473));
     if (plan_.groups) draw_groups(SeededRandom(plan_.seed ^ 0x67726f7570));
     if (plan_.serial) draw_wrong_clocks();
+    if (plan_.days == 0) draw_trees(storm_, swarm_, SeededRandom(plan_.seed ^ 0x7472656573));
     storm_.young_copy = plan_.serial;
     storm_.one_full_disk = plan_.groups && !plan_.serial;
     if (!random_.one_in(2)) swarm_.table_change_every = Duration{0};

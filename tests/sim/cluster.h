@@ -78,6 +78,7 @@ private:
     void leave();
     void tend_disks();
     void months_pass();
+    void lose_key_silently();
     bool ttls() const { return swarm_.with_ttl != 0 || storm_.table_ttl; }
 
     void restart_later(std::uint32_t place, Duration most);

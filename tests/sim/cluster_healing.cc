@@ -93,4 +93,27 @@ void Cluster::months_pass() {
     });
 }
 
+/// The replicas are equal, and their trees go on saying so. No client reads, so only verification can find the loss.
+void Cluster::lose_key_silently() {
+    constexpr Duration restored_within = seconds(600);
+    SeededRandom random(plan_.seed ^ 0x73696c656e74);
+    const Bytes key = swarm_.key(random.below(swarm_.keys));
+    const std::vector<Machine*> owners = owners_of(key);
+    if (owners.size() < 2) return;
+    if (!owners[random.below(owners.size())]->lose_silently("default", key)) return;
+    // The other keys of its token are gone, too.
+    const auto first_difference = [this] {
+        std::string what;
+        for (std::uint32_t i = 0; i < swarm_.all_keys() && what.empty(); ++i)
+            what = difference(Place{{}, "default", swarm_.key(i)});
+        return what;
+    };
+    const Instant until = agenda_.now() + restored_within;
+    while (!wrong() && agenda_.now() < until) {
+        agenda_.run(agenda_.now() + seconds(5));
+        if (difference(Place{{}, "default", key}).empty() && first_difference().empty()) return;
+    }
+    if (!wrong()) complain(kit::text(restored_within.us / 1'000'000, " s after a silent loss ", first_difference()));
+}
+
 }  // namespace ashlar::sim

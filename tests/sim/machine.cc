@@ -24,7 +24,7 @@ Machine::Machine(Agenda& agenda, Trace& trace, const Swarm& swarm, Recipe recipe
 Machine::~Machine() = default;
 
 std::optional<Code> Machine::judge(const Call& call) {
-    if (healed_ || node_ == nullptr) return std::nullopt;
+    if (healed_ || node_ == nullptr || is_auditing_) return std::nullopt;
     if (call.syncs()) {
         if (random_.below(1'000'000) >= swarm_.sync_failure) return std::nullopt;
         trace_.note(agenda_.now(), seat_.name, " sync fails: ", call.path);
@@ -85,12 +85,15 @@ void Machine::reuse_counters(const ledger::State& before) {
 
 void Machine::go_down(Loss loss) {
     lost_power_ = loss != Loss::nothing;
+    if (up()) audit_reported_losses();
+    audit_.forget_requests();
     node_.reset();
     inquiry_.reset();
     held_back_.clear();
     node_begun_ = false;
     ledger_.reset();
     trees_.reset();
+    bent_tracking_.reset();
     veil_.reset();
     engine_ = {};
     lanes_.clear();
@@ -212,6 +215,7 @@ void Machine::wake_at(Instant when) {
 
 void Machine::jump_clock(Duration by) {
     wall_offset_ = wall_offset_ + by;
+    if (by.us < 0) has_clock_fallen_ = true;
     trace_.note(agenda_.now(), seat_.name, " clock jumps by ", by.us, " us");
 }
 

@@ -17,6 +17,7 @@
 #include "bent_partitioner.h"
 #include "bent_replicator.h"
 #include "bent_resolver.h"
+#include "bent_tracking.h"
 #include "faulty_disk.h"
 #include "network.h"
 #include "node/entry_joiner.h"
@@ -28,6 +29,7 @@
 #include "sub_disk.h"
 #include "swarm.h"
 #include "trace.h"
+#include "tree_audit.h"
 #include "veiled_engine.h"
 #include "walls.h"
 #include "wire/frame.h"
@@ -171,6 +173,8 @@ public:
     void roll_back();
     /// Somewhere in a table file a bit, or a whole block, is not what was written. False: there is no such file.
     bool rot();
+    /// Its engine drops the token of a key, and the node is not told. False: the key had no value here.
+    bool lose_silently(const std::string& table, View key);
 
     /// Delivered after a moment; answered exactly once, whatever becomes of the machine.
     void send(OwnedOrder order, Answered answered);
@@ -284,6 +288,14 @@ private:
     void bend_groups(OwnedOrder& order, Answered& answered);
     void bend_groups(wire::Message& message) const;
     bool pretends_touched(const port::Peer& to, const wire::Message& message);
+    // machine_trees.cc: checks and planted bugs of the Merkle trees
+    bool audits_trees() const;
+    void audit_heard(NodeId from, const wire::Message& message);
+    void audit_said(NodeId to, const wire::Message& message);
+    void audit_reported_losses();
+    void bend_tracking(node::Parts& parts);
+    void remember_trees();
+    void restore_old_trees();
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);
@@ -379,6 +391,11 @@ private:
     std::map<std::uint64_t, SerialReading> serial_reads_;  ///< by ref
     Bytes bent_entry_;                                     ///< of the message that is being heard
     std::optional<ledger::State> kept_ledger_;             ///< what the planted bug puts on the next, empty disk
+    Bytes old_trees_;                                      ///< of the last clean stop, for the planted bug
+    TreeAudit audit_;
+    bool is_auditing_ = false;  ///< the reads of the audit do not fail
+    bool has_lost_silently_ = false;
+    bool has_clock_fallen_ = false;
 
     // While it is up; the later die before the earlier.
     std::unique_ptr<SubDisk> ledger_disk_, engine_disk_;
@@ -392,9 +409,11 @@ private:
     std::unique_ptr<BentResolver> making_;
     std::unique_ptr<Joiner> joiner_;
     std::unique_ptr<Joiner> summing_;
+    std::unique_ptr<Joiner> engine_joiner_;
     std::unique_ptr<PlainHost> engine_host_;
     Made<StorageEngine> engine_;
     std::unique_ptr<VeiledEngine> veil_;
+    std::unique_ptr<BentTracking> bent_tracking_;
     std::unique_ptr<ledger::Ledger> ledger_;
     std::unique_ptr<repair::TreeFile> trees_;
     std::unique_ptr<node::IdentityCheck> inquiry_;  ///< while it starts

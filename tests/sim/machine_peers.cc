@@ -104,6 +104,7 @@ wire::Message twice_given(const wire::Message& message) {
 
 bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Message& message) {
     if (seat_.network == nullptr) return false;
+    audit_said(to.node, message);
     std::string address(to.address);
     // A link carries both directions: an answer needs no address.
     if (address.empty() && channel == port::Channel::link) address = seat_.network->caller(place_, to.node);
@@ -173,6 +174,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         bend(message);
         bend_groups(message);
         if (bend_serial(reader->sender().node, message)) continue;
+        audit_heard(reader->sender().node, message);
         step(port::Heard{reader->sender(), channel, &message});
     }
     if (reader->bad()) reports_.complain("a frame whose checksum holds was not understood");

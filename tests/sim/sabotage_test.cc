@@ -112,7 +112,10 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
                                          Planted{Sabotage::forget_actors_unproven, "forget_actors_unproven", 9},
                                          Planted{Sabotage::overwrite_unread, "overwrite_unread", 9},
                                          Planted{Sabotage::forget_past_sums, "forget_past_sums", 103},
-                                         Planted{Sabotage::forget_request_records, "forget_request_records", 135}),
+                                         Planted{Sabotage::forget_request_records, "forget_request_records", 135},
+                                         Planted{Sabotage::skip_first_write, "skip_first_write", 1},
+                                         Planted{Sabotage::restore_old_trees, "restore_old_trees", 13},
+                                         Planted{Sabotage::ignore_overflow, "ignore_overflow", 20}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 class PlantedWhereSizeFollowsLoad : public testing::TestWithParam<Planted> {};

@@ -118,6 +118,19 @@ void draw_healing(Storm& storm, SeededRandom& random) {
     if (storm.nodes < 3) storm.wipe_every = storm.rollback_every = storm.absence = Duration{0};
 }
 
+void draw_trees(Storm& storm, Swarm& swarm, SeededRandom random) {
+    port::Limits& limits = swarm.limits;
+    const std::uint32_t usual_keys = limits.keys_per_bucket, usual_batch = limits.tracked_keys_most;
+    limits.keys_per_bucket = std::array{2u, 8u, usual_keys}[random.below(3)];
+    limits.tracked_keys_most = std::array{2u, 8u, usual_batch, usual_batch}[random.below(4)];
+    // Verification corrects a wrong tree, and so would hide the bugs of tracking if every seed had much of it.
+    const bool verifies_often = random.one_in(4);
+    if (verifies_often) limits.verify_interval = one_of(random, std::array<std::int64_t, 2>{10'000, 40'000});
+    limits.verify_bytes_per_second = 256 << 10;
+    // With more data, a pass at that rate would take too long.
+    storm.silent_loss = verifies_often && random.one_in(2) && storm.tables == 0 && swarm.value_bytes <= 1'000;
+}
+
 void draw_older(Storm& storm, SeededRandom random) {
     if (storm.nodes > 1 && random.one_in(4)) storm.older = static_cast<std::uint32_t>(1 + random.below(storm.nodes));
 }
@@ -233,7 +246,8 @@ const std::vector<std::string>& fault_kinds() {
         "cut_site",     "table",      "vote",      "level_three",  "table_terms",    "wipe",
         "rot",          "absence",    "table_ttl", "hint_room",    "older",          "rollback",
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
-        "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk"};
+        "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk",
+        "tree_limits",  "silent_loss"};
     return kinds;
 }
 
@@ -272,6 +286,14 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
     if (kind == "wrong_clock") return storm.wrong_clocks = false, true;
     if (kind == "young_copy") return storm.young_copy = false, true;
     if (kind == "one_full_disk") return storm.one_full_disk = false, true;
+    if (kind == "silent_loss") return storm.silent_loss = false, true;
+    if (kind == "tree_limits") {
+        const port::Limits usual;
+        swarm.limits.keys_per_bucket = usual.keys_per_bucket;
+        swarm.limits.tracked_keys_most = usual.tracked_keys_most;
+        swarm.limits.verify_interval = usual.verify_interval;
+        return storm.silent_loss = false, true;
+    }
     if (kind == "haste") return swarm.hasty = false, true;
     if (kind == "older") return storm.older = 0, true;
     if (kind == "tables") return storm.tables = 0, true;
@@ -306,7 +328,7 @@ std::string Storm::describe() const {
         " of ", late_most.us, " us", timely ? ", little else" : "", "; death within ", death_within.us, " us in stage ",
         static_cast<int>(death_stage), blackout ? ", then a blackout" : "", other_settings ? ", other settings" : "",
         alters ? ", alters" : "", other_replicators ? ", other replicators" : "",
-        wrong_clocks ? ", wrong clocks" : "");
+        wrong_clocks ? ", wrong clocks" : "", silent_loss ? ", a silent loss" : "");
 }
 
 }  // namespace ashlar::sim

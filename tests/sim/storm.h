@@ -60,6 +60,8 @@ struct Storm {
     Duration replace_dead_node_after{0};
     Duration absence{0};     ///< so long one machine is away, and so far all wall clocks go meanwhile
     bool table_ttl = false;  ///< some tables have a TTL
+    /// After the other faults, an engine drops a key without telling its node.
+    bool silent_loss = false;
 
     // The ring changes.
     std::uint32_t newcomers = 0;    ///< so many machines more start later, and are taken in
@@ -98,6 +100,8 @@ void keep_to_one_site(Storm& storm);
 void draw_more(Storm& storm, Swarm& swarm, SeededRandom& random, const std::string& partitioner);
 /// What only anti-entropy heals.
 void draw_healing(Storm& storm, SeededRandom& random);
+/// The size of buckets and of batches of tracked writes, and how often the trees are verified.
+void draw_trees(Storm& storm, Swarm& swarm, SeededRandom random);
 /// Whether some machines have not been upgraded yet.
 void draw_older(Storm& storm, SeededRandom random);
 /// Whether clients repeat writes as the libraries do; then the network is cut, too.

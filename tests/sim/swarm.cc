@@ -135,7 +135,9 @@ std::string Swarm::describe() const {
                      limits.siblings_refuse, ", waiting ", limits.requests_in_flight, "; crash ", crash_every.us,
                      " us, stop ", clean_stop_every.us, " us, clock ", clock_jump_every.us, " us, full ",
                      full_disk_every.us, " us, sync failure ", sync_failure, ", write failure ", write_failure,
-                     ", read failure ", read_failure, ", inside ", crash_inside_work,
+                     ", read failure ", read_failure, ", inside ", crash_inside_work, "; buckets of ",
+                     limits.keys_per_bucket, ", batches of ", limits.tracked_keys_most, ", verified in ",
+                     limits.verify_interval.us, " us",
                      merge == 0 ? std::string() : kit::text("; merge ", merge, " on ", merged_keys),
                      list == 0 ? std::string() : kit::text("; list ", list, " of ", groups, " groups, touch ", touch));
 }

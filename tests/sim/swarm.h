@@ -88,6 +88,10 @@ enum class Sabotage : std::uint8_t {
     forget_distant_ids,    ///< a request id that is days from the node's clock leaves no trace
     one_mark_for_ids,      ///< a key knows only the latest time of the request ids that it has forgotten
     touch_needs_own_disk,  ///< a node whose disk is full drops touches
+    // Of the tracking of writes for the Merkle trees.
+    skip_first_write,   ///< the first write of each batch is not tracked
+    restore_old_trees,  ///< after a crash, a node restores the trees of its last clean stop
+    ignore_overflow,    ///< a write that does not fit into its batch leaves its bucket known
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -91,6 +91,7 @@ public:
     Result<void> give_up(const BadBlock& bad) noexcept override { return engine_.give_up(bad); }
     Result<void> retire(const Retirement& retirement) noexcept override {
         watch_retirement(node_, retirement);
+        ++retirements_;
         return engine_.retire(retirement);
     }
     std::optional<TableSizes> table_sizes() const noexcept override { return engine_.table_sizes(); }
@@ -100,6 +101,8 @@ public:
         stats.synced = std::max(stats.synced, pretended_);
         return stats;
     }
+    /// Grows with every write and retirement. Not every engine counts the latter as applied.
+    std::uint64_t changes() const { return engine_.applied() + retirements_; }
 
 private:
     bool skips_syncs() const {
@@ -138,6 +141,7 @@ private:
     std::string node_;
     StorageEngine& engine_;
     Sequence applied_ = 0;
+    std::uint64_t retirements_ = 0;
     std::set<TableId> tables_;  ///< whose tombstones are forgotten early
     WallTime forgot_at_{0};
     SeededRandom random_;
