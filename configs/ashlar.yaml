@@ -210,7 +210,8 @@ repair:
   # all day. Repairs of known gaps and repairs requested by an operator run at any time. (text)
   window: ""
   # Number of keys per Merkle tree leaf. A lower value uses more memory (about 120 bytes per leaf), and a
-  # higher value causes more reads when replicas differ. (integer; 16 to 1000000)
+  # higher value causes more reads when replicas differ. Values above 8000 act as 8000. (integer; 16 to
+  # 1000000)
   keys_per_bucket: 1000
   # Time over which a node rereads all its data to detect entries that it has silently lost. (duration; 1 s to
   # 400 d)

@@ -248,7 +248,7 @@ struct MemberRows {
                     "compared all day. Repairs of known gaps and repairs requested by an operator run at any time."},
         member("repair.keys_per_bucket", &Limits::keys_per_bucket, 16, 1'000'000,
                "Number of keys per Merkle tree leaf. A lower value uses more memory (about 120 bytes per leaf), and a "
-               "higher value causes more reads when replicas differ."),
+               "higher value causes more reads when replicas differ. Values above 8000 act as 8000."),
         member("repair.verify_interval", &Limits::verify_interval, second, 400 * 24 * hour,
                "Time over which a node rereads all its data to detect entries that it has silently lost."),
         member("repair.verify_bytes_per_second", &Limits::verify_bytes_per_second, 64 * kib, gib,

@@ -12,6 +12,9 @@ constexpr std::size_t scan_cost = 8;
 /// Hashing this many bytes disturbs clients about as much as sending one byte to another node does.
 constexpr std::uint64_t scanned_bytes_per_cost = 8;
 
+/// At high write rates, larger batches save wake-ups and repeated lookups of the same key.
+constexpr Duration batch_pause = milliseconds(4);
+
 static_assert(HashTrees::full_most < RangeHashes::tokens_max);
 
 class ScanStep final : public Work {
@@ -82,6 +85,7 @@ void RangeHashes::ask(const port::Turn& turn, HashRequest request, Then then) {
 
 void RangeHashes::pump(const port::Turn& turn) {
     if (forest_.waiting() != 0 && update_at_ == port::never) update_at_ = turn.now.steady + batch_delay;
+    if (forest_.waiting() >= batch_keys) update_at_ = std::min(update_at_, std::max(full_batch_at_, turn.now.steady));
     go_on(turn);
 }
 
@@ -105,7 +109,7 @@ void RangeHashes::go_on(const port::Turn& turn) {
             answer(turn, {});
         else if (front != nullptr && may_scan)
             begin_scan(turn, next);
-        else if (forest_.waiting() >= batch_keys || update_at_ <= turn.now.steady)
+        else if (update_at_ <= turn.now.steady)
             update_trees(turn, engine_.snapshot());
         else
             return;
@@ -114,6 +118,7 @@ void RangeHashes::go_on(const port::Turn& turn) {
 
 void RangeHashes::update_trees(const port::Turn& turn, std::shared_ptr<const Snapshot> now) {
     update_at_ = port::never;
+    full_batch_at_ = turn.now.steady + batch_pause;
     std::shared_ptr<const WrittenKeys> keys = forest_.begin_update();
     if (keys->empty()) return forest_.end_update({});
     tracked_keys_.add(static_cast<std::int64_t>(keys->keys().size()));

@@ -51,8 +51,9 @@ class RangeHashes {
 public:
     static constexpr std::size_t tokens_max = 16'384;
     static constexpr std::size_t waiting_max = 256;
-    /// Written keys are looked up when there are this many, or after this time.
-    static constexpr std::size_t batch_keys = 64;
+    /// Written keys are looked up when there are this many, or after this time. The replicas reach that number at the
+    /// same moment, so a batch must be short enough not to delay requests.
+    static constexpr std::size_t batch_keys = 12;
     static constexpr Duration batch_delay = milliseconds(500);
 
     using Then = std::function<void(const port::Turn&, const Result<HashReport>&)>;
@@ -136,6 +137,7 @@ private:
     base::Throttle throttle_;
     Instant scan_at_{0};               ///< the next step of a scan must wait until then
     Instant update_at_ = port::never;  ///< when the waiting writes have waited long enough
+    Instant full_batch_at_{0};         ///< until then a full batch keeps growing
     bool working_ = false;
     bool stopped_ = false;
     Meter::Counter &scans_, &scanned_bytes_, &tracked_keys_;
