@@ -15,10 +15,11 @@ bool is_in(const std::vector<NodeId>& nodes, NodeId node) {
     return std::ranges::count(nodes, node) != 0;
 }
 
-/// Parts of a million.
+/// Parts of a million. The sizes come from the living nodes, so a partition that looks empty may still hold keys: if
+/// all lost partitions do, their share of the ring counts.
 std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
                          const std::vector<NodeId>& without, AtStake what) {
-    std::uint64_t lost = 0;
+    std::uint64_t lost = 0, of_ring = 0;
     for (std::size_t at = 0; at < placement.ring().claims.size(); ++at) {
         const TokenRange tokens = placement.ring().range_of(at);
         // Of a partition that changes owners, both have all. The last write is certain only at those that are read.
@@ -27,9 +28,12 @@ std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, c
         const auto gone =
             static_cast<std::size_t>(std::ranges::count_if(owners, [&](NodeId node) { return is_in(without, node); }));
         if (std::ranges::any_of(owners, [&](NodeId node) { return is_in(dead, node); }) &&
-            (what == AtStake::keys ? gone == owners.size() : gone * 2 > owners.size()))
+            (what == AtStake::keys ? gone == owners.size() : gone * 2 > owners.size())) {
             lost += spread.of(tokens);
+            of_ring += DataSpread().of(tokens);
+        }
     }
+    if (lost == 0) lost = of_ring;
     return lost == 0 ? 0 : std::max(ppm_of(lost), 1u);
 }
 

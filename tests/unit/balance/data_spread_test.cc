@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "balance/claim_loads.h"
+#include "balance/only_copies.h"
 #include "datacentre_aware.h"
 
 namespace ashlar::balance {
@@ -64,6 +65,21 @@ TEST(ClaimLoads, APartitionIsAsLargeAsItsFullestCopy) {
     std::vector<std::uint64_t> bytes;
     for (const ClaimLoad& load : found.loads) bytes.push_back(load.bytes);
     EXPECT_EQ(bytes, (std::vector<std::uint64_t>{100, 100, 100, 0, 0, 0, 0, 0}));
+}
+
+/// Nobody can report the size of a partition whose only replica is dead.
+TEST(DataSpread, OnlyCopiesCountAsLostEvenIfTheirPartitionsLookEmpty) {
+    ledger::Agreed state;
+    state.ring = ring_of(4);
+    port::Table& table = state.tables.emplace_back();
+    table.id = TableId{1};
+    table.name = "single";
+    table.replication.replicas = 1;
+    const datacentre_aware::DatacentreAware replicator;
+    const DataSpread measured = DataSpread::exactly(state.ring, {mebibyte, mebibyte, mebibyte, 0});
+    const std::vector<LostKeys> lost = lost_with(state, replicator, measured, {NodeId{4}}, {});
+    ASSERT_EQ(lost.size(), 1u);
+    EXPECT_NEAR(lost.front().ppm, 250'000, 10);
 }
 
 }  // namespace
