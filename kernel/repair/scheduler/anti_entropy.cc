@@ -49,13 +49,20 @@ AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
       missing_(parts.missing),
       past_(parts.past),
       requests_(parts.members, first_ref),
-      tools_{parts.forest,    parts.sums,
-             parts.engine,    parts.joiner,
-             parts.works,     parts.members,
-             parts.catalogue, parts.fence,
-             parts.entries,   parts.commits,
-             parts.missed,    requests_,
-             parts.pace,      parts.limits.keys_fetched_whole},
+      tools_{parts.forest,
+             parts.sums,
+             parts.engine,
+             parts.joiner,
+             parts.works,
+             parts.members,
+             parts.catalogue,
+             parts.fence,
+             parts.entries,
+             parts.commits,
+             parts.missed,
+             requests_,
+             TransferPace(parts.pace),
+             parts.limits.keys_fetched_whole},
       permits_(parts.engine, parts.catalogue, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
       verifier_(tools_, permits_, parts.limits, parts.log, parts.meter, first_ref),
@@ -329,7 +336,7 @@ void AntiEntropy::begin_rounds(const port::Turn& turn) {
             return;
         }
         begun_at_ = turn.now.steady;
-        priority_pause_ = has_priority_work_ ? tools_.pause_after_round(turn.now.steady) : Duration{0};
+        priority_pause_ = has_priority_work_ ? tools_.transfers.pause_after_round(turn.now.steady) : Duration{0};
         if (next->is_group())
             begin_group(turn, next->group);
         else

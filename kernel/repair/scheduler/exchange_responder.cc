@@ -104,7 +104,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Ha
     if (admitted) admitted = admit(turn, from, ask.table, ask.epoch, ask.pieces);
     wire::HashResponse answer;
     answer.ref = ask.ref;
-    answer.load_milli = tools_.pace.pressure_milli();
+    answer.load_milli = tools_.transfers.own_pressure();
     if (!admitted) {
         answer.fault = wire::Fault::of(admitted.error());
         return say(turn, from, port::Channel::background, answer);
@@ -123,7 +123,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Ha
                         wire::HashResponse failure;
                         failure.ref = ask.ref;
                         failure.fault = wire::Fault::of(report.error());
-                        failure.load_milli = tools_.pace.pressure_milli();
+                        failure.load_milli = tools_.transfers.own_pressure();
                         say(later, from, port::Channel::background, failure);
                     });
 }
@@ -142,7 +142,7 @@ void ExchangeResponder::sum_slices(const port::Turn& turn, NodeId from, const wi
         answer.ref = ref;
         if (!outcome) answer.fault = wire::Fault::of(outcome.error());
         answer.forget_before = keep.forget_before;
-        answer.load_milli = tools_.pace.pressure_milli();
+        answer.load_milli = tools_.transfers.own_pressure();
         answer.slice_bits = bits;
         say(later, from, port::Channel::background, answer);
     };
@@ -156,7 +156,7 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
     answer.forget_before = ask.forget_before;
     answer.clear = tools_.missed.all_delivered();
     answer.wall = turn.now.wall;
-    answer.load_milli = tools_.pace.pressure_milli();
+    answer.load_milli = tools_.transfers.own_pressure();
     if (!ask.proof) {
         --under_way_;
         return say(turn, from, port::Channel::background, answer);
@@ -178,7 +178,7 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask) {
     wire::GroupResponse answer;
     answer.ref = ask.ref;
-    answer.load_milli = tools_.pace.pressure_milli();
+    answer.load_milli = tools_.transfers.own_pressure();
     auto admitted = admit(turn, from, ask);
     if (!admitted) {
         answer.fault = wire::Fault::of(admitted.error());
@@ -246,7 +246,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
         wire::FetchResponse failure;
         failure.ref = ask.ref;
         failure.fault = wire::Fault::of(admitted.error());
-        failure.load_milli = tools_.pace.pressure_milli();
+        failure.load_milli = tools_.transfers.own_pressure();
         return say(turn, from, port::Channel::background, failure);
     }
     ++under_way_;
@@ -266,9 +266,9 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
                            answer.through = scan->end.token;
                            answer.through_key = scan->end.key;
                            answer.too_large = scan->too_large;
-                           answer.load_milli = tools_.pace.pressure_milli();
+                           answer.load_milli = tools_.transfers.own_pressure();
                            const std::size_t bytes = bytes_of(scan->lines);
-                           tools_.pace.worked(RoundTools::cost_of(scan->lines.size(), bytes));
+                           tools_.transfers.served(scan->lines.size(), bytes);
                            const bool large = bytes > background_most;
                            say(later, from, large ? port::Channel::link : port::Channel::background, answer);
                        });
@@ -282,21 +282,21 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Pu
     if (!tokens.empty()) joined = admit(turn, from, give.table, give.epoch, tokens);
     std::vector<Write> writes;
     for (const wire::ScanLine& line : give.lines) {
-        tools_.pace.worked(RoundTools::cost_of(1, line.key.size() + line.entry.size()));
+        tools_.transfers.served(1, line.key.size() + line.entry.size());
         if (joined) joined = tools_.entries.check(turn, give.table, line.entry);
         writes.push_back(Write{EntryKey{line.token, give.table, line.key}, line.entry});
     }
     if (joined && !writes.empty()) {
         if (auto applied = tools_.engine.apply(writes); !applied) joined = applied.error();
     }
-    const std::uint32_t load = tools_.pace.pressure_milli();
+    const std::uint32_t load = tools_.transfers.own_pressure();
     if (!joined)
         return say(turn, from, port::Channel::background,
                    wire::EntriesAck{give.ref, wire::Fault::of(joined.error()), load});
     ++under_way_;
     tools_.commits.after_all([this, from, ref = give.ref](const port::Turn& later) {
         --under_way_;
-        say(later, from, port::Channel::background, wire::EntriesAck{ref, {}, tools_.pace.pressure_milli()});
+        say(later, from, port::Channel::background, wire::EntriesAck{ref, {}, tools_.transfers.own_pressure()});
     });
 }
 

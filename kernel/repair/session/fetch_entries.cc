@@ -22,7 +22,7 @@ void FetchEntries::end(const port::Turn& turn, const Result<void>& outcome) {
 
 /// As many ranges as entries may be in flight: a range from a list of tokens usually holds one.
 std::vector<TokenRange> FetchEntries::next_pieces() const {
-    const std::size_t most = std::min(tools_.window(peer_), pieces_.size() - first_);
+    const std::size_t most = std::min(tools_.transfers.window(peer_), pieces_.size() - first_);
     const auto from = pieces_.begin() + static_cast<std::ptrdiff_t>(first_);
     return {from, from + static_cast<std::ptrdiff_t>(most)};
 }
@@ -39,7 +39,7 @@ void FetchEntries::go_on(const port::Turn& turn) {
     ask.resume = after_.given;
     ask.after_token = after_.token;
     ask.after_key = after_.key;
-    ask.entries_max = static_cast<std::uint32_t>(tools_.window(peer_));
+    ask.entries_max = static_cast<std::uint32_t>(tools_.transfers.window(peer_));
     ask.only = only_;
     const TokenRange asked{ask.pieces.front().first, ask.pieces.back().last};
     tools_.requests.ask(turn, peer_, port::Channel::background, ask,
@@ -89,8 +89,8 @@ void FetchEntries::heard(const port::Turn& turn, const wire::FetchResponse& answ
         while (first_ < pieces_.size() && pieces_[first_].last <= asked.last) ++first_;
     }
     task_->tally.entries_too_large += answer.too_large;
-    tools_.answered(turn.now.steady, peer_, lines.size(), answer.load_milli);
-    const Duration pause = tools_.pause_after(turn.now.steady, peer_, lines.size(), bytes_of(lines));
+    tools_.transfers.answered(turn.now.steady, peer_, lines.size(), answer.load_milli);
+    const Duration pause = tools_.transfers.pause_after_page(turn.now.steady, peer_, lines.size(), bytes_of(lines));
     join_in(turn, std::move(lines), pause, 0);
 }
 

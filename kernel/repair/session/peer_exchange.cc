@@ -45,7 +45,7 @@ Result<const wire::HashResponse*> hashes_in(Instant now, RoundTools& tools, Task
     const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
     if (answer == nullptr) return fail(Code::timed_out, "a replica did not respond");
     if (!answer->fault.none()) return answer->fault.error();
-    tools.answered(now, peer, 1, answer->load_milli);
+    tools.transfers.answered(now, peer, 1, answer->load_milli);
     if (answer->forget_before <= task.keep.forget_before) return answer;
     task.newer_permit = std::max(task.newer_permit, answer->forget_before);
     return fail(Code::conflict, "a replica has a newer tombstone purge cutoff");

@@ -11,13 +11,12 @@
 
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
-#include "base/background_pace.h"
-#include "base/pace.h"
 #include "kit/text.h"
 #include "port/works.h"
 #include "repair/hash_tree/range_hashes.h"
 #include "repair/repair_request.h"
 #include "repair/session/pending_requests.h"
+#include "repair/session/transfer_pace.h"
 #include "tables/entry_check.h"
 #include "tables/epoch_fence.h"
 #include "tables/group_commit.h"
@@ -27,12 +26,6 @@ namespace ashlar::repair {
 
 /// Shared by all rounds of a node.
 struct RoundTools {
-    static constexpr Duration busy_pause = milliseconds(100);
-    static constexpr Duration pressure_lasts = seconds(2);
-    static constexpr std::uint64_t round_cost = 256 << 10;
-    /// The size of a page while either node has clients: applying it delays them by a fraction of a millisecond.
-    static constexpr std::size_t short_page_entries = 128;
-
     HashTrees& forest;
     RangeHashes& sums;
     StorageEngine& engine;
@@ -45,57 +38,14 @@ struct RoundTools {
     tables::GroupCommit& commits;
     tables::MissedWrites& missed;
     PendingRequests& requests;
-    base::BackgroundPace& pace;
+    TransferPace transfers;
     std::uint32_t keys_fetched_whole;  ///< Limits::keys_fetched_whole
-    struct PeerPace {
-        base::Pace window;
-        base::Throttle throttle;
-        std::uint32_t pressure_milli = 0;  ///< as the peer last reported it
-        Instant heard_at{0};
-    };
-    std::map<NodeId, PeerPace> paces{};
-    base::Throttle throttle{};  ///< of all transfers that this node drives
-    WallTime told{0};           ///< the latest clock that this node reported in a proof
+    WallTime told{0};                  ///< the latest clock that this node reported in a proof
 
     /// The node's name, for log lines and errors.
     std::string name(NodeId node) const {
         const wire::RosterEntry* entry = members.entry(node);
         return entry == nullptr ? kit::hex16(node.value) : entry->name;
-    }
-    /// How many entries may be in flight at once between this node and the peer.
-    std::size_t window(NodeId peer) {
-        const PeerPace& of = paces[peer];
-        const bool has_clients = of.pressure_milli != 0 || pace.pressure_milli() != 0;
-        return has_clients ? std::min<std::size_t>(of.window.window(), short_page_entries) : of.window.window();
-    }
-    /// The cost of transferring a page, for base::Throttle. Each entry costs about as much as 300 bytes do.
-    static std::uint64_t cost_of(std::size_t entries, std::size_t bytes) { return entries * 300 + bytes; }
-    /// A peer has responded to a request for so many entries, and has reported its pressure.
-    void answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli) {
-        PeerPace& of = paces[peer];
-        of.pressure_milli = pressure_milli;
-        of.heard_at = now;
-        // This node has clients, too, so its own pressure counts as well.
-        const std::uint32_t both = std::max(pressure_milli, pace.pressure_milli());
-        for (std::size_t i = 0; i < std::max<std::size_t>(entries, 1); ++i) of.window.answered(both);
-    }
-    /// A priority round has begun. Returns how long to wait before the next one. Even a round that transfers little
-    /// costs every replica some messages and a sync.
-    Duration pause_after_round(Instant now) {
-        std::uint32_t highest = pace.pressure_milli();
-        for (const auto& [peer, of] : paces)
-            if (now < of.heard_at + pressure_lasts) highest = std::max(highest, of.pressure_milli);
-        pace.worked(round_cost);
-        return base::Throttle().pause_after(now, round_cost, highest);
-    }
-    /// A page was transferred. Returns how long to wait before the next one.
-    Duration pause_after(Instant now, NodeId peer, std::size_t entries, std::size_t bytes) {
-        PeerPace& of = paces[peer];
-        const std::uint64_t cost = cost_of(entries, bytes);
-        pace.worked(cost);
-        if (std::max(of.pressure_milli, pace.pressure_milli()) > base::Pace::busy_milli) return busy_pause;
-        return std::max(of.throttle.pause_after(now, cost, of.pressure_milli),
-                        throttle.pause_after(now, cost, pace.pressure_milli()));
     }
 };
 

@@ -16,7 +16,7 @@ void SendEntries::go_on(const port::Turn& turn) {
     if (last_page_ || pieces_.empty()) return end(turn, {});
     auto work = std::make_unique<EntryScan>(
         tools_.engine.snapshot(), tools_.joiner,
-        PageRequest{task_->table, task_->keep, pieces_, after_, tools_.window(peer_), only_});
+        PageRequest{task_->table, task_->keep, pieces_, after_, tools_.transfers.window(peer_), only_});
     EntryScan* scan = work.get();
     tools_.works.start(turn, port::WorkQueue::read, std::move(work),
                        [self = shared_from_this(), scan](const port::Turn& later, const Result<void>& outcome) {
@@ -60,8 +60,8 @@ void SendEntries::taken(const port::Turn& turn, const wire::EntriesAck& answer, 
     if (!answer.fault.none()) return end(turn, answer.fault.error());
     task_->tally.entries_given += entries;
     task_->tally.bytes_given += bytes;
-    tools_.answered(turn.now.steady, peer_, entries, answer.load_milli);
-    const Duration pause = tools_.pause_after(turn.now.steady, peer_, entries, bytes);
+    tools_.transfers.answered(turn.now.steady, peer_, entries, answer.load_milli);
+    const Duration pause = tools_.transfers.pause_after_page(turn.now.steady, peer_, entries, bytes);
     if (pause.us == 0) return go_on(turn);
     tools_.requests.later(turn, pause, [self = shared_from_this()](const port::Turn& later) { self->go_on(later); });
 }

@@ -74,7 +74,7 @@ void SyncRound::heard(const port::Turn& turn, NodeId node, const wire::Message* 
             node, fail(Code::timed_out, tools_.members.state(node) == PeerState::down ? "a replica is down"
                                                                                       : "a replica did not respond"));
     if (!answer->fault.none()) return failed(node, answer->fault.error());
-    if (is_other(node)) tools_.answered(turn.now.steady, node, 0, answer->load_milli);
+    if (is_other(node)) tools_.transfers.answered(turn.now.steady, node, 0, answer->load_milli);
     if (answer->forget_before > request_.keep.forget_before) {
         task_->newer_permit = std::max(task_->newer_permit, answer->forget_before);
         return failed(node, fail(Code::conflict, "a replica has a newer tombstone purge cutoff"));

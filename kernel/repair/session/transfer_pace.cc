@@ -1,0 +1,59 @@
+#include "repair/session/transfer_pace.h"
+
+#include <algorithm>
+
+namespace ashlar::repair {
+namespace {
+
+/// The pause between pages while either node is overloaded.
+constexpr Duration overload_pause = milliseconds(100);
+/// An older report of a peer's pressure does not delay new rounds.
+constexpr Duration pressure_lasts = seconds(2);
+/// Even a round that transfers little costs every replica some messages and a sync.
+constexpr std::uint64_t round_cost = 256 << 10;
+/// The size of a page while either node has clients. Applying it delays them by a fraction of a millisecond.
+constexpr std::size_t short_page_entries = 128;
+
+/// Each entry costs about as much as 300 bytes do.
+std::uint64_t page_cost(std::size_t entries, std::size_t bytes) {
+    return entries * 300 + bytes;
+}
+
+}  // namespace
+
+void TransferPace::served(std::size_t entries, std::size_t bytes) {
+    pace_.worked(page_cost(entries, bytes));
+}
+
+std::size_t TransferPace::window(NodeId peer) {
+    const Peer& of = peers_[peer];
+    const bool has_clients = of.pressure_milli != 0 || own_pressure() != 0;
+    return has_clients ? std::min<std::size_t>(of.window.window(), short_page_entries) : of.window.window();
+}
+
+void TransferPace::answered(Instant now, NodeId peer, std::size_t entries, std::uint32_t pressure_milli) {
+    Peer& of = peers_[peer];
+    of.pressure_milli = pressure_milli;
+    of.heard_at = now;
+    const std::uint32_t higher = std::max(pressure_milli, own_pressure());
+    for (std::size_t i = 0; i < std::max<std::size_t>(entries, 1); ++i) of.window.answered(higher);
+}
+
+Duration TransferPace::pause_after_page(Instant now, NodeId peer, std::size_t entries, std::size_t bytes) {
+    Peer& of = peers_[peer];
+    const std::uint64_t cost = page_cost(entries, bytes);
+    pace_.worked(cost);
+    if (std::max(of.pressure_milli, own_pressure()) > base::Pace::busy_milli) return overload_pause;
+    return std::max(of.throttle.pause_after(now, cost, of.pressure_milli),
+                    throttle_.pause_after(now, cost, own_pressure()));
+}
+
+Duration TransferPace::pause_after_round(Instant now) {
+    std::uint32_t highest = own_pressure();
+    for (const auto& [peer, of] : peers_)
+        if (now < of.heard_at + pressure_lasts) highest = std::max(highest, of.pressure_milli);
+    pace_.worked(round_cost);
+    return base::Throttle().pause_after(now, round_cost, highest);
+}
+
+}  // namespace ashlar::repair
