@@ -65,7 +65,8 @@ class Wiped(unittest.TestCase):
 
     def test_a_node_whose_data_directory_is_gone_takes_its_place_again_and_no_client_sees_an_error(self):
         with Workspace() as workspace:
-            cluster = Cluster(workspace, 3, **SETTINGS).start()
+            # The rebuild yields to the clients. A routine round that falls into it would send some partitions a second time.
+            cluster = Cluster(workspace, 3, **{**SETTINGS, "repair__convergence_target": "1 h"}).start()
             before = filled_keys(ENTRIES)
             self.assertEqual(fill(cluster, before)[:3], [])
             traffic = Traffic(cluster.stores(0, 1), "meanwhile")

@@ -108,7 +108,7 @@ Duration time_to_repair(std::uint32_t pressure_milli) {
         if (auto* taken = std::get_if<wire::EntriesAck>(&message)) taken->load_milli = pressure_milli;
     });
     cluster.bring_back(2);
-    const auto keys_at_2 = [&cluster] { return (*cluster.at(2).node->table_sizes())[TableId{1}].keys; };
+    const auto keys_at_2 = [&cluster] { return cluster.at(2).engine->stats().entries_estimate; };
     Duration took{0};
     for (; keys_at_2() < keys && took < seconds(60); took = took + milliseconds(100)) cluster.run(milliseconds(100));
     EXPECT_EQ(keys_at_2(), keys);

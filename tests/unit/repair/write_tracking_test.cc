@@ -27,6 +27,8 @@ TEST(WriteTracking, ABatchIsLookedUpWhenItIsLargeOrOld) {
     EXPECT_EQ(store.trees->tracked_keys(), 1);
     for (Token token = 0; token < RangeHashes::batch_keys; ++token) store.put(token << 58, "changed");
     store.trees->pass(Duration{0});
+    EXPECT_EQ(store.trees->forest.waiting(), RangeHashes::batch_keys) << "the last batch has only just ended";
+    store.trees->pass(milliseconds(10));
     EXPECT_EQ(store.trees->forest.waiting(), 0u);
     EXPECT_EQ(store.trees->hashes.due(), port::never);
     EXPECT_EQ(store.expect_true(whole_circle), 0);
