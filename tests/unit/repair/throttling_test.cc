@@ -107,18 +107,20 @@ Duration time_to_repair(std::uint32_t pressure_milli) {
         if (auto* page = std::get_if<wire::FetchResponse>(&message)) page->load_milli = pressure_milli;
         if (auto* taken = std::get_if<wire::EntriesAck>(&message)) taken->load_milli = pressure_milli;
     });
+    const Instant began = cluster.at(1).now.steady;
+    const auto took = [&] { return cluster.at(1).now.steady - began; };
     cluster.bring_back(2);
     const auto keys_at_2 = [&cluster] { return cluster.at(2).engine->stats().entries_estimate; };
-    Duration took{0};
-    for (; keys_at_2() < keys && took < seconds(60); took = took + milliseconds(100)) cluster.run(milliseconds(100));
+    while (keys_at_2() < keys && took() < seconds(60)) cluster.run(milliseconds(100));
     EXPECT_EQ(keys_at_2(), keys);
-    return took;
+    return took();
 }
 
 TEST(ThrottledRepair, SlowsDownForTheClientsOfThePeerAndStillFinishes) {
     const Duration unhindered = time_to_repair(0), throttled = time_to_repair(base::BackgroundPace::pressure_most);
-    EXPECT_GT(throttled, unhindered + seconds(3));
-    EXPECT_LT(throttled, unhindered + seconds(15));
+    // Both times include the 8 s that bring_back() waits. At the minimum rate, 16 MB take longer than that.
+    EXPECT_GT(throttled.us, (unhindered + seconds(1)).us);
+    EXPECT_LT(throttled.us, seconds(20).us);
 }
 
 }  // namespace
