@@ -8,10 +8,6 @@ namespace ashlar::repair {
 
 namespace {
 
-bool overlap(const TokenRange& a, const TokenRange& b) {
-    return a.first <= b.last && b.first <= a.last;
-}
-
 /// A quarter of 2^64 tokens is 2^62, and so on down to one: the arithmetic never leaves 64 bits.
 Token quarter_size(const TokenRange& tokens) {
     return (tokens.last - tokens.first) / 4 + 1;

@@ -63,7 +63,7 @@ void BucketTree::update(Token token, const EntryTimeline& before, const EntryTim
 
 void BucketTree::advance(const Place& place, const TokenRange& range, const Keep& keep) {
     Node& node = nodes_[place.node];
-    if (range.last < place.tokens.first || place.tokens.last < range.first) return;
+    if (!overlap(place.tokens, range)) return;
     if (node.fresh && !node.content.has_due_transitions(keep)) return;
     if (node.quarters == 0) {
         if (node.transitions != nullptr) node.transitions->advance(keep, node.content);

@@ -18,6 +18,16 @@ inline constexpr WallTime no_moment{std::numeric_limits<std::int64_t>::max()};
 /// Earlier than every clock reading and every purge permit.
 inline constexpr WallTime before_all{-1};
 
+inline bool overlap(const TokenRange& a, const TokenRange& b) {
+    return a.first <= b.last && b.first <= a.last;
+}
+
+/// The clock reading and purge permit with which a tree is queried. A value cannot be purged before it has expired, so
+/// a permit never counts beyond the clock.
+inline Keep hashing_keep(WallTime now, WallTime permit) {
+    return {now, std::min(permit, now)};
+}
+
 /// The difference between two sets of entries. Its arithmetic wraps around, so differences can be applied in any order.
 struct Delta {
     SetHash sum;

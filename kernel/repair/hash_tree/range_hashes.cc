@@ -67,10 +67,9 @@ RangeHashes::RangeHashes(HashTrees& forest, StorageEngine& engine, const Joiner&
       tracked_keys_(meter.metric("ashlar_repair_tracked_keys_total",
                                  "Written keys that were looked up to update a Merkle tree without a scan.")) {}
 
-/// A value cannot be purged before it has expired, so a permit never counts beyond the clock.
 Keep RangeHashes::Waiting::keep() const {
     const WallTime permit = request.permits.empty() ? request.keep.forget_before : request.permits[piece];
-    return {request.keep.now, std::min(permit, request.keep.now)};
+    return hashing_keep(request.keep.now, permit);
 }
 
 void RangeHashes::ask(const port::Turn& turn, HashRequest request, Then then) {

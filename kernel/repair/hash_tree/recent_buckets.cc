@@ -7,7 +7,7 @@ namespace ashlar::repair {
 
 void RecentBuckets::forget(TableId table, const TokenRange& range) {
     for (auto at = kept_.begin(); at != kept_.end();) {
-        const bool overlaps = at->table == table && at->bucket.first <= range.last && range.first <= at->bucket.last;
+        const bool overlaps = at->table == table && overlap(at->bucket, range);
         if (overlaps) tokens_ -= at->tokens.size();
         at = overlaps ? kept_.erase(at) : std::next(at);
     }

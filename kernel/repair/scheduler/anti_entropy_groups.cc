@@ -13,7 +13,7 @@ GroupCells AntiEntropy::not_quiet(const port::Turn& turn, std::uint32_t index) c
     for (const auto& [place, age] : partitions_.apart()) {
         if (age.group != index) continue;
         const bool is_busy = age.running || age.prioritised || age.differs || age.waiting_tombstones != 0;
-        const Keep keep{turn.now.wall, std::min(permits_.known(place.first, age.tokens), turn.now.wall)};
+        const Keep keep = hashing_keep(turn.now.wall, permits_.known(place.first, age.tokens));
         if (is_busy || !tools_.forest.tree(place.first).knows(age.tokens, keep)) out.add(place.first, age.number);
     }
     return out;
