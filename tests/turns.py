@@ -17,7 +17,7 @@ import passed
 
 ROOT = passed.ROOT
 PURE = ["interfaces", "plugins", "tests/contract", "tests/sim/faulty_disk.cc"]
-KERNEL = [*(str(one.relative_to(ROOT)) for one in (ROOT / "kernel").iterdir() if one.name not in ("host", "main")), "interfaces", "plugins"]
+KERNEL = ["kernel/core", "interfaces", "plugins"]
 DAEMON = ["kernel", "interfaces", "plugins", "tests/process"]
 # Minutes of two cores without ccache, and what it depends on.
 SHARES = {

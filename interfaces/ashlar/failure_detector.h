@@ -2,7 +2,7 @@
 //
 // It owns no clock and sends nothing: the node feeds it and asks it, on the event loop. It judges one
 // observer's view; that a node is down only when two independent sources agree is decided above it
-// (kernel/member), from the opinions and sources it reports.
+// (kernel/core/member), from the opinions and sources it reports.
 #pragma once
 
 #include <cstdint>

@@ -67,11 +67,11 @@ def sources(folder):
 
 def check_kernel(root):
     for module in LAYERS:
-        if not (root / "kernel" / module).is_dir():
+        if not (root / "kernel" / module).is_dir() and not (root / "kernel/core" / module).is_dir():
             violation("tests/house/layers.py", f"gives a layer to '{module}', which is no folder of kernel/")
     for path in sources(root / "kernel"):
         relative = path.relative_to(root)
-        module = relative.parts[1]
+        module = relative.parts[2 if relative.parts[1] == "core" else 1]
         if module not in LAYERS:
             violation(relative, f"'{module}' has no layer: give it one in tests/house/layers.py and docs/internals/code.md")
             continue

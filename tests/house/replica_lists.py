@@ -9,7 +9,7 @@ import re
 import sys
 
 # The second describes clusters without machines, and wraps the replicator itself.
-EXCUSED = {"ring/machines.cc", "balance/ring_simulation.cc"}
+EXCUSED = {"core/ring/machines.cc", "core/balance/ring_simulation.cc"}
 
 kernel = pathlib.Path(sys.argv[1], "kernel")
 found = [f"kernel/{path.relative_to(kernel)}:{number}: call ring::place_replicas instead"

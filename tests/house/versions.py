@@ -82,9 +82,9 @@ def later_formats(name: str, text: str, build: Version) -> Iterator[str]:
 
 
 def protocol_problems(root: pathlib.Path, build: Version) -> Iterator[str]:
-    newest = int(re.findall(r"\bprotocol_max = (\d+);", (root / "kernel/wire/roster_entry.h").read_text(encoding="utf-8"))[0])
+    newest = int(re.findall(r"\bprotocol_max = (\d+);", (root / "kernel/core/wire/roster_entry.h").read_text(encoding="utf-8"))[0])
     if RELEASED_PROTOCOLS.get(build, newest) != newest:
-        yield f"kernel/wire/roster_entry.h: {text_of(build)} was released with protocol {RELEASED_PROTOCOLS[build]}, so {newest} needs a later version"
+        yield f"kernel/core/wire/roster_entry.h: {text_of(build)} was released with protocol {RELEASED_PROTOCOLS[build]}, so {newest} needs a later version"
     table = (root / "docs/internals/wire.md").read_text(encoding="utf-8").partition("| protocol | newest of |")[2].partition("\n\n")[0]
     rows = {int(number): release for number, release in re.findall(r"^\| (\d+) \| ?([\d.]*) \|", table, re.M)}
     if max(rows, default=0) != newest or not rows[newest]:

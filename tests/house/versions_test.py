@@ -42,7 +42,7 @@ class Tree(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
         self.copies = list(runpy.run_path(str(ROOT / "tools/version"))["COPIES"])
-        for name in (*self.copies, "tools/version", "meson.build", "CHANGELOG.md", "docs/internals/wire.md", "kernel/wire/roster_entry.h"):
+        for name in (*self.copies, "tools/version", "meson.build", "CHANGELOG.md", "docs/internals/wire.md", "kernel/core/wire/roster_entry.h"):
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, self.root / name)
         self.version = self.tool().strip()
@@ -70,10 +70,10 @@ class Tree(unittest.TestCase):
     def test_a_build_that_is_older_than_its_documents_fails(self) -> None:
         self.change("meson.build", self.version, "0.6.0")
         self.tool("--write")
-        self.assertLessEqual({"CHANGELOG.md", "docs/internals/wire.md", "kernel/wire/roster_entry.h"}, self.blamed())
+        self.assertLessEqual({"CHANGELOG.md", "docs/internals/wire.md", "kernel/core/wire/roster_entry.h"}, self.blamed())
 
     def test_a_new_protocol_needs_a_row_with_its_release(self) -> None:
-        self.change("kernel/wire/roster_entry.h", "protocol_max = ", "protocol_max = 1")
+        self.change("kernel/core/wire/roster_entry.h", "protocol_max = ", "protocol_max = 1")
         self.assertIn("docs/internals/wire.md", self.blamed())
 
     def test_a_message_in_a_new_file_is_read(self) -> None:

@@ -173,7 +173,7 @@ class Quotations(unittest.TestCase):
 
     def test_the_fixed_limits_in_the_reference_are_those_of_the_code(self):
         limits = manual.page("docs/reference.md", "Limits")
-        rules = manual.page("kernel/ring/table_rules.h")
+        rules = manual.page("kernel/core/ring/table_rules.h")
         for row, constant in ("Tables", "tables_max"), ("Table name", "table_name_max"):
             self.assertIn("| {} | {:,}".format(row, int(re.search(r"\b%s = (\d+)" % constant, rules)[1])) + " ", limits)
 

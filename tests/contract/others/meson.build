@@ -16,7 +16,7 @@ foreach other : [
     ['replicator', 'replicator_other', 'replicator.cc', []],
   ]
   others += {other[0]: others.get(other[0], []) + shared_module(other[1], other[2], name_prefix: '', cpp_args: other[3],
-    include_directories: include_directories('../../../kernel'),
+    include_directories: kernel_folders,
     dependencies: [interfaces, plugin_cores['partitioner/equal_partitions'], plugin_cores['storage_engine/lsm'], plugin_cores['storage_engine/memory']], link_args: '-Wl,--version-script=' + version_script, link_depends: version_script)}
 endforeach
 foreach kind, modules : others

@@ -2,11 +2,11 @@
 # states that are agreed on and votes. seed_corpora writes what the real encoders make, to begin with. Run:
 #   build-fuzz/tests/fuzz/wire/fuzz_wire_frame -max_total_time=60 CORPUS
 heartbeat_folder = '../../../plugins/failure_detector/heartbeat'
-wire_folders = include_directories('../../../kernel', heartbeat_folder)
+wire_folders = include_directories('../../../kernel/core', heartbeat_folder)
 wire_modules = [member_sources, files(heartbeat_folder / 'heartbeat.cc')]
 foreach module : ['base/repeats', 'base/token_ranges', 'consensus/acceptor', 'ledger/agreed', 'ledger/agreed_move', 'ledger/codec',
                   'ledger/agreed_machines', 'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame']
-  wire_modules += files('../../../kernel' / module + '.cc')
+  wire_modules += files('../../../kernel/core' / module + '.cc')
 endforeach
 heard = static_library('fuzzed-wire', wire_modules, include_directories: wire_folders, dependencies: interfaces, cpp_args: fuzzed_args)
 foreach target : ['wire_frame', 'gossip', 'hint', 'agreed']

@@ -284,7 +284,7 @@ private:
         client.busy = false;
     }
 
-    // The ring: what the consensus of all nodes decides, and when (kernel/balance/move_steps.h)
+    // The ring: what the consensus of all nodes decides, and when (kernel/core/balance/move_steps.h)
 
     void learn(int node) {
         if (!(deaf_ & bit(node)) && nodes_[node]->disk().ring.term < ring_.term) nodes_[node]->learn(ring_);

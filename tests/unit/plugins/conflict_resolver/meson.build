@@ -5,7 +5,7 @@ resolver_unit_deps = [plugin_cores['conflict_resolver/crdt'], plugin_cores['conf
 resolver_counts = []
 if get_option('b_sanitize') == 'none'
   resolver_counts += static_library('resolver_allocations', 'allocations_test.cc', dependencies: resolver_unit_deps,
-    include_directories: include_directories('../../../contract/resolver', '../../../sim', '../../../../kernel'))
+    include_directories: include_directories('../../../contract/resolver', '../../../sim', '../../../../kernel/core'))
 endif
 resolver_unit = executable('unit_resolvers',
   'dotted_version_vector_test.cc',
@@ -14,7 +14,7 @@ resolver_unit = executable('unit_resolvers',
   'vector_clock_test.cc',
   '../../../contract/resolver/history.cc',
   '../../../contract/resolver/side_by_side.cc',
-  include_directories: include_directories('../../../contract', '../../../contract/resolver', '../../../sim', '../../../../kernel'),
+  include_directories: include_directories('../../../contract', '../../../contract/resolver', '../../../sim', '../../../../kernel/core'),
   dependencies: resolver_unit_deps, link_whole: resolver_counts)
 test('unit resolvers', resolver_unit, suite: 'unit', protocol: 'gtest')
 subdir('crdt')

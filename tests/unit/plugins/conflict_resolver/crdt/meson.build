@@ -6,6 +6,6 @@ crdt_unit = executable('unit_crdt',
   'operation_test.cc',
   'register_test.cc',
   'set_test.cc',
-  include_directories: include_directories('../../../../sim', '../../../../../kernel'),
+  include_directories: include_directories('../../../../sim', '../../../../../kernel/core'),
   dependencies: [plugin_cores['conflict_resolver/crdt'], gtest])
 test('unit crdt', crdt_unit, suite: 'unit', protocol: 'gtest')

@@ -28,7 +28,7 @@ struct Identity {
     std::string rack = "rack1";
     std::string machine{};  ///< empty: it has one to itself
     std::uint32_t capacity = 1;
-    std::uint32_t expect = 1;  ///< cluster.initial_size; several nodes agree on the first ring (kernel/consensus)
+    std::uint32_t expect = 1;  ///< cluster.initial_size; several nodes agree on the first ring (kernel/core/consensus)
     bool joins = false;        ///< cluster.join: it makes no ring, and waits to be taken into one
     std::string address;       ///< host:port for clients
     std::string partitioner;

@@ -13,7 +13,7 @@
 
 namespace ashlar::tables {
 
-/// Sends the agreed state from node to node (implemented by kernel/consensus).
+/// Sends the agreed state from node to node (implemented by kernel/core/consensus).
 class StateExchange {
 public:
     /// Sends this node's state to a node with an older one.

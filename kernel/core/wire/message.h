@@ -178,7 +178,7 @@ struct ProbeResponse {
     bool alive = true;
 };
 
-// ---- agreement on the next epoch (background; kernel/consensus) ----
+// ---- agreement on the next epoch (background; kernel/core/consensus) ----
 
 struct Ballot {
     std::uint64_t round = 0;

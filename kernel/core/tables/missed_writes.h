@@ -1,5 +1,6 @@
 // Which writes other owners lack as far as this node knows: hints not delivered yet, and partitions whose hints found
-// no space or were lost. Implemented by kernel/handoff, used by anti-entropy and the repair of bad blocks. Loop only.
+// no space or were lost. Implemented by kernel/core/handoff, used by anti-entropy and the repair of bad blocks. Loop
+// only.
 #pragma once
 
 #include <utility>

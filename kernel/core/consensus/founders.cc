@@ -85,7 +85,8 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
         all_well = all_well && seen.state <= PeerState::slow && !entry.stopping;
     }
     out.mark = voters_hash(0, ids);
-    // A single node makes its ring at its first start (kernel/node). If it has none later, it must not make another.
+    // A single node makes its ring at its first start (kernel/core/node). If it has none later, it must not make
+    // another.
     out.complete = expect > 1 && ids.size() == expect && out.formed.value == 0;
     for (const PeerView& seen : sightings)
         if (counts(seen) && seen.entry->known != out.mark) apart.push_back(called(*seen.entry));

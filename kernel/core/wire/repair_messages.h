@@ -1,4 +1,4 @@
-// What nodes say in anti-entropy (kernel/repair), in the background. Included by message.h.
+// What nodes say in anti-entropy (kernel/core/repair), in the background. Included by message.h.
 #pragma once
 
 #include <cstdint>

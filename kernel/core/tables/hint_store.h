@@ -1,4 +1,4 @@
-// Counts the hints of this node and bounds their space (implemented by kernel/handoff).
+// Counts the hints of this node and bounds their space (implemented by kernel/core/handoff).
 //
 // Call admit() before a write for an absent owner is applied, and kept() after it. Loop only.
 #pragma once
