@@ -3,20 +3,17 @@ from __future__ import annotations
 
 import os
 import socket
+import ssl
 import time
-from typing import TYPE_CHECKING, List, Optional, Sequence, Tuple, Union
+from typing import Callable, List, Optional, Sequence, Tuple, Union
 
 from . import _api as api, _codec as codec
 from ._calls import Calls, checked
 from ._connect import addresses_of
 from ._connection import OPENING, Answer, host_and_port, sentence
-from ._entry import Ttl, ttl_seconds
 from ._rules import ELSEWHERE, LATER, Core, Steps
+from ._values import Ttl, ttl_seconds
 from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavailable, rejection
-
-if TYPE_CHECKING:
-    from ._sockets import Pool
-    from ._streams import Streams
 
 PORT = 7312
 PAUSE = 0.1
@@ -31,11 +28,8 @@ def ports_of(core: Core, admin: Union[str, Sequence[str], None]) -> List[str]:
     return list(dict.fromkeys(f"{one.rpartition(':')[0]}:{PORT}" for one in core.named))
 
 
-def ask(node: str, store: "Union[Pool, Streams]", frame: bytes, until: float) -> Answer:
-    if store.core.answer:
-        return store.core.answer(frame)
+def ask(node: str, tls: Optional[ssl.SSLContext], frame: bytes, until: float) -> Answer:
     host, port = host_and_port(node)
-    tls = store.tls()
     with socket.create_connection((host, port), max(min(until - time.monotonic(), OPENING), 0.001)) as plain:
         plug = tls.wrap_socket(plain, server_hostname=host) if tls else plain
         with plug:
@@ -82,9 +76,9 @@ def may_create(core: Core, name: str, resolver: str, ttl: Optional[Ttl], timeout
     return False
 
 
-def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replicas: int, ttl: Optional[Ttl],
+def create_table(core: Core, tls: Callable[[], Optional[ssl.SSLContext]], name: str, resolver: str, replicas: int, ttl: Optional[Ttl],
                  admin: Union[str, Sequence[str], None], timeout: float, group_by: str) -> bool:
-    core, until, landed = store.core, time.monotonic() + checked(timeout), False
+    until, landed = time.monotonic() + checked(timeout), False
     ports = ports_of(core, admin)
     tries: List[Tuple[str, str]] = []
     call, fields, timeout_at = request(name, resolver, replicas, ttl, group_by)
@@ -94,8 +88,9 @@ def create_table(store: "Union[Pool, Streams]", name: str, resolver: str, replic
             if left <= 0:
                 raise OutcomeUnknown("the request timed out, and the table may or may not have been created", 0, tries) if landed else Unavailable(
                     "the table was not created before the timeout: check that admin= or ASHLAR_ADMIN lists the nodes' admin addresses", 0, tries)
+            frame = codec.frame(call, 1, *fields, codec.i32(timeout_at, left))
             try:
-                good, bad = ask(node, store, codec.frame(call, 1, *fields, codec.i32(timeout_at, left)), until)
+                good, bad = core.answer(frame) if core.answer else ask(node, tls(), frame, until)
             except OSError as failure:
                 good, bad = None, codec.failure(0, sentence(failure).encode(), True)
             code, said, unsure = codec.refusal(bad) if bad else (0, "", False)

@@ -6,9 +6,9 @@ from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 from . import _api as api, _codec as codec
 from ._calls import Calls, is_crowded, reading
 from ._codec import Fields, flag, i64, text
-from ._entry import Entry, Ttl, key_text, ttl_seconds
+from ._entry import Entry, key_text
 from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
-from ._values import Consistency, Key, key_bytes
+from ._values import Consistency, Key, Ttl, key_bytes, ttl_seconds
 from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, rejection
 
 V = TypeVar("V")

@@ -8,10 +8,10 @@ from typing import Any, Callable, Generic, Literal, NamedTuple, Optional, Sequen
 from . import _api as api
 from ._codec import Fields, flag, i64, text
 from ._contention import Contender
-from ._entry import NOT_YET, VALUE, Entry, Ttl, seconds_of, ttl_seconds
+from ._entry import NOT_YET, VALUE, Entry
 from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
-from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, both_ways, key_bytes, level, merged, nothing, step, varint
+from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, key_bytes, level, merged, nothing, step, ttl_seconds, varint, whole_seconds
 from .errors import CONFLICT, INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
 V = TypeVar("V")
@@ -83,6 +83,15 @@ class Calls(Generic[V]):
             raise SiblingsError(entry)
         one: V = self.load(entry._latest()[VALUE])
         return one
+
+    def encoded(self, entry: Entry[V]) -> bytes:
+        """The bytes to write for an entry. A value that was never decoded or set is written exactly as it was read."""
+        if entry._value is NOT_YET and len(entry._versions) == 1:
+            data: bytes = entry._versions[0][VALUE]
+            return data
+        if entry.value is None and not entry._versions:
+            raise Rejected("the entry has no value: set entry.value first, or remove the key")
+        return self.dump(entry.value)
 
     def read(self, key: bytes, limits: Limits, after: bytes = b"", kind: int = READ) -> Steps[Entry[V]]:
         request = Try(b"get", self.table, self._name + text(api.GET_REQUEST_KEY, key), api.GET_REQUEST_OPTIONS, kind, after=after)
@@ -160,34 +169,34 @@ class Calls(Generic[V]):
             if not self.core.may_ignore_touches():
                 break
             try:
-                if (yield from self.replace_if_unchanged(entry, entry._data(), math.ceil(SPARE * seconds), limits)):
+                if (yield from self.replace_if_unchanged(entry, self.encoded(entry), math.ceil(SPARE * seconds), limits)):
                     break
             except (Unavailable, OutcomeUnknown):
                 break  # the read stands, as when too few replicas take a touch: `expires` tells
         return entry
 
-    def within_life(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[Ttl]], Steps[R]]) -> Steps[R]:
+    def within_life(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[int]], Steps[R]]) -> Steps[R]:
         """What `write` gives. A node refuses an end that has passed, by its clock: one more second is the least that it takes then."""
         try:
-            return (yield from write(ttl))
+            return (yield from write(None if ttl is None else ttl_seconds(ttl)))
         except Rejected as why:
             if ttl is not None or not entry._end() or why.code != INVALID_REQUEST:
                 raise
             # In a serial table the id may be what was refused, and a value that has ended is not replaced anyway.
-            return (yield from write(entry._life(None)[0] if self.serial else 1))
+            return (yield from write(entry._life()[0] if self.serial else 1))
 
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
         yield from self.within_life(entry, ttl, lambda life: self.replace(entry, data, life, limits))
 
-    def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[Ttl]) -> Try:
+    def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[int]) -> Try:
         """Puts a value in the place of what the entry has read."""
-        seconds, end = entry._life(ttl)
+        seconds, end = entry._life() if ttl is None else (ttl, 0)
         left = b"" if seconds is None else i64(at.ttl, seconds)
         context = b"" if self.serial and not entry._versions else entry._context
         before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, context), left))
         return Try(at.call, self.table, before, at.options, WRITE, new_id(), i64(at.expires, end) if end else b"")
 
-    def replace(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
+    def replace(self, entry: Entry[V], data: bytes, ttl: Optional[int], limits: Limits) -> Steps[None]:
         request = self.replacing(PUT, entry, data, ttl)
         yield from self.ready(entry.key_bytes, limits)
         if self.serial:  # a put with the context of nothing would replace whatever has come since
@@ -222,15 +231,15 @@ class Calls(Generic[V]):
 
     def save(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         self.mine(entry)
-        yield from self.write(entry, entry._data(), ttl, self.limits(timeout, consistency))
+        yield from self.write(entry, self.encoded(entry), ttl, self.limits(timeout, consistency))
 
     def save_if_unchanged(self, entry: Entry[V], ttl: Optional[Ttl], timeout: Optional[float],
                           consistency: Optional[Consistency]) -> Steps[bool]:
         self.mine(entry)
-        data, limits = entry._data(), self.limits(timeout, consistency)
+        data, limits = self.encoded(entry), self.limits(timeout, consistency)
         return (yield from self.within_life(entry, ttl, lambda life: self.replace_if_unchanged(entry, data, life, limits)))
 
-    def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits, only_serial: bool = False) -> Steps[bool]:
+    def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[int], limits: Limits, only_serial: bool = False) -> Steps[bool]:
         request = self.replacing(PUT_IF, entry, data, ttl)
         if only_serial:
             request.after += flag(api.PUT_IF_REQUEST_ONLY_SERIAL, True)
@@ -287,7 +296,7 @@ class Calls(Generic[V]):
     def create(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
         data, limits, entry = self.dump(value), self.limits(timeout, consistency), Entry(self, key_bytes(key), [], b"")
         yield from self.only_serial("create", entry.key_bytes, limits)
-        if not (yield from self.replace_if_unchanged(entry, data, ttl, limits, only_serial=True)):
+        if not (yield from self.replace_if_unchanged(entry, data, None if ttl is None else ttl_seconds(ttl), limits, only_serial=True)):
             raise KeyTaken("the key already exists, so nothing was written", CONFLICT)
         return entry
 
@@ -375,14 +384,6 @@ def is_crowded(why: AshlarError) -> bool:
 def reading(limits: Limits) -> Limits:
     """`any` is a level of writes alone, which a table may have for both."""
     return limits._replace(level=ONE) if limits.level == ANY else limits
-
-
-def whole_seconds(name: str, given: Ttl) -> int:
-    """Of a time that cannot be for ever."""
-    seconds = seconds_of(given)
-    if not 0 < seconds < 1 << 40:
-        raise Rejected(f"{name} must be a positive number of seconds, not {given}")
-    return math.ceil(seconds)
 
 
 def checked(timeout: float) -> float:

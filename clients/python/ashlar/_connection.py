@@ -8,15 +8,13 @@ import socket
 import ssl
 import struct
 import time
-from typing import TYPE_CHECKING, Any, Callable, List, NoReturn, Optional, Tuple
+from typing import Any, Callable, List, NoReturn, Optional, Tuple
 
 from . import _codec as codec
 from ._codec import Fields
 from ._nodes import PATIENCE
 
-if TYPE_CHECKING:
-    from ._sockets import Peer
-
+CLOSED = "the store was closed"
 OPENING = 2.0  # seconds, however little time each call has
 Answer = Tuple[Optional[Fields], Optional[Fields]]
 CONNECTING, SHAKING_HANDS, GREETING, GREETED, READY = range(5)
@@ -66,12 +64,13 @@ def ready(plug: socket.socket, writing: bool, seconds: float) -> bool:
 
 
 class Connection:
-    """The peer has it in `all` as long as somebody else has it, too. One that an exception has torn from a call is closed by that."""
+    """Calls `on_close` when it is closed. The pool refers to a connection in use only weakly, so one that an exception has torn from its
+    call is closed by the garbage collector."""
 
-    __slots__ = ("peer", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "since", "left", "__weakref__")
+    __slots__ = ("on_close", "plug", "span", "until", "system", "user", "owed", "stage", "begun", "since", "left", "__weakref__")
 
-    def __init__(self, peer: "Peer") -> None:
-        self.peer, self.stage, self.begun = peer, CONNECTING, time.monotonic()
+    def __init__(self, on_close: Callable[[Connection], None]) -> None:
+        self.on_close, self.stage, self.begun = on_close, CONNECTING, time.monotonic()
         self.plug: Any = None
         self.span, self.until, self.since, self.system, self.owed = 0.0, 0.0, 0.0, False, 0
         self.user: Any = None  # the call that is on it
@@ -86,8 +85,7 @@ class Connection:
     def close(self) -> None:
         if self.plug:
             self.plug.close()
-        self.peer.all.discard(self)
-        self.peer.vacant()
+        self.on_close(self)
 
     def open(self, addresses: List[Tuple[Any, ...]], name: str, tls: Optional[ssl.SSLContext], hello: bytes,
              greeted: Callable[[Optional[Fields], Optional[Fields]], None], until: float) -> None:
@@ -153,10 +151,7 @@ class Connection:
         try:
             plug.sendall(frame)
         except (BlockingIOError, socket.timeout) as why:
-            try:
-                self.late(why, until)
-            except Late:
-                raise codec.BadFrame("timed out waiting for a response") from None
+            self.late(why, until, midway=True)
         data = self.read(until)
         self.until = until
         return codec.answer(data[4:], number), len(data)
@@ -171,11 +166,12 @@ class Connection:
             data = self.rest(data, until)
         return data
 
-    def late(self, why: OSError, until: float) -> NoReturn:
-        """Many signal handlers raise a TimeoutError to end a call. It has no number, and comes before the time is over."""
+    def late(self, why: OSError, until: float, midway: bool = False) -> NoReturn:
+        """Raises Late for a timeout, or BadFrame if it came `midway` through a frame, which leaves the connection unusable. A TimeoutError
+        from a signal handler is passed on; it has no errno and comes before the deadline."""
         if why.errno is None and (self.system or time.monotonic() < until - 0.01):
             raise why
-        raise Late from None
+        raise (codec.BadFrame("timed out waiting for a response") if midway else Late()) from None
 
     def rest(self, data: bytes, until: float) -> bytes:
         """An answer that comes in pieces."""
@@ -195,10 +191,7 @@ class Connection:
             try:
                 data = self.plug.recv(1 << 20)
             except (BlockingIOError, socket.timeout) as why:
-                try:
-                    self.late(why, until)
-                except Late:
-                    raise codec.BadFrame("timed out waiting for a response") from None
+                self.late(why, until, midway=True)
             pieces.append(data)
             size += len(data)
         raise codec.BadFrame("the node closed the connection")

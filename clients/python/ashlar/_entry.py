@@ -4,17 +4,12 @@ from __future__ import annotations
 import math
 import time
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, Dict, Generic, List, Optional, Tuple, TypeVar, Union
+from typing import Any, Dict, Generic, List, Optional, Protocol, Tuple, TypeVar, Union
 
 from . import _api as api
-from .errors import Rejected
-
-if TYPE_CHECKING:
-    from ._calls import Calls
 
 V = TypeVar("V")
 W = TypeVar("W")
-Ttl = Union[int, float, timedelta]
 VALUE, WRITTEN, EXPIRES = api.VERSION_VALUE_VALUE, api.VERSION_VALUE_WRITTEN_US, api.VERSION_VALUE_EXPIRES_US
 NOT_YET: Any = object()
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
@@ -25,15 +20,15 @@ def key_text(key: bytes) -> str:
     return key.decode("utf-8", "surrogateescape")
 
 
-def seconds_of(given: Ttl) -> float:
-    return given.total_seconds() if isinstance(given, timedelta) else given
+class Origin(Protocol[V]):
+    """The table that an entry was read from, which decodes its values and resolves its siblings."""
 
+    core: Any
+    table: str
+    merge: Any
+    load: Any
 
-def ttl_seconds(ttl: Ttl) -> int:
-    seconds = math.ceil(seconds_of(ttl))
-    if seconds < 0:
-        raise Rejected(f"ttl must be a positive number of seconds, or 0 for no expiry, not {ttl}")
-    return seconds
+    def settled(self, entry: Entry[V]) -> Optional[V]: ...
 
 
 class Entry(Generic[V]):
@@ -41,7 +36,7 @@ class Entry(Generic[V]):
 
     __slots__ = ("key_bytes", "_calls", "_context", "_versions", "_value")
 
-    def __init__(self, calls: "Calls[V]", key: bytes, versions: List[Dict[int, Any]], context: bytes) -> None:
+    def __init__(self, calls: Origin[V], key: bytes, versions: List[Dict[int, Any]], context: bytes) -> None:
         self.key_bytes, self._calls, self._versions, self._context = key, calls, versions, context
         self._value: Any = NOT_YET
         if len(versions) > 1:  # a write that was repeated may stand there twice
@@ -105,29 +100,17 @@ class Entry(Generic[V]):
         last: Optional[int] = None if not ends or None in ends else 0 if 0 in ends else max(ends)
         return last
 
-    def _data(self) -> bytes:
-        """The value as bytes, to be written."""
-        if self._value is NOT_YET and len(self._versions) == 1:
-            data: bytes = self._versions[0][VALUE]
-            return data
-        if self.value is None and not self._versions:
-            raise Rejected("the entry has no value: set entry.value first, or remove the key")
-        return self._calls.dump(self.value)
+    def _life(self) -> Tuple[Optional[int], int]:
+        """The remaining TTL in seconds and the expiry time, or two zeros if the value never expires.
 
-    def _life(self, ttl: Optional[Ttl]) -> "Tuple[Optional[int], int]":
-        """Seconds to live (0: for ever), and the time it ends if that is known: as asked, else as it was.
-
-        None for a new value: the table's own time to live counts. A value that shall end has at least a second.
-        """
-        if ttl is not None:
-            return ttl_seconds(ttl), 0
+        A value that expires has at least one second left. The TTL is None for a new value, which gets the table's TTL."""
         end = self._end()
         return (max(math.ceil(end / 1e6 - time.time()), 1), end) if end else (end, 0)
 
-    def _saved(self, data: bytes, context: bytes, ttl: Optional[Ttl], written: Optional[int] = None) -> None:
+    def _saved(self, data: bytes, context: bytes, seconds: Optional[int], written: Optional[int] = None) -> None:
         end = self._end()
-        if ttl is not None:
-            end = int((time.time() + ttl_seconds(ttl)) * 1e6) if ttl_seconds(ttl) else 0
+        if seconds is not None:
+            end = int((time.time() + seconds) * 1e6) if seconds else 0
         self._context, self._versions = context, [{VALUE: data, EXPIRES: end}]
         if written:
             self._versions[0][WRITTEN] = written

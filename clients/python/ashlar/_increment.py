@@ -6,9 +6,8 @@ from typing import Any, Optional
 from . import _api as api
 from ._calls import Calls
 from ._codec import Fields, flag, i64, text
-from ._entry import Ttl, ttl_seconds
 from ._rules import WRITE, Limits, Steps, Try, new_id
-from ._values import Key, key_bytes
+from ._values import Key, Ttl, key_bytes, ttl_seconds
 from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, NotANumber, OutcomeUnknown, OutOfBounds, Overflow, Rejected
 
 INT64 = range(-2**63, 2**63)

@@ -12,11 +12,11 @@ import threading
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Optional, Set
 
 from ._around import Run, RunTask
-from ._calls import Calls, whole_seconds
-from ._entry import VALUE, WRITTEN, Entry, Ttl, seconds_of
+from ._calls import Calls
+from ._entry import VALUE, WRITTEN, Entry
 from ._nodes import log
 from ._rules import Limits, Steps
-from ._values import Key, key_bytes
+from ._values import Key, Ttl, key_bytes, seconds_of, whole_seconds
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
 PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds, at most, between the first and the last looks at a lock that somebody holds

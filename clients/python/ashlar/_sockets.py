@@ -16,13 +16,12 @@ import weakref
 from typing import Any, Callable, Deque, Dict, List, Optional, Set
 
 from . import _codec as codec
-from ._connection import OPENING, READY, Answer, Connection, Late, addresses_of, host_and_port, sentence, written
+from ._connection import CLOSED, OPENING, READY, Connection, Late, addresses_of, host_and_port, sentence, written
 from ._contention import Wait
 from ._rules import OPERATION, Core, Elsewhere, Lost, Steps, T, Try, given_up
 from .errors import AshlarError
 
 IDLE_MAX = 300.0  # seconds; nodes close a connection after 600
-CLOSED = "the store was closed"
 SLICE = 0.25  # seconds until a call that waits looks itself
 
 
@@ -56,11 +55,6 @@ class Peer:
         self.queue: Deque[Turn] = collections.deque()
         self.left = False  # the ring: then no connection outlives its call
 
-    @property
-    def count(self) -> int:
-        """Of all connections, those that are being made too."""
-        return len(self.all)
-
     def serve(self) -> None:
         """Gives what is free to those who wait, in their order."""
         while self.queue and self.idle:
@@ -75,6 +69,10 @@ class Peer:
                 continue
             turn.got = free
             turn.comes()
+
+    def forget(self, closed: Connection) -> None:
+        self.all.discard(closed)
+        self.vacant()
 
     def vacant(self) -> None:
         """There may be room for another connection."""
@@ -261,7 +259,7 @@ class Pool:
                 if not found:
                     with peer.lock:
                         if len(peer.all) < self.most:
-                            found = Connection(peer)
+                            found = Connection(peer.forget)
                             peer.all.add(found)
                 if found:
                     break
@@ -300,10 +298,7 @@ class Pool:
                 made.close()
                 raise Elsewhere
             name = host_and_port(core.names.get(node, node))[0]
-
-            def greeted(*answer: Any) -> None:
-                core.greeted(node, *answer)
-            made.open(addresses, name, self.tls(), core.hello(), greeted, until)
+            made.open(addresses, name, self.tls(), core.hello(), lambda *answer: core.greeted(node, *answer), until)
             if core.closed:  # close() may not have seen it
                 raise Lost(CLOSED, False, busy=True)
         except Late:
@@ -354,5 +349,3 @@ def _in_child() -> None:
 
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_in_child)
-
-__all__ = ["CLOSED", "Answer", "Pool", "host_and_port", "sentence"]

@@ -10,16 +10,13 @@ import time
 from typing import Any, AsyncGenerator, Callable, Dict, List, Optional, Set, Tuple, cast
 
 from . import _codec as codec
-from ._codec import Fields
-from ._connection import OPENING, host_and_port, keep_alive, sentence, written
+from ._connection import CLOSED, OPENING, Answer, host_and_port, keep_alive, sentence, written
 from ._contention import Wait
 from ._dialing import dial
 from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, T, Try, given_up
-from ._sockets import CLOSED
 from .errors import AshlarError
 
 CALLS_MAX = 128  # on one connection; nodes answer in the order of the requests, so a slow call holds up those behind it
-Answer = Tuple[Optional[Fields], Optional[Fields]]
 
 
 class Connection(asyncio.Protocol):
@@ -174,14 +171,12 @@ class Loop:
     def end(self) -> None:
         if not self.closed.done():
             self.closed.set_result(None)
-        for peer in self.peers.values():
+        for node, peer in self.peers.items():
             for one in peer.connections:
                 one.end(CLOSED)
                 if one.ready:
                     one.ready.cancel()
-            for _, _, place in peer.queue:
-                if not place.done():
-                    place.set_result(None)
+            self.rests(node)
 
     async def until_the_end(self) -> AsyncGenerator[None, None]:
         """asyncio.run() ends such generators last, and with this one the connections: a program need not close() the store."""

@@ -3,14 +3,16 @@ from __future__ import annotations
 
 import base64
 import json
-from typing import Any, Callable, Dict, List, Optional, Protocol, Tuple, TypeVar, Union
+import math
+from datetime import timedelta
+from typing import Any, Callable, Dict, List, Optional, Protocol, Tuple, Union
 
 from . import _api as api, _codec as codec
 from .errors import Rejected
 
-V = TypeVar("V")
 Key = Union[str, bytes]
 Consistency = Union[str, int]
+Ttl = Union[int, float, timedelta]
 LEVELS = {"one": api.LEVEL_ONE, "two": api.LEVEL_TWO, "three": api.LEVEL_THREE, "quorum": api.LEVEL_QUORUM, "all": api.LEVEL_ALL,
           "local_one": api.LEVEL_LOCAL_ONE, "local_quorum": api.LEVEL_LOCAL_QUORUM, "each_quorum": api.LEVEL_EACH_QUORUM, "any": api.LEVEL_ANY}
 ANY_MERGE = Callable[[List[Any]], Any]
@@ -23,15 +25,31 @@ class Module(Protocol):
     def loads(self, __data: Any) -> Any: ...
 
 
-Pair = Tuple[Callable[[V], bytes], Callable[[bytes], V]]
-
-
 def key_bytes(key: Key) -> bytes:
     if isinstance(key, str):
         return key.encode("utf-8", "surrogateescape")
     if isinstance(key, bytes):
         return key
     raise Rejected(f"a key must be str or bytes, not {type(key).__name__}")
+
+
+def seconds_of(given: Ttl) -> float:
+    return given.total_seconds() if isinstance(given, timedelta) else given
+
+
+def ttl_seconds(ttl: Ttl) -> int:
+    seconds = math.ceil(seconds_of(ttl))
+    if seconds < 0:
+        raise Rejected(f"ttl must be a positive number of seconds, or 0 for no expiry, not {ttl}")
+    return seconds
+
+
+def whole_seconds(name: str, given: Ttl) -> int:
+    """Rounds up a duration that, unlike a TTL, cannot be 0."""
+    seconds = seconds_of(given)
+    if not 0 < seconds < 1 << 40:
+        raise Rejected(f"{name} must be a positive number of seconds, not {given}")
+    return math.ceil(seconds)
 
 
 def level(consistency: Optional[Consistency]) -> bytes:

@@ -9,13 +9,13 @@ from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
 from ._calls import Calls
 from ._connect import Nodes, Tls
-from ._entry import Entry, Ttl
+from ._entry import Entry
 from ._around import Around, within_task
 from ._lists import Cursor, Page, range_of
 from ._locks import Lease, Locking, TaskLock as Lock
 from ._rules import Event, Limits
 from ._streams import Streams
-from ._values import Consistency, Data, Key, Module, step
+from ._values import Consistency, Data, Key, Module, Ttl, step
 
 V = TypeVar("V")
 W = TypeVar("W")
@@ -272,7 +272,7 @@ class Store:
         if not await self._streams.run(_admin.may_create(self._core, name, resolver, ttl, timeout)):
             return False
         work = asyncio.get_running_loop().run_in_executor
-        return await work(None, _admin.create_table, self._streams, name, resolver, replicas, ttl, admin, timeout, group_by)
+        return await work(None, _admin.create_table, self._streams.core, self._streams.tls, name, resolver, replicas, ttl, admin, timeout, group_by)
 
     async def close(self) -> None:
         """Aborts calls in progress and closes all connections. A program can also exit without calling this."""

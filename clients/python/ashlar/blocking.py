@@ -8,13 +8,13 @@ from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
 from ._calls import Calls
 from ._connect import Nodes, Tls
-from ._entry import Entry, Ttl
+from ._entry import Entry
 from ._around import Around, within
 from ._lists import Cursor, Page, range_of
 from ._locks import Lease, Lock
 from ._rules import Event, Limits
 from ._sockets import Pool
-from ._values import Consistency, Data, Key, Module, key_bytes, step
+from ._values import Consistency, Data, Key, Module, Ttl, key_bytes, step
 
 V = TypeVar("V")
 W = TypeVar("W")
@@ -286,7 +286,7 @@ class Store:
         `admin` lists the nodes' admin addresses ("n1:7312,n2:7312"). It defaults to ASHLAR_ADMIN, or else port 7312 on the nodes."""
         if not self._pool.run(_admin.may_create(self._core, name, resolver, ttl, timeout)):
             return False
-        return _admin.create_table(self._pool, name, resolver, replicas, ttl, admin, timeout, group_by)
+        return _admin.create_table(self._pool.core, self._pool.tls, name, resolver, replicas, ttl, admin, timeout, group_by)
 
     def close(self) -> None:
         """Aborts calls in progress and closes all connections. A program can also exit without calling this."""

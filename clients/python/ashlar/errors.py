@@ -1,12 +1,10 @@
 """The library's exceptions, grouped by what the caller should do next. Their messages never contain keys or stored values."""
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Sequence, Tuple
+from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple
 
 from . import _api as api
-
-if TYPE_CHECKING:
-    from ._entry import Entry
+from ._entry import Entry
 
 # What the numbers mean is in ashlar.thrift, at ERROR_*.
 INVALID_REQUEST = api.ERROR_INVALID_REQUEST
@@ -109,7 +107,7 @@ class SiblingsError(AshlarError):
     They are in `entry.siblings`. To resolve them, set `entry.value` and save the entry.
     """
 
-    def __init__(self, entry: "Entry[Any]") -> None:
+    def __init__(self, entry: Entry[Any]) -> None:
         super().__init__(f"the key has {len(entry.siblings)} concurrent values (siblings): "
                          "set error.entry.value and call table.save(error.entry), or open the table with merge=")
         self.entry = entry
