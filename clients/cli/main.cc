@@ -5,9 +5,9 @@
 
 #include "arguments/arguments.h"
 #include "arguments/completion.h"
+#include "common/signals.h"
 #include "connection/local_node.h"
 #include "connection/session.h"
-#include "interruption.h"
 
 int main(int count, char** arguments) {
     using namespace ashlar::cli;

@@ -200,7 +200,7 @@ class ManualPage(unittest.TestCase):
 
 class Verbs(Manners):
     def test_a_word_that_is_no_verb_is_named_with_what_was_meant(self):
-        for typed, meant in (("gte", "ashlar get"), ("stats", "ashlar status"), ("tabel", "ashlar table")):
+        for typed, meant in (("gte", "ashlar get"), ("remo", "ashlar remove"), ("stats", "ashlar status"), ("tabel", "ashlar table")):
             self.misread(typed, "k", saying=['"%s"' % typed, "did you mean " + meant + "?"])
         self.misread("frobnicate", saying=['"frobnicate"', "scan"])
         self.misread("delte", "k", saying=["did you mean ashlar remove?"])

@@ -4,11 +4,19 @@
 #include <array>
 
 #include "arguments/aliases.h"
-#include "arguments/nearest.h"
 #include "kit/joined.h"
+#include "kit/nearest.h"
 
 namespace ashlar::cli {
 namespace {
+
+/// Returns a known word that is a typo or two away from `typed`, or else one that starts with it, or an empty string.
+std::string suggestion_for(const std::string& typed, const std::vector<std::string>& known) {
+    if (typed.empty()) return {};
+    if (std::string near = kit::nearest(typed, known, typed.size() < 5 ? 1 : 2); !near.empty()) return near;
+    const auto longer = std::ranges::find_if(known, [&](const std::string& word) { return word.starts_with(typed); });
+    return longer == known.end() ? "" : *longer;
+}
 
 struct Alias {
     std::string_view parent, word, verb;
@@ -215,7 +223,7 @@ std::optional<Failure> Words::take_word(const std::string& word) {
         out_.push_back(wanted);
         return std::nullopt;
     }
-    std::string meant = nearest(wanted, known_of(*app_));
+    std::string meant = suggestion_for(wanted, known_of(*app_));
     if (!meant.empty()) meant = called(*app_) + " " + verb_of(*app_, meant);
     for (const Elsewhere& other : elsewhere)
         if (app_->get_parent() == nullptr && other.word == wanted) meant = other.instead;
@@ -251,7 +259,7 @@ Failure Words::unknown_option(const std::string& name) const {
     for (const CLI::App* app = app_; app != nullptr; app = app->get_parent())
         for (const CLI::Option* option : app->get_options())
             for (const std::string& one : option->get_lnames()) known.push_back("--" + one);
-    const std::string meant = nearest(name, known);
+    const std::string meant = suggestion_for(name, known);
     return misused(of + " has no option " + name + ": " +
                    (meant.empty() ? "see " + of + " --help" : "did you mean " + meant + "?"));
 }

@@ -12,7 +12,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

@@ -8,9 +8,8 @@ namespace ashlar::cli::autoscale {
 
 Result<Done> MachineCommands::start(const std::string& command, bool adds, const std::string& node,
                                     const std::string& datacentre, const std::string& rack) {
-    const backup::Child::Environment environment = {
-        {"ASHLAR_NODE", node}, {"ASHLAR_DATACENTRE", datacentre}, {"ASHLAR_RACK", rack}};
-    auto child = backup::Child::start({"/bin/sh", "-c", command}, environment, backup::Child::Pipes::in);
+    const Environment environment = {{"ASHLAR_NODE", node}, {"ASHLAR_DATACENTRE", datacentre}, {"ASHLAR_RACK", rack}};
+    auto child = Child::start({"/bin/sh", "-c", command}, environment, Child::Pipes::in);
     if (!child) return child.failure();
     child->close_in();
     running_.push_back(Running{node, adds, Clock::now(), std::move(*child)});
@@ -25,7 +24,7 @@ std::vector<MachineCommands::Ended> MachineCommands::ended() {
             const bool well = one.child.finish();
             out.push_back({one.node, one.adds, well, one.child.how() + " after " + time_text(after.count())});
         } else if (after >= longest_) {
-            one.child = backup::Child();  // ends it, with all that it has started
+            one.child = Child();  // ends it, with all that it has started
             out.push_back({one.node, one.adds, false, "with a timeout after " + time_text(after.count())});
         } else {
             continue;

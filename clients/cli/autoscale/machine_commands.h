@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/child.h"
+#include "common/child.h"
 
 namespace ashlar::cli::autoscale {
 
@@ -32,7 +32,7 @@ private:
         std::string node;
         bool adds = false;
         Clock::time_point since;
-        backup::Child child;
+        Child child;
     };
     std::chrono::seconds longest_;
     std::vector<Running> running_;

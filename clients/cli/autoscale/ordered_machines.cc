@@ -22,7 +22,7 @@ constexpr std::int64_t rack_known_s = 30 * 24 * 3600;
 /// Names come back, since each may need a certificate that was made before.
 constexpr std::int64_t name_rests_s = 3600;
 
-bool is_in(const Place& where, const std::string& datacentre) {
+bool lies_in(const Place& where, const std::string& datacentre) {
     return datacentre.empty() || where.first == datacentre;
 }
 
@@ -57,11 +57,11 @@ bool OrderedMachines::is_passed_over(const Place& where, std::int64_t now) const
 std::map<Place, int> OrderedMachines::count_nodes(const Seen& seen, const std::string& datacentre) const {
     std::map<Place, int> out;
     for (const auto& [where, rack] : memory_.racks)
-        if (is_in(where, datacentre)) out[where] = 0;
+        if (lies_in(where, datacentre)) out[where] = 0;
     for (const thrift::NodeStanding& node : seen.nodes)
         if ((node.member || is_new(node)) && is_in(node, datacentre)) ++out[{node.datacentre, node.rack}];
     for (const auto& [name, order] : memory_.orders)
-        if (is_in(order.where, datacentre) && !is_in_use(seen, name)) ++out[order.where];
+        if (lies_in(order.where, datacentre) && !is_in_use(seen, name)) ++out[order.where];
     return out;
 }
 
@@ -164,7 +164,7 @@ std::set<std::string> OrderedMachines::awaited() const {
 
 std::size_t OrderedMachines::count_coming(const Seen& seen, const std::string& datacentre) const {
     return static_cast<std::size_t>(std::ranges::count_if(memory_.orders, [&](const auto& one) {
-        return is_in(one.second.where, datacentre) && !is_in_use(seen, one.first);
+        return lies_in(one.second.where, datacentre) && !is_in_use(seen, one.first);
     }));
 }
 
@@ -177,7 +177,7 @@ std::set<std::string> OrderedMachines::set_aside() const {
 std::vector<std::string> OrderedMachines::unreturned(const std::string& datacentre) const {
     std::vector<std::string> out;
     for (const auto& [name, broken] : memory_.broken)
-        if (broken.state != BrokenState::was_returned && is_in(broken.where, datacentre)) out.push_back(name);
+        if (broken.state != BrokenState::was_returned && lies_in(broken.where, datacentre)) out.push_back(name);
     return out;
 }
 
@@ -191,7 +191,7 @@ std::vector<std::string> OrderedMachines::troubles(const Seen& seen, const std::
     std::vector<std::string> out, racks, left;
     const Memory::Rack* last = nullptr;
     for (const auto& [where, rack] : memory_.racks) {
-        if (!is_in(where, datacentre) || !is_passed_over(where, now)) continue;
+        if (!lies_in(where, datacentre) || !is_passed_over(where, now)) continue;
         racks.push_back(where.second);
         if (last == nullptr || rack.failed > last->failed) last = &rack;
     }

@@ -5,7 +5,7 @@
 
 #include <unistd.h>
 
-#include "backup/child.h"
+#include "common/child.h"
 
 namespace ashlar::cli::backup {
 namespace {

@@ -120,12 +120,12 @@ Result<std::vector<Seen>> Comparison::of(const import::Habits& habits, const std
     std::vector<Seen> out(records.size());
     std::vector<std::size_t> open(records.size());
     std::iota(open.begin(), open.end(), std::size_t{0});
-    import::Patience patience;
+    Patience patience;
     while (!open.empty()) {
         auto done = ask(habits, records, open, out);
         if (!done) {
             const Failure& why = done.failure();
-            const bool passes = import::is_worth_repeating(why.error_code) || endpoints_.may_go_on(why);
+            const bool passes = is_worth_repeating(why.error_code) || endpoints_.may_go_on(why);
             if (!passes || !patience.wait(why.retry_after_ms.value_or(0))) return why;
             continue;
         }

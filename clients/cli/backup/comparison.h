@@ -3,8 +3,8 @@
 
 #include <vector>
 
+#include "connection/patience.h"
 #include "import/batch.h"
-#include "import/patience.h"
 
 namespace ashlar::cli::backup {
 
@@ -42,7 +42,7 @@ private:
 
     Session& session_;
     const import::Batch* written_ = nullptr;
-    import::Endpoints endpoints_;
+    Endpoints endpoints_;
 };
 
 }  // namespace ashlar::cli::backup

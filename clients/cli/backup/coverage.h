@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "commands/replica_count.h"
+#include "settings/replica_count.h"
 
 namespace ashlar::cli::backup {
 

@@ -9,8 +9,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "export/output_file.h"
 #include "output/byte_text.h"
+#include "output/output_file.h"
 
 namespace ashlar::cli::backup {
 namespace {

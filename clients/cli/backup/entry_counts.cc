@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "import/interrupt.h"
+#include "common/signals.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::backup {
@@ -17,7 +17,7 @@ Result<bool> take_counts(std::vector<NodeCheckpoint>& checkpoints, Manifest& man
             const auto counting = checkpoints[i].is_counting();
             if (!counting) return counting.failure();
             if (!*counting) break;
-            if (import::interrupted() != 0) return failed("interrupted");
+            if (interrupted() != 0) return failed("interrupted");
             if (auto done = meanwhile(); !done) return done.failure();
             out.progress("waiting for " + escape(node.name) + " to count its entries");
             std::this_thread::sleep_for(pause);

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "backup/child.h"
 #include "backup/manifest.h"
+#include "common/child.h"
 #include "import/record.h"
 
 namespace ashlar::cli::backup {

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <thread>
 
-#include "import/interrupt.h"
+#include "common/signals.h"
 #include "kit/hash.h"
 #include "output/byte_text.h"
 
@@ -20,7 +20,7 @@ FileState read_file(Store& store, const BackupFile& file, const Take& take) {
     kit::Hasher hash;
     std::uint64_t bytes = 0;
     auto read = store.read(file.object, [&](std::string_view piece) -> Result<Done> {
-        if (import::interrupted() != 0) return failed("interrupted");
+        if (interrupted() != 0) return failed("interrupted");
         hash.add(piece);
         bytes += piece.size();
         return take(piece);
@@ -41,7 +41,7 @@ FileState repeated(const Store& store, const std::function<FileState()>& act) {
     for (int tries = 1;; ++tries) {
         FileState state = act();
         const int most = state.found == FileState::Found::unreadable ? unreadable_tries : damaged_tries;
-        if (state.whole() || tries >= most || !store.directory().empty() || import::interrupted() != 0) return state;
+        if (state.whole() || tries >= most || !store.directory().empty() || interrupted() != 0) return state;
         std::this_thread::sleep_for(pause);
         pause *= 2;
     }

@@ -10,11 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/byte_progress.h"
 #include "backup/directory_store.h"
 #include "backup/file_check.h"
 #include "backup/side_by_side.h"
-#include "import/interrupt.h"
+#include "common/signals.h"
+#include "output/progress.h"
 
 namespace ashlar::cli::backup {
 namespace {
@@ -62,7 +62,7 @@ Result<LocalFiles> LocalFiles::of(Store& from, const Manifest& manifest, const s
     std::vector<BackupFile> missing;
     std::uint64_t bytes = 0;
     for (const auto& [object, file] : wanted) {
-        if (import::interrupted() != 0) return failed("interrupted");
+        if (interrupted() != 0) return failed("interrupted");
         if (read_file(**to, file, [](std::string_view) { return Result<Done>(Done{}); }).whole()) continue;
         missing.push_back(file);
         bytes += file.bytes;

@@ -11,7 +11,7 @@
 
 #include <boost/json.hpp>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli::backup {
 

@@ -2,8 +2,8 @@
 
 #include <thread>
 
-#include "import/interrupt.h"
-#include "import/patience.h"
+#include "common/signals.h"
+#include "connection/patience.h"
 #include "kit/hash.h"
 #include "kit/text.h"
 
@@ -29,7 +29,7 @@ NodeCheckpoint::NodeCheckpoint(NodeCheckpoint&& other) noexcept
 
 template <class Answer, class Call>
 Result<Answer> NodeCheckpoint::ask(Link& link, Call call) const {
-    import::Patience patience;
+    Patience patience;
     while (true) {
         auto answer = link.ask(Repeat::never, call);
         if (answer) return answer;
@@ -74,7 +74,7 @@ Result<Done> NodeCheckpoint::follow() {
         if (answer->__isset.count) count_ = answer->count;
         for (const thrift::CheckpointFile& file : answer->files) files_.push_back(file);
         if (answer->ready && !answer->more) return Done{};
-        if (import::interrupted() != 0) return failed("interrupted");
+        if (interrupted() != 0) return failed("interrupted");
         if (answer->ready) {
             if (answer->files.empty())
                 return failed("node " + node().name + " reported more checkpoint files but did not list any");
@@ -115,7 +115,7 @@ Result<Done> NodeCheckpoint::copy(Link& link, const thrift::CheckpointFile& file
     request.__set_file(file.name);
     request.__set_bytes(checkpoint_piece_bytes);
     for (std::int64_t at = 0; at < file.bytes;) {
-        if (import::out_of_time()) return failed("interrupted");
+        if (out_of_time()) return failed("interrupted");
         request.__set_offset(at);
         auto piece = ask<thrift::ReadCheckpointResponse>(link, [&](Client& client) {
             thrift::ReadCheckpointResponse out;

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "commands/jobs.h"
+#include "connection/jobs.h"
 
 namespace ashlar::cli::backup {
 

@@ -2,7 +2,7 @@
 
 #include <thread>
 
-#include "import/interrupt.h"
+#include "common/signals.h"
 
 namespace ashlar::cli::backup {
 namespace {
@@ -38,8 +38,7 @@ Result<Done> ReadBack::read(bool all) {
         const auto age = Clock::now() - first.since;
         if (!all && age < moment && bytes_ < waiting_bytes_max) break;
         // Only where others write there is something to wait for.
-        if (all && age < moment && others_write_ && import::interrupted() == 0)
-            std::this_thread::sleep_for(moment - age);
+        if (all && age < moment && others_write_ && interrupted() == 0) std::this_thread::sleep_for(moment - age);
         if (first.mark) {
             through_(*first.mark);
         } else if (auto done = check(first); !done) {
@@ -81,7 +80,7 @@ Result<Done> ReadBack::take_away(const RestoredTable& table, const std::string& 
         request.__set_table(table.name);
         request.__set_key(key);
         request.__set_context(context);
-        import::Patience patience;
+        Patience patience;
         while (true) {
             auto done = session_.data.ask(Repeat::elsewhere, [&](auto& client) {
                 thrift::RemoveResponse out;
@@ -90,7 +89,7 @@ Result<Done> ReadBack::take_away(const RestoredTable& table, const std::string& 
             });
             if (done) break;
             const Failure& why = done.failure();
-            const bool passes = why.exit == Exit::unreachable || import::is_worth_repeating(why.error_code);
+            const bool passes = why.exit == Exit::unreachable || is_worth_repeating(why.error_code);
             if (!passes || !patience.wait(why.retry_after_ms.value_or(0))) return why;
         }
     }

@@ -8,11 +8,10 @@
 
 #include <unistd.h>
 
-#include "backup/byte_progress.h"
 #include "backup/kept_rights.h"
 #include "backup/room.h"
-#include "commands/daemon_program.h"
-#include "import/interrupt.h"
+#include "common/daemon_program.h"
+#include "common/signals.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
 #include "kit/text.h"
@@ -60,7 +59,7 @@ std::string note_directory(const std::string& backup) {
 }  // namespace
 
 double Restoration::seconds() const {
-    return std::chrono::duration<double>(Clock::now() - began_).count();
+    return progress_.seconds();
 }
 
 std::vector<std::string> Restoration::incomplete() const {
@@ -244,7 +243,7 @@ Result<Done> Restoration::run(const std::string& directory) {
 Result<Done> Restoration::walk(EntryStream& stream) {
     Position at;
     import::Record record;
-    while (import::interrupted() == 0) {
+    while (interrupted() == 0) {
         auto more = stream.next(at, record);
         if (!more) return more.failure();
         if (!*more) return flush();
@@ -389,19 +388,11 @@ void Restoration::save(const Position& at) {
 }
 
 void Restoration::show(const Position& at) {
-    const Clock::time_point now = Clock::now();
-    if (now - shown_ < std::chrono::milliseconds(200)) return;
-    shown_ = now;
+    if (!progress_.is_due()) return;
     // Keys are spread evenly over the ring, and come in its order.
-    const double begin = after_ ? static_cast<double>(after_->token) / 0x1p64 : 0;
-    const double share = static_cast<double>(at.token) / 0x1p64;
-    const double gone = seconds();
-    std::string line = bar(share) + "  " + grouped(done_) + (wanted_.dry_run ? " keys read" : " keys restored");
-    if (gone > 0.5 && share > begin) {
-        line += "  " + grouped(static_cast<std::int64_t>(static_cast<double>(done_) / gone)) + "/s  " +
-                std::to_string(static_cast<std::int64_t>(gone * (1 - share) / (share - begin))) + " s left";
-    }
-    session_.out.progress(line);
+    progress_.show({after_ ? static_cast<double>(after_->token) : 0, static_cast<double>(at.token), 0x1p64},
+                   grouped(done_) + (wanted_.dry_run ? " keys read" : " keys restored"),
+                   grouped(static_cast<std::int64_t>(progress_.per_second(done_))));
 }
 
 }  // namespace ashlar::cli::backup

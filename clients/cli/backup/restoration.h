@@ -20,6 +20,7 @@
 #include "backup/settings_plan.h"
 #include "import/pipeline.h"
 #include "import/state.h"
+#include "output/progress.h"
 
 namespace ashlar::cli::backup {
 
@@ -105,7 +106,8 @@ private:
     bool clean_ = true;  ///< no record failed so far
     std::size_t batch_max_ = 512;
     using Clock = std::chrono::steady_clock;
-    Clock::time_point began_ = Clock::now(), shown_{}, noted_ = Clock::now();
+    Progress progress_{session_.out};
+    Clock::time_point noted_ = Clock::now();
 };
 
 }  // namespace ashlar::cli::backup

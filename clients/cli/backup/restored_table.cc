@@ -1,6 +1,6 @@
 #include "backup/restored_table.h"
 
-#include "commands/pages.h"
+#include "connection/pages.h"
 
 namespace ashlar::cli::backup {
 namespace {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "commands/replica_count.h"
 #include "connection/admin_call.h"
-#include "export/table_facts.h"
 #include "output/byte_text.h"
+#include "settings/replica_count.h"
+#include "settings/table_facts.h"
 
 namespace ashlar::cli::backup {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli::backup {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "backup/options.h"
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli::backup {
 

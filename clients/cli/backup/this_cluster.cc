@@ -1,8 +1,8 @@
 #include "backup/this_cluster.h"
 
 #include "connection/admin_call.h"
-#include "export/table_facts.h"
 #include "import/batch.h"
+#include "settings/table_facts.h"
 
 namespace ashlar::cli::backup {
 

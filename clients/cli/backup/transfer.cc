@@ -7,8 +7,8 @@
 
 #include "backup/file_check.h"
 #include "backup/side_by_side.h"
+#include "common/signals.h"
 #include "import/batch.h"
-#include "import/interrupt.h"
 #include "kit/hash.h"
 
 namespace ashlar::cli::backup {
@@ -23,7 +23,7 @@ Result<Done> with_tries(const Store& store, const std::function<Result<Done>(boo
     for (int tries = 1;; ++tries) {
         bool again = store.directory().empty() && tries < upload_tries;
         auto done = act(again);
-        if (done || !again || import::interrupted() != 0) return done;
+        if (done || !again || interrupted() != 0) return done;
         std::this_thread::sleep_for(pause);
         pause *= 2;
     }
@@ -71,7 +71,7 @@ Result<Done> Transfer::copy(std::vector<Job*>& jobs, ByteProgress& progress,
     return side_by_side(
         jobs.size(), lanes_,
         [&](std::size_t i, std::size_t lane) -> Result<Done> {
-            if (import::interrupted() != 0) return failed("interrupted");
+            if (interrupted() != 0) return failed("interrupted");
             Job& job = *jobs[i];
             auto& link = links[lane][job.node];
             if (!link) {
@@ -106,7 +106,7 @@ Result<std::vector<Transfer::Bad>> Transfer::check(std::vector<Job*> jobs, std::
                     return Done{};
                 });
             });
-            if (import::interrupted() != 0) return failed("interrupted");
+            if (interrupted() != 0) return failed("interrupted");
             const std::scoped_lock lock(mutex);
             if (state.whole()) file.read_us = import::now_us();
             if (!state.whole()) out.push_back({jobs[i], state.why});

@@ -9,10 +9,10 @@
 #include <mutex>
 #include <vector>
 
-#include "backup/byte_progress.h"
 #include "backup/manifest.h"
 #include "backup/node_checkpoint.h"
 #include "backup/store.h"
+#include "output/progress.h"
 
 namespace ashlar::cli::backup {
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "ashlar_constants.h"
-#include "import/patience.h"
+#include "connection/patience.h"
 
 namespace ashlar::cli::bench {
 namespace {
@@ -238,7 +238,7 @@ void Driver::write(std::size_t at, const std::string& context) {
     request.call = Call::put;
     request.version = history_.begin(request.key);
     request.context = context;
-    if (insists()) request.id = import::new_request_id();
+    if (insists()) request.id = new_request_id();
     send(at);
 }
 
@@ -277,7 +277,7 @@ void Driver::take(std::size_t at, const Answer& answer) {
     using Outcome = History::Outcome;
     Connection& connection = connections_[at];
     Request& request = connection.request;
-    if (!answer.is_done && insists() && import::is_worth_repeating(answer.error_code)) return lose(at, answer.refusal);
+    if (!answer.is_done && insists() && is_worth_repeating(answer.error_code)) return lose(at, answer.refusal);
     if (answer.is_done && workload_.conditional && request.call != Call::scan) contexts_[request.key] = answer.context;
     // A serial table has refused it, since another connection was faster.
     const bool has_lost = answer.error_code == thrift::g_ashlar_constants.ERROR_CONFLICT && !request.context.empty();

@@ -7,7 +7,7 @@
 #include <netdb.h>
 #include <unistd.h>
 
-#include "doctor/sockets.h"
+#include "common/sockets.h"
 
 namespace ashlar::cli::bench {
 namespace {
@@ -47,14 +47,14 @@ std::vector<std::string> addresses_of(const std::string& host) {
 }  // namespace
 
 Servers::Servers(const std::vector<Endpoint>& endpoints) {
-    const std::vector<doctor::Socket> sockets = doctor::tcp_sockets();
-    const auto is_here = [&](const std::string& address, std::uint16_t port) -> const doctor::Socket* {
-        for (const doctor::Socket& socket : sockets) {
+    const std::vector<Socket> sockets = tcp_sockets();
+    const auto is_here = [&](const std::string& address, std::uint16_t port) -> const Socket* {
+        for (const Socket& socket : sockets) {
             const bool is_any = socket.local == "0.0.0.0" || socket.local == "::";
             // What listens on all addresses is only this machine's if the address is.
             const bool is_own = address.starts_with("127.") || address == "::1" ||
                                 std::ranges::any_of(sockets, [&](const auto& s) { return s.local == address; });
-            if (socket.state == doctor::Socket::State::listening && socket.local_port == port &&
+            if (socket.state == Socket::State::listening && socket.local_port == port &&
                 (socket.local == address || (is_any && is_own)))
                 return &socket;
         }
@@ -62,8 +62,8 @@ Servers::Servers(const std::vector<Endpoint>& endpoints) {
     };
     for (const Endpoint& endpoint : endpoints) {
         for (const std::string& address : addresses_of(endpoint.host)) {
-            const doctor::Socket* socket = is_here(address, endpoint.port);
-            const int owner = socket == nullptr ? 0 : doctor::owner_of(socket->inode);
+            const Socket* socket = is_here(address, endpoint.port);
+            const int owner = socket == nullptr ? 0 : owner_of(socket->inode);
             if (owner != 0 && std::ranges::find(processes_, owner, &Process::number) == processes_.end())
                 processes_.push_back({owner, 0});
         }

@@ -5,7 +5,6 @@
 
 #include "arguments/duration.h"
 #include "ashlar/version.h"
-#include "backup/byte_progress.h"
 #include "backup/catalogue.h"
 #include "backup/coverage.h"
 #include "backup/entry_counts.h"
@@ -14,12 +13,13 @@
 #include "backup/place_options.h"
 #include "backup/transfer.h"
 #include "backup/unfinished_list.h"
-#include "commands/jobs.h"
-#include "export/table_facts.h"
+#include "common/signals.h"
+#include "connection/jobs.h"
 #include "import/batch.h"
-#include "import/interrupt.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "output/progress.h"
+#include "settings/table_facts.h"
 
 namespace ashlar::cli {
 namespace {
@@ -79,7 +79,7 @@ private:
 };
 
 Exit Creation::go() {
-    import::watch_interrupts();
+    watch_interrupts();
     auto done = prepare();
     if (done) done = make_checkpoints();
     if (done) done = list_files();
@@ -90,10 +90,10 @@ Exit Creation::go() {
     const bool whole = done && uncovered(manifest_.tables, manifest_.missing.size()).empty();
     for (NodeCheckpoint& checkpoint : checkpoints_) checkpoint.remove(whole);
     checkpoints_.clear();
-    if (!done && list_) import::interrupted() != 0 ? list_->pause() : list_->give_up();
-    if (import::interrupted() != 0) {
+    if (!done && list_) interrupted() != 0 ? list_->pause() : list_->give_up();
+    if (interrupted() != 0) {
         session_.out.complain("interrupted: run the same command again to copy the remaining files");
-        return import::interrupted_exit();
+        return interrupted_exit();
     }
     if (!done) return session_.fail(done.failure());
     report();

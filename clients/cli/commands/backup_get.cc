@@ -6,13 +6,13 @@
 #include "backup/local_files.h"
 #include "backup/place_options.h"
 #include "backup/this_cluster.h"
-#include "commands/daemon_program.h"
 #include "commands/printed_value.h"
-#include "export/output_file.h"
-#include "import/interrupt.h"
+#include "common/daemon_program.h"
+#include "common/signals.h"
 #include "output/byte_text.h"
 #include "output/columns.h"
 #include "output/json_output.h"
+#include "output/output_file.h"
 
 namespace ashlar::cli {
 namespace {
@@ -146,7 +146,7 @@ void name_other_backups(const BackupGet& wanted, Store& store, const std::option
 }
 
 Exit run(const BackupGet& wanted, Session& session) {
-    import::watch_interrupts();
+    watch_interrupts();
     auto store = open_store(wanted.place, false);
     if (!store) return session.fail(store.failure());
     const std::optional<ThisCluster> here = wanted.id.empty() ? this_cluster(session) : std::nullopt;
@@ -160,7 +160,7 @@ Exit run(const BackupGet& wanted, Session& session) {
         return exit;
     }
     auto files = LocalFiles::of(**store, found->manifest, wanted.work_directory, session);
-    if (import::interrupted() != 0) return import::interrupted_exit();
+    if (interrupted() != 0) return interrupted_exit();
     if (!files) return session.fail(files.failure());
     auto answer = look_up(wanted, found->manifest, *table, files->directory());
     files->remove(found->manifest);

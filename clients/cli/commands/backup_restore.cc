@@ -1,16 +1,16 @@
 // backup restore: the entries of a backup into this cluster or another one, of any number of nodes.
 #include <algorithm>
 
-#include "backup/byte_progress.h"
 #include "backup/choice.h"
 #include "backup/kept_rights.h"
 #include "backup/local_files.h"
 #include "backup/place_options.h"
 #include "backup/restoration.h"
 #include "backup/this_cluster.h"
-#include "import/interrupt.h"
+#include "common/signals.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "output/progress.h"
 
 namespace ashlar::cli {
 namespace {
@@ -190,9 +190,9 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
             "damaged files from node " + (node == manifest.nodes.end() ? damage.node : escape(node->name)) + ": " +
             escape(damage.detail) + (open.empty() ? ". The replicas from the other nodes cover the loss" : ""));
     }
-    if (import::interrupted() != 0) {
+    if (interrupted() != 0) {
         session.out.complain("interrupted: run the same command again to resume");
-        return import::interrupted_exit();
+        return interrupted_exit();
     }
     if (!done) {
         session.out.complain(escape(done.failure().sentence));
@@ -234,7 +234,7 @@ Result<Done> check_versions(const Session& session) {
 }
 
 Exit run(const BackupRestore& wanted, Session& session) {
-    import::watch_interrupts();
+    watch_interrupts();
     auto store = open_store(wanted.place, false);
     if (!store) return session.fail(store.failure());
     const std::optional<ThisCluster> here = wanted.id.empty() ? this_cluster(session, true) : std::nullopt;
@@ -251,9 +251,9 @@ Exit run(const BackupRestore& wanted, Session& session) {
     if (auto ready = restoration.prepare(*revoked); !ready) return session.fail(ready.failure());
     print_settings(restoration.settings(), wanted.dry_run, session);
     auto files = LocalFiles::of(**store, *manifest, wanted.work_directory, session);
-    if (import::interrupted() != 0) {
+    if (interrupted() != 0) {
         session.out.complain("interrupted: run the same command again to resume with the files already copied");
-        return import::interrupted_exit();
+        return interrupted_exit();
     }
     if (!files) return session.fail(files.failure());
     const auto done = restoration.run(files->directory());

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "backup/byte_progress.h"
 #include "backup/choice.h"
 #include "backup/entry_stream.h"
 #include "backup/file_check.h"
@@ -10,11 +9,12 @@
 #include "backup/place_options.h"
 #include "backup/side_by_side.h"
 #include "backup/this_cluster.h"
-#include "commands/daemon_program.h"
+#include "common/daemon_program.h"
+#include "common/signals.h"
 #include "connection/session.h"
-#include "import/interrupt.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "output/progress.h"
 
 namespace ashlar::cli {
 namespace {
@@ -75,7 +75,7 @@ Result<Done> Verification::check_files() {
                 return Done{};
             });
         });
-        if (import::interrupted() != 0) return failed("interrupted");
+        if (interrupted() != 0) return failed("interrupted");
         return Done{};
     });
     summary_ = progress.summary();
@@ -105,7 +105,7 @@ Result<Done> Verification::check_blocks() {
     Position at;
     import::Record record;
     for (;; ++keys_) {
-        if (import::interrupted() != 0) return failed("interrupted");
+        if (interrupted() != 0) return failed("interrupted");
         auto more = (*stream)->next(at, record);
         if (!more) return more.failure();
         if (!*more) break;
@@ -131,14 +131,14 @@ Exit Verification::go() {
         auto made = LocalFiles::of(store_, manifest_, wanted_.work_directory, session_);
         done = made ? take_copies(copies.emplace(std::move(*made))) : Result<Done>(made.failure());
     }
-    if (!done) return import::interrupted() != 0 ? import::interrupted_exit() : session_.fail(done.failure());
+    if (!done) return interrupted() != 0 ? interrupted_exit() : session_.fail(done.failure());
     if (directory_.empty())
         unread_ = "this requires a local copy of the files; specify a directory for it with --work-directory";
     if (count(FileState::Found::unreadable) > 0) unread_ = "some files could not be read";
     if (unread_.empty()) {
         done = check_blocks();
         if (copies) copies->remove(manifest_);
-        if (import::interrupted() != 0) return import::interrupted_exit();
+        if (interrupted() != 0) return interrupted_exit();
         reader_failed_ = !done;
         if (!done) unread_ = done.failure().sentence;
     }
@@ -234,7 +234,7 @@ void Verification::report_text(const std::vector<std::string>& open) const {
 }
 
 Exit run(const BackupVerify& wanted, Session& session) {
-    import::watch_interrupts();
+    watch_interrupts();
     auto store = open_store(wanted.place, false);
     if (!store) return session.fail(store.failure());
     auto found =

@@ -7,8 +7,8 @@
 #include "ashlar_constants.h"
 #include "bench/driver.h"
 #include "bench/report.h"
+#include "common/signals.h"
 #include "connection/admin_call.h"
-#include "interrupts.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -103,7 +103,7 @@ Exit run(const Bench& wanted, Session& session) {
     target.timeout_ms = static_cast<int>(session.data_route.timeout_ms);
     target.connections = wanted.connections;
 
-    play::Interrupts interrupts;
+    defer_interrupts();
     bench::Driver driver(*protocol, wanted.workload, target, std::random_device()());
     if (auto ready = driver.connect(); !ready) return session.fail(ready.failure());
     bool is_new = false;
@@ -116,10 +116,10 @@ Exit run(const Bench& wanted, Session& session) {
         const bench::Tally filled = driver.fill([&](const bench::Tally& tally) {
             session.out.progress("writing " + grouped(wanted.workload.keys) +
                                  " keys: " + grouped(tally.all().answered.count()));
-            return !interrupts.wait(0) && !is_hopeless(tally);
+            return !wait_for_interrupt(0) && !is_hopeless(tally);
         });
         session.out.progress("");
-        if (interrupts.times_asked() != 0) return static_cast<Exit>(interrupts.exit_code());
+        if (interrupted() != 0) return interrupted_exit();
         if (filled.all().answered.count() < wanted.workload.keys)
             return session.fail(failed("cannot write the initial keys: " + any_reason(filled)));
         if (!session.json)
@@ -134,7 +134,7 @@ Exit run(const Bench& wanted, Session& session) {
     const double began_s = own_cpu_s();
     const bench::Tally tally = driver.run(wanted.rate, wanted.seconds, [&](const bench::Tally& so_far) {
         session.out.progress(bench::second_text(so_far));
-        return !interrupts.wait(0);
+        return !wait_for_interrupt(0);
     });
     const double own_s = own_cpu_s() - began_s;
     const std::vector<bench::Server> used = servers.used();
@@ -152,7 +152,7 @@ Exit run(const Bench& wanted, Session& session) {
             session.out.remark("(the table is kept for later runs; to remove it: ashlar table drop " + wanted.table +
                                ")");
     }
-    if (interrupts.times_asked() != 0) return static_cast<Exit>(interrupts.exit_code());
+    if (interrupted() != 0) return interrupted_exit();
     // The figures are the answer, also where they are bad.
     if (tally.checks.wrong != 0) session.out.complain("some reads returned values that were never written to that key");
     const bool is_answered = tally.all().answered.count() != 0;

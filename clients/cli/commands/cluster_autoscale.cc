@@ -5,14 +5,14 @@
 #include "arguments/duration.h"
 #include "autoscale/operator.h"
 #include "commands/cluster.h"
-#include "import/interrupt.h"
+#include "common/signals.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
 namespace {
 
 Exit run(const autoscale::Wanted& wanted, Session& session) {
-    import::watch_interrupts();
+    watch_interrupts();
     const auto say = [&session](const std::string& sentence) {
         session.out.line(escape(sentence));
         session.out.flush();
@@ -20,10 +20,10 @@ Exit run(const autoscale::Wanted& wanted, Session& session) {
     autoscale::Operator at(wanted, session, say);
     say("autoscaling started with --max-nodes " + std::to_string(wanted.most) + " per data centre" +
         (wanted.dry_run ? "; this is a dry run, so nothing will change" : ""));
-    while (import::interrupted() == 0) {
+    while (interrupted() == 0) {
         at.look();
         const auto next = std::chrono::steady_clock::now() + std::chrono::seconds(wanted.look_every_s);
-        while (import::interrupted() == 0 && std::chrono::steady_clock::now() < next)
+        while (interrupted() == 0 && std::chrono::steady_clock::now() < next)
             std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
     return Exit::ok;

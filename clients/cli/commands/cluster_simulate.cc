@@ -6,10 +6,10 @@
 
 #include "arguments/argument_values.h"
 #include "ashlar_constants.h"
-#include "backup/child.h"
 #include "commands/cluster.h"
-#include "commands/daemon_program.h"
 #include "commands/ring_text.h"
+#include "common/child.h"
+#include "common/daemon_program.h"
 #include "connection/session.h"
 #include "output/json_output.h"
 
@@ -93,7 +93,7 @@ Exit run(const RingSimulation& wanted, Session& session) {
     const std::string program = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
     std::vector<std::string> words{program, "--simulate-ring", simulated_ring(wanted)};
     for (const std::string& setting : simulated_settings(wanted)) words.insert(words.end(), {"--set", setting});
-    auto child = backup::Child::start(words, {}, backup::Child::Pipes::out);
+    auto child = Child::start(words, {}, Child::Pipes::out);
     if (!child) return session.fail(child.failure());
     std::string told;
     constexpr std::size_t piece = 4096;

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "arguments/verb.h"
-#include "commands/daemon_program.h"
+#include "common/daemon_program.h"
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"

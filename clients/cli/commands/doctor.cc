@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "arguments/verb.h"
-#include "commands/daemon_program.h"
+#include "common/daemon_program.h"
 #include "connection/admin_call.h"
 #include "connection/local_node.h"
 #include "output/byte_text.h"

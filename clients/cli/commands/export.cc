@@ -1,15 +1,15 @@
 // export: a whole table as JSON lines, from which import makes the same table again (docs/import_export.md).
+#include <algorithm>
 #include <memory>
 
 #include "arguments/verb.h"
-#include "commands/pages.h"
-#include "export/entry_line.h"
-#include "export/output_file.h"
-#include "export/table_facts.h"
-#include "export/value_kinds.h"
-#include "import/interrupt.h"
+#include "common/signals.h"
+#include "connection/pages.h"
 #include "output/byte_text.h"
+#include "output/entry_line.h"
 #include "output/json_output.h"
+#include "output/output_file.h"
+#include "settings/table_facts.h"
 
 namespace ashlar::cli {
 namespace {
@@ -22,8 +22,7 @@ struct Export {
 /// One run of the verb.
 class Exporting {
 public:
-    Exporting(const Export& wanted, Session& session)
-        : wanted_(wanted), session_(session), kinds_(session, wanted.table) {}
+    Exporting(const Export& wanted, Session& session) : wanted_(wanted), session_(session) {}
 
     Exit go();
 
@@ -37,10 +36,11 @@ private:
 
     const Export& wanted_;
     Session& session_;
-    ValueKinds kinds_;
     std::unique_ptr<OutputFile> file_;
     std::optional<boost::json::object> settings_;  ///< until they are written
     std::int64_t entries_ = 0, siblings_ = 0, bytes_ = 0;
+    bool may_hide_crdts_ = false;  ///< a value that comes without its kind may be a CRDT
+    std::int64_t without_kind_ = 0;
 };
 
 Exit Exporting::go() {
@@ -53,7 +53,7 @@ Exit Exporting::go() {
     auto done = walk();
     session_.out.progress("");
     session_.out.flush();
-    if (import::interrupted() != 0) return import::interrupted_exit();
+    if (interrupted() != 0) return interrupted_exit();
     if (done && file_) done = file_->finish();
     if (!session_.out.trouble().empty()) return Exit::failed;  // which the end of the program tells
     if (session_.out.gone()) done = failed("the export is incomplete: the program reading it closed the pipe");
@@ -64,15 +64,16 @@ Exit Exporting::go() {
 
 void Exporting::look_at_table() {
     const TableFacts facts = table_facts(session_, wanted_.table, ring_nodes(session_));
+    const auto hello = session_.data.ask(Repeat::elsewhere, [](auto& client) {
+        thrift::HelloResponse out;
+        client.hello(out, thrift::HelloRequest());
+        return out;
+    });
+    constexpr std::int32_t reports_kinds = 3;  // the API version
+    may_hide_crdts_ = facts.table ? facts.table->resolver == "crdt" : !hello || hello->api_version < reports_kinds;
     if (facts.table) {
         settings_ = json_settings(*facts.table);
-        const auto hello = session_.data.ask(Repeat::elsewhere, [](auto& client) {
-            thrift::HelloResponse out;
-            client.hello(out, thrift::HelloRequest());
-            return out;
-        });
         if (hello && hello->tables_named_only) (*settings_)["named_only"] = true;  // wherever it is imported
-        kinds_.know(facts.table->resolver == "crdt");
     } else if (!facts.told) {
         session_.out.remark(
             "(the export will not include the table's settings, which import uses to create the table: " +
@@ -89,7 +90,7 @@ Result<Done> Exporting::walk() {
     Result<Done> taken = Done{};
     auto walked = each_page(session_, request, [&](const thrift::ScanResponse& page) {
         taken = take(page);
-        return taken && import::interrupted() == 0 && !session_.out.gone() && session_.out.trouble().empty();
+        return taken && interrupted() == 0 && !session_.out.gone() && session_.out.trouble().empty();
     });
     if (!walked) return walked;
     // Whoever reads the lines of a pipe expects entries; a file is there to be imported.
@@ -100,15 +101,12 @@ Result<Done> Exporting::walk() {
 }
 
 Result<Done> Exporting::take(const thrift::ScanResponse& page) {
-    std::vector<thrift::ScanEntry> entries = page.entries;
-    auto kinds = kinds_.of(entries);
-    if (!kinds) return kinds.failure();
-    for (std::size_t i = 0; i < entries.size(); ++i) {
-        if (entries[i].values.empty()) continue;
+    for (const thrift::ScanEntry& entry : page.entries) {
+        if (entry.values.empty()) continue;
         ++entries_;
-        siblings_ += entries[i].values.size() > 1 ? 1 : 0;
-        if (auto done = write(entry_line(entries[i], (*kinds)[i], settings_ ? &*settings_ : nullptr)); !done)
-            return done;
+        siblings_ += entry.values.size() > 1 ? 1 : 0;
+        without_kind_ += std::ranges::count_if(entry.values, [](const auto& value) { return !value.__isset.kind; });
+        if (auto done = write(entry_line(entry, settings_ ? &*settings_ : nullptr)); !done) return done;
         settings_.reset();
     }
     session_.out.progress(grouped(entries_) + " entries, " + byte_size(static_cast<double>(bytes_)));
@@ -123,9 +121,9 @@ Result<Done> Exporting::write(const std::string& line) {
 }
 
 void Exporting::report() {
-    if (kinds_.untold() > 0) {
+    if (may_hide_crdts_ && without_kind_ > 0) {
         session_.out.remark(
-            "(" + grouped(kinds_.untold()) +
+            "(" + grouped(without_kind_) +
             " values may be CRDTs but were exported as plain text, because older nodes do not report the value type)");
     }
     if (file_ && session_.json) {

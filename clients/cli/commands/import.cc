@@ -8,8 +8,8 @@
 
 #include "arguments/argument_values.h"
 #include "arguments/verb.h"
+#include "common/signals.h"
 #include "import/account.h"
-#include "import/interrupt.h"
 #include "import/options.h"
 #include "import/pipeline.h"
 #include "import/restore.h"
@@ -57,6 +57,7 @@ private:
     const Import& wanted_;
     Session& session_;
     Progress progress_;
+    std::uint64_t resumed_at_ = 0;  ///< the offset in the input at which this run began
     Target target_;
     Habits habits_;
     Pipeline pipeline_;
@@ -118,7 +119,7 @@ Result<Done> Run::open_acked() {
 
 /// Where an earlier run got to, if its note is about this file, this cluster and this very table.
 Result<Done> Run::find_place() {
-    progress_.start(text_->size(), 0);
+    progress_.restart();
     if (!text_->input().regular()) return Done{};
     auto identity = text_->input().identity();
     if (!identity) return identity.failure();
@@ -154,7 +155,8 @@ Result<Done> Run::go_on_from(const State& noted) {
     state_.last_key = noted.last_key;
     state_.tally = noted.tally;
     before_ = state_.tally.records();
-    progress_.start(text_->size(), state_.offset);
+    resumed_at_ = state_.offset;
+    progress_.restart();
     session_.out.remark("resuming after record " + grouped(before_) + ", line " +
                         grouped(static_cast<std::int64_t>(state_.line)) + " (use --no-resume to start over)");
     return Done{};
@@ -265,7 +267,14 @@ Result<Done> Run::settled(Batch& batch) {
         state_.offset = batch.end_offset;
         state_.line = batch.end_line;
     }
-    if (!progress_.show(batch.end_offset, state_.tally) || !clean_) return Done{};
+    if (!progress_.is_due()) return Done{};
+    const Tally& tally = state_.tally;
+    progress_.show(
+        {static_cast<double>(resumed_at_), static_cast<double>(batch.end_offset), static_cast<double>(text_->size())},
+        grouped(tally.stored) + " stored, " + grouped(Tally::total(tally.refused)) + " refused, " +
+            grouped(Tally::total(tally.failed)) + " failed",
+        grouped(static_cast<std::int64_t>(progress_.per_second(tally.records() - before_))));
+    if (!clean_) return Done{};
     if (auto saved = note_.save(state_); !saved) {
         session_.out.remark(
             "(cannot save progress, so an interrupted import will start over: " + saved.failure().sentence + ")");

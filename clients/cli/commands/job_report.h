@@ -3,7 +3,7 @@
 
 #include <boost/json.hpp>
 
-#include "commands/jobs.h"
+#include "connection/jobs.h"
 
 namespace ashlar::cli {
 

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "arguments/verb.h"
-#include "commands/daemon_program.h"
+#include "common/daemon_program.h"
 #include "kit/machine_word.h"
 #include "machine/carry_out.h"
 #include "machine/cores.h"

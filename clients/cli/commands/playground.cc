@@ -9,16 +9,17 @@
 
 #include "arguments/argument_values.h"
 #include "arguments/verb.h"
-#include "commands/daemon_program.h"
-#include "forming.h"
-#include "free_ports.h"
+#include "common/daemon_program.h"
+#include "common/signals.h"
 #include "kit/joined.h"
 #include "kit/machine_word.h"
 #include "output/byte_text.h"
 #include "output/columns.h"
 #include "output/json_output.h"
 #include "output/machine_column.h"
-#include "watch.h"
+#include "playground/forming.h"
+#include "playground/free_ports.h"
+#include "playground/watch.h"
 
 namespace ashlar::cli {
 
@@ -121,7 +122,7 @@ Result<Layout> layout_in(const std::string& directory, const Playground& wanted)
     return lay_out(wanted, directory, program, [&] { return ports.next(); });
 }
 
-std::vector<std::pair<std::string, std::string>> settings_of(const Playground& wanted) {
+std::vector<std::pair<std::string, std::string>> node_settings(const Playground& wanted) {
     auto out = wanted.settings;
     const auto has = [&out](std::string_view begins) {
         return std::ranges::any_of(out, [begins](const auto& setting) { return setting.first.starts_with(begins); });
@@ -224,7 +225,7 @@ Exit run(const Playground& asked, Session& session) {
         session.out.complain(
             "the node configurations are regenerated at every start. Your edited files were saved as " +
             kit::joined(edits) + ": pass their settings with --set NAME=VALUE");
-    if (auto written = write_layout(*layout, settings_of(wanted)); !written) return session.fail(written.failure());
+    if (auto written = write_layout(*layout, node_settings(wanted)); !written) return session.fail(written.failure());
     if (wanted.prepare) {
         if (session.json)
             session.document(document_of(*layout, nullptr));
@@ -233,13 +234,13 @@ Exit run(const Playground& asked, Session& session) {
                              "; start each node with ashlard --config NODE/ashlar.yaml");
         return Exit::ok;
     }
-    Interrupts interrupts;
+    defer_interrupts();
     Daemons daemons(*layout);
     if (auto started = daemons.start(); !started) return session.fail(started.failure());
     session.out.progress("waiting for the cluster to form");
-    auto epoch = wait_for_ring(*layout, daemons, interrupts);
+    auto epoch = wait_for_ring(*layout, daemons);
     if (!epoch) return session.fail(epoch.failure());
-    auto table = wait_for_table(*layout, daemons, interrupts);
+    auto table = wait_for_table(*layout, daemons);
     if (!table) return session.fail(table.failure());
     session.out.progress("");
     if (session.json)
@@ -247,7 +248,7 @@ Exit run(const Playground& asked, Session& session) {
     else
         show(*layout, daemons, *epoch, *table, wanted, session.out);
     session.out.flush();
-    return watch(wanted, *layout, daemons, interrupts, session);
+    return watch(wanted, *layout, daemons, session);
 }
 
 }  // namespace

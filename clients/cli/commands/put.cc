@@ -1,11 +1,11 @@
 // put, update and remove: one key.
 #include "arguments/argument_values.h"
 #include "arguments/verb.h"
-#include "commands/crdt_operation.h"
 #include "commands/increment.h"
 #include "commands/remove_prefix.h"
 #include "commands/settle.h"
 #include "commands/value_source.h"
+#include "connection/crdt_operation.h"
 #include "connection/write_retries.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"

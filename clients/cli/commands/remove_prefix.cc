@@ -6,8 +6,8 @@
 
 #include "arguments/argument_values.h"
 #include "backup/side_by_side.h"
+#include "connection/patience.h"
 #include "connection/write_retries.h"
-#include "import/patience.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -41,7 +41,7 @@ Result<Done> remove_listed(const PrefixRemoval& removal, const thrift::ScanEntry
     request.__set_key(entry.key);
     request.__set_context(entry.context);
     request.__set_options(removal.options);
-    for (import::Patience patience;;) {
+    for (Patience patience;;) {
         auto answer = write_with_retries(session, &thrift::AshlarClient::remove, request, Resend::unless_latest_wins);
         if (answer) return Done{};
         const auto wait_ms = answer.failure().retry_after_ms;  // as at the limit of a table

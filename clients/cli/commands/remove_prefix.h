@@ -1,7 +1,7 @@
 // remove --prefix: all keys of a group, or of a range in it.
 #pragma once
 
-#include "commands/pages.h"
+#include "connection/pages.h"
 
 namespace ashlar::cli {
 

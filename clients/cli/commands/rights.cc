@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include "arguments/duration.h"
+#include "commands/json_file.h"
 #include "connection/admin_call.h"
 #include "kit/quoted_name.h"
 #include "kit/rights.h"
@@ -9,7 +10,6 @@
 #include "output/json_output.h"
 #include "setting_facts.h"
 #include "settings/all_rights.h"
-#include "settings/json_file.h"
 #include "settings/options.h"
 
 namespace ashlar::cli {

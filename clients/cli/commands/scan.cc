@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "arguments/verb.h"
-#include "commands/pages.h"
+#include "connection/pages.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 

@@ -26,13 +26,6 @@ std::map<std::string, std::string> addresses(Session& session) {
 
 }  // namespace
 
-DotParts parts_of(const std::string& dot) {
-    auto first = dot.find(':');
-    auto second = first == std::string::npos ? first : dot.find(':', first + 1);
-    if (second == std::string::npos) return {};
-    return {dot.substr(0, first), dot.substr(first + 1, second - first - 1), dot.substr(second + 1)};
-}
-
 void print_siblings(const std::string& table, const std::string& key, const thrift::GetResponse& answer,
                     Session& session) {
     // What reads standard output wants a value, and there is not one.

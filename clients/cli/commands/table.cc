@@ -5,13 +5,13 @@
 #include "arguments/argument_values.h"
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
-#include "commands/replica_count.h"
 #include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 #include "settings/calls.h"
 #include "settings/json.h"
 #include "settings/options.h"
+#include "settings/replica_count.h"
 
 namespace ashlar::cli {
 namespace {

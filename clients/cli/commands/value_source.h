@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

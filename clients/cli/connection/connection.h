@@ -19,9 +19,9 @@
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TTransport.h>
 
+#include "common/result.h"
 #include "connection/endpoint.h"
 #include "connection/error_text.h"
-#include "connection/result.h"
 #include "connection/tls_keys.h"
 
 namespace ashlar::thrift {

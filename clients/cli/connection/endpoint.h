@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

@@ -6,8 +6,8 @@
 
 #include <thrift/Thrift.h>
 
+#include "common/result.h"
 #include "connection/endpoint.h"
-#include "connection/result.h"
 
 namespace ashlar::cli {
 

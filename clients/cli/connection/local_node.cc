@@ -12,8 +12,8 @@
 
 #include <boost/json.hpp>
 
-#include "commands/daemon_program.h"
-#include "doctor/program.h"
+#include "common/daemon_program.h"
+#include "common/process.h"
 
 namespace ashlar::cli {
 namespace {
@@ -50,14 +50,14 @@ void take_port(const boost::json::value& settings, const std::string& name, Rout
 std::optional<boost::json::value> read_settings() {
     if (::access("/etc/ashlar", X_OK) != 0) return std::nullopt;
     std::vector<std::string> command{daemon_program(), "--config-json"};
-    doctor::Printed printed = doctor::run_program(command);
+    Printed printed = run_program(command);
     if (printed.exit != 0) {
         // In a container only the node itself knows the addresses that others use, and no settings are valid without
         // them. One of the seeds may be its own.
         command.insert(command.end(), {"--set", "cluster.initial_size=2"});
         for (const char* address : {"advertise", "advertise_peers", "advertise_background"})
             command.insert(command.end(), {"--set", std::string("listen.") + address + "=127.0.0.1:1"});
-        printed = doctor::run_program(command);
+        printed = run_program(command);
     }
     std::error_code wrong;
     const boost::json::value read = boost::json::parse(printed.out, wrong);

@@ -6,6 +6,20 @@
 
 namespace ashlar::cli {
 
+boost::json::object json_failure(const Failure& failure) {
+    boost::json::object error = {{"detail", failure.sentence}, {"exit", static_cast<int>(failure.exit)}};
+    if (failure.error_code != 0) {
+        error["code"] = failure.error_code;
+        error["name"] = error_name(failure.error_code);
+    }
+    if (failure.retry_after_ms) error["retry_after_ms"] = *failure.retry_after_ms;
+    if (!failure.request_id.empty()) error["request_id"] = failure.request_id;
+    if (failure.achieved) error["achieved"] = json_achieved(*failure.achieved);
+    boost::json::object out = json_document();
+    out["error"] = std::move(error);
+    return out;
+}
+
 Exit tell(const Failure& failure, bool json, Output& out) {
     if (json) out.line(kit::escape_invisible(boost::json::serialize(json_failure(failure))));
     // The sentence may quote a key or come from another machine: it must not steer the terminal. A log has lines.

@@ -24,6 +24,7 @@ struct Common {
     bool hex = false;
 };
 
+boost::json::object json_failure(const Failure& failure);
 /// Says why on standard error, as JSON on standard output too where that is asked for, and gives the exit code.
 Exit tell(const Failure& failure, bool json, Output& out);
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "connection/result.h"
+#include "common/result.h"
 #include "host/security/certificate.h"
 
 using SSL_CTX = struct ssl_ctx_st;

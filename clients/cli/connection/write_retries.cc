@@ -21,8 +21,8 @@ WriteRetries::WriteRetries(Session& session, const std::string& table, const std
                            thrift::RequestOptions& options, Resend resend)
     : session_(session), table_(table), key_(key), options_(options), resend_(resend) {
     if (!options_.__isset.request_id)
-        options_.__set_request_id(import::new_request_id());
-    else if (import::has_time(options_.request_id))
+        options_.__set_request_id(new_request_id());
+    else if (has_time(options_.request_id))
         options_.__set_repeated(true);  // it was probably printed by an earlier command that got no answer
 }
 
@@ -43,7 +43,7 @@ bool WriteRetries::go_on(const Failure& failure) {
 }
 
 bool WriteRetries::pause_after(const Failure& failure) {
-    const bool passes = failure.exit == Exit::unreachable || import::is_worth_repeating(failure.error_code);
+    const bool passes = failure.exit == Exit::unreachable || is_worth_repeating(failure.error_code);
     return passes && std::chrono::steady_clock::now() < deadline_ && patience_.wait(failure.retry_after_ms.value_or(0));
 }
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "connection/patience.h"
 #include "connection/session.h"
-#include "import/patience.h"
 
 namespace ashlar::cli {
 
@@ -40,7 +40,7 @@ private:
     const std::string &table_, &key_;
     thrift::RequestOptions& options_;
     const Resend resend_;
-    import::Patience patience_;
+    Patience patience_;
     std::optional<Failure> doubt_;  ///< the first failure after which the write may have been applied
     std::chrono::steady_clock::time_point deadline_;
     bool is_safe_ = false, is_serial_ = false;

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "AshlarAdmin.h"
+#include "common/result.h"
 #include "connection/endpoint.h"
-#include "connection/result.h"
 
 namespace ashlar::cli::doctor {
 

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "common/process.h"
 #include "doctor/doctor.h"
-#include "doctor/program.h"
 
 namespace ashlar::cli::doctor {
 namespace {

@@ -11,8 +11,8 @@
 #include <memory>
 #include <set>
 
+#include "common/sockets.h"
 #include "doctor/doctor.h"
-#include "doctor/sockets.h"
 
 namespace ashlar::cli::doctor {
 namespace {

@@ -9,8 +9,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/sockets.h"
 #include "doctor/doctor.h"
-#include "doctor/sockets.h"
 
 namespace ashlar::cli::doctor {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <boost/json.hpp>
 
+#include "common/process.h"
 #include "doctor/doctor.h"
-#include "doctor/program.h"
 
 namespace ashlar::cli::doctor {
 namespace {

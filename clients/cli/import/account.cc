@@ -1,6 +1,8 @@
-#include "account.h"
+#include "import/account.h"
 
-#include "interrupt.h"
+#include <cstdio>
+
+#include "common/signals.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -22,7 +24,7 @@ void print_json(const Account& account, const Result<Done>& moved, const Progres
     document["failed"] = json_reasons(account.tally.failed);
     document["keys_repeated"] = account.seen.repeated();
     document["seconds"] = progress.seconds();
-    document["records_per_second"] = progress.rate(account.tally.records() - account.before);
+    document["records_per_second"] = progress.per_second(account.tally.records() - account.before);
     if (!account.remark.empty()) document["remark"] = account.remark;
     if (!moved) document["error"] = json_failure(moved.failure()).at("error");
     session.document(document);
@@ -38,11 +40,14 @@ void print_reasons(const char* word, const Reasons& reasons, Colour colour, Outp
 
 void print_text(const Account& account, const Progress& progress, Output& out) {
     const Tally& tally = account.tally;
+    char speed[64];
+    std::snprintf(speed, sizeof speed, "%.1f s, %.0f records/s", progress.seconds(),
+                  progress.per_second(tally.records() - account.before));
     out.line(
         out.paint(Colour::bold, "stored  " + grouped(tally.stored)) + " records from " + account.wanted.file +
         " in table " + escape(account.wanted.table) +
         (account.before > 0 ? ", including " + grouped(account.before) + " records processed in earlier runs" : "") +
-        " (" + progress.summary(tally.records() - account.before) + ")");
+        " (" + speed + ")");
     print_reasons("refused ", tally.refused, Colour::yellow, out);
     print_reasons("failed  ", tally.failed, Colour::red, out);
     if (!account.remark.empty()) out.line(account.remark);

@@ -3,12 +3,12 @@
 
 #include <string>
 
-#include "connection/result.h"
+#include "common/result.h"
 #include "connection/session.h"
-#include "options.h"
-#include "progress.h"
-#include "seen_keys.h"
-#include "tally.h"
+#include "import/options.h"
+#include "import/seen_keys.h"
+#include "import/tally.h"
+#include "output/progress.h"
 
 namespace ashlar::cli::import {
 

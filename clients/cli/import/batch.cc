@@ -1,4 +1,4 @@
-#include "batch.h"
+#include "import/batch.h"
 
 #include <chrono>
 

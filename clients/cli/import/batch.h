@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "ashlar_types.h"
-#include "record.h"
-#include "tally.h"
+#include "import/record.h"
+#include "import/tally.h"
 
 namespace ashlar::cli::import {
 

@@ -1,4 +1,4 @@
-#include "control.h"
+#include "import/control.h"
 
 namespace ashlar::cli::import {
 namespace {

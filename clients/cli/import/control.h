@@ -7,8 +7,8 @@
 
 #include <string>
 
-#include "lines.h"
-#include "record.h"
+#include "import/lines.h"
+#include "import/record.h"
 
 namespace ashlar::cli::import {
 

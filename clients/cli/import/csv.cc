@@ -1,11 +1,11 @@
-#include "csv.h"
+#include "import/csv.h"
 
 #include <algorithm>
 
 #include <boost/json.hpp>
 
-#include "csv_layout.h"
-#include "field_names.h"
+#include "import/csv_layout.h"
+#include "import/field_names.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "csv_row.h"
-#include "lines.h"
-#include "record.h"
+#include "import/csv_row.h"
+#include "import/lines.h"
+#include "import/record.h"
 
 namespace ashlar::cli::import {
 

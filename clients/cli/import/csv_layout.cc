@@ -1,9 +1,9 @@
-#include "csv_layout.h"
+#include "import/csv_layout.h"
 
 #include <algorithm>
 #include <vector>
 
-#include "csv_row.h"
+#include "import/csv_row.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {

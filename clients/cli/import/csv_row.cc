@@ -1,4 +1,4 @@
-#include "csv_row.h"
+#include "import/csv_row.h"
 
 #include <algorithm>
 

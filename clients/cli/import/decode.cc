@@ -1,4 +1,4 @@
-#include "decode.h"
+#include "import/decode.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -6,8 +6,8 @@
 
 #include <iconv.h>
 
+#include "import/unpack.h"
 #include "output/byte_text.h"
-#include "unpack.h"
 
 namespace ashlar::cli::import {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "lines.h"
+#include "import/lines.h"
 
 namespace ashlar::cli::import {
 

@@ -1,4 +1,4 @@
-#include "field_names.h"
+#include "import/field_names.h"
 
 #include <algorithm>
 #include <clocale>

@@ -1,4 +1,4 @@
-#include "input.h"
+#include "import/input.h"
 
 #include <array>
 #include <cerrno>
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "interrupt.h"
+#include "common/signals.h"
 
 namespace ashlar::cli::import {
 namespace {

@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "connection/result.h"
+#include "common/result.h"
+#include "import/lines.h"
 #include "import/options.h"
-#include "lines.h"
 
 namespace ashlar::cli::import {
 

@@ -1,13 +1,13 @@
-#include "json_form.h"
+#include "import/json_form.h"
 
 #include <algorithm>
 #include <array>
 
 #include <boost/json.hpp>
 
-#include "batch.h"
-#include "field_names.h"
-#include "json_scan.h"
+#include "import/batch.h"
+#include "import/field_names.h"
+#include "import/json_scan.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "record.h"
+#include "import/record.h"
 
 namespace ashlar::cli::import {
 

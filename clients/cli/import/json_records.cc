@@ -1,9 +1,9 @@
-#include "json_records.h"
+#include "import/json_records.h"
 
 #include <algorithm>
 
-#include "json_form.h"
-#include "json_scan.h"
+#include "import/json_form.h"
+#include "import/json_scan.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {

@@ -1,4 +1,4 @@
-#include "json_scan.h"
+#include "import/json_scan.h"
 
 #include <boost/json.hpp>
 

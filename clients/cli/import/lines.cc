@@ -1,4 +1,4 @@
-#include "lines.h"
+#include "import/lines.h"
 
 #include <algorithm>
 #include <cerrno>

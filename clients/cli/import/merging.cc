@@ -1,11 +1,11 @@
-#include "merging.h"
+#include "import/merging.h"
 
 #include <charconv>
 #include <functional>
 
 #include <boost/json.hpp>
 
-#include "commands/crdt_operation.h"
+#include "connection/crdt_operation.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "ashlar_types.h"
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

@@ -1,10 +1,10 @@
-#include "pipeline.h"
+#include "import/pipeline.h"
 
 #include <algorithm>
 #include <numeric>
 
 #include "ashlar_constants.h"
-#include "interrupt.h"
+#include "common/signals.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "batch.h"
-#include "patience.h"
+#include "connection/patience.h"
+#include "import/batch.h"
 
 namespace ashlar::cli::import {
 

@@ -1,11 +1,12 @@
-#include "restore.h"
+#include "import/restore.h"
 
 #include <algorithm>
 #include <set>
 
 #include "ashlar_constants.h"
-#include "interrupt.h"
-#include "merging.h"
+#include "common/signals.h"
+#include "connection/crdt_operation.h"
+#include "import/merging.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -16,6 +17,30 @@ constexpr std::int64_t left_ttl_s = 60;
 
 }  // namespace
 
+Result<bool> Restorer::table_merges() {
+    if (merges_) return *merges_;
+    // Every table refuses this operation, but only a CRDT table describes the key in its refusal.
+    CrdtOperation question;
+    question.tell();
+    thrift::PutRequest request;
+    request.__set_table(habits_.table);
+    request.__set_key("-");
+    request.__set_value(question.bytes());
+    request.__set_operation(true);
+    request.__set_ttl_s(0);
+    for (Patience patience;;) {
+        const auto answer = session_.data.ask(Repeat::elsewhere, [&](auto& client) {
+            thrift::PutResponse out;
+            client.put(out, request);
+            return out;
+        });
+        const Failure why = answer ? failed("the node accepted an operation that it must refuse") : answer.failure();
+        if (why.sentence.find("the key holds ") != std::string::npos) return merges_.emplace(true);
+        if (why.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return merges_.emplace(false);
+        if (!is_passing(why.error_code) || !patience.wait(0)) return why;
+    }
+}
+
 Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) {
     std::set<std::string> kinds;
     for (const Value& value : record.values) {
@@ -23,7 +48,7 @@ Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) 
             course.writes.push_back({value.bytes, habits_.life_of(value), false, value.written_us});
             continue;
         }
-        auto merges = kinds_.table_merges();
+        auto merges = table_merges();
         if (!merges) return merges.failure();
         if (!*merges) {
             ++kept_as_text_;

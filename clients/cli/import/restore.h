@@ -10,20 +10,18 @@
 #include <string>
 #include <vector>
 
-#include "batch.h"
-#include "patience.h"
-#include "value_kinds.h"
+#include "connection/patience.h"
+#include "import/batch.h"
 
 namespace ashlar::cli::import {
 
 class Restorer {
 public:
-    Restorer(Session& session, const Habits& habits)
-        : session_(session), endpoints_(session), habits_(habits), kinds_(session, habits.table) {}
+    Restorer(Session& session, const Habits& habits) : session_(session), endpoints_(session), habits_(habits) {}
 
     static bool is_for(const Record& record) { return record.values.size() > 1 || !record.values.front().kind.empty(); }
     /// Whether the table merges values, where that is known.
-    void know(std::optional<bool> merges) { kinds_.know(merges); }
+    void know(std::optional<bool> merges) { merges_ = merges; }
     /// Stores them, with nothing else in flight, and fills in `stored` and the tally.
     Result<Done> store(Batch& batch);
     /// Values that merge, stored as their text since the table keeps values as they are.
@@ -58,6 +56,8 @@ private:
         bool found = false;
     };
 
+    /// Whether the table merges values. If that is not known, a node is asked once.
+    Result<bool> table_merges();
     /// False, with the reason, for a record that cannot be stored.
     Result<bool> plan(const Record& record, Course& course, Refusal& why);
     /// One call for each, all at once.
@@ -72,7 +72,7 @@ private:
     Session& session_;
     Endpoints endpoints_;
     const Habits& habits_;
-    ValueKinds kinds_;
+    std::optional<bool> merges_;
     std::int64_t kept_as_text_ = 0;
 };
 

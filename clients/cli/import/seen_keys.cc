@@ -1,4 +1,4 @@
-#include "seen_keys.h"
+#include "import/seen_keys.h"
 
 #include <functional>
 #include <utility>

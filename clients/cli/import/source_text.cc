@@ -1,14 +1,14 @@
-#include "source_text.h"
+#include "import/source_text.h"
 
 #include <algorithm>
 #include <chrono>
 
-#include "control.h"
-#include "csv.h"
-#include "decode.h"
-#include "interrupt.h"
-#include "json_records.h"
-#include "unpack.h"
+#include "common/signals.h"
+#include "import/control.h"
+#include "import/csv.h"
+#include "import/decode.h"
+#include "import/json_records.h"
+#include "import/unpack.h"
 
 namespace ashlar::cli::import {
 namespace {

@@ -4,10 +4,10 @@
 #include <memory>
 #include <string>
 
-#include "input.h"
-#include "lines.h"
-#include "options.h"
-#include "record.h"
+#include "import/input.h"
+#include "import/lines.h"
+#include "import/options.h"
+#include "import/record.h"
 
 namespace ashlar::cli::import {
 

@@ -1,4 +1,4 @@
-#include "state.h"
+#include "import/state.h"
 
 #include <algorithm>
 #include <cerrno>

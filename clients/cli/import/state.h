@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "connection/result.h"
-#include "tally.h"
+#include "common/result.h"
+#include "import/tally.h"
 
 namespace ashlar::cli::import {
 

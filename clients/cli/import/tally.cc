@@ -1,4 +1,4 @@
-#include "tally.h"
+#include "import/tally.h"
 
 namespace ashlar::cli::import {
 namespace {

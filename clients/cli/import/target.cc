@@ -1,10 +1,10 @@
-#include "target.h"
+#include "import/target.h"
 
 #include "ashlar/version.h"
 #include "ashlar_constants.h"
 #include "connection/admin_call.h"
+#include "connection/patience.h"
 #include "output/byte_text.h"
-#include "patience.h"
 
 namespace ashlar::cli::import {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "connection/session.h"
-#include "options.h"
-#include "state.h"
-#include "table_facts.h"
+#include "import/options.h"
+#include "import/state.h"
+#include "settings/table_facts.h"
 
 namespace ashlar::cli::import {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "lines.h"
+#include "import/lines.h"
 
 namespace ashlar::cli::import {
 

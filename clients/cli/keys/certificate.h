@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 using EVP_PKEY = struct evp_pkey_st;
 using X509 = struct x509_st;

@@ -6,7 +6,7 @@
 #include <memory>
 #include <sstream>
 
-#include "export/output_file.h"
+#include "output/output_file.h"
 
 namespace ashlar::cli::keys {
 namespace {

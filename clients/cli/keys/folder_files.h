@@ -6,7 +6,7 @@
 
 #include <sys/stat.h>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli::keys {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "connection/result.h"
+#include "common/result.h"
 #include "keys/certificate.h"
 
 namespace ashlar::cli::keys {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 struct ssl_ctx_st;
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <set>
 
-#include "doctor/program.h"
-#include "doctor/sockets.h"
+#include "common/process.h"
+#include "common/sockets.h"
 #include "keys/folder_files.h"
 #include "keys/key_folder.h"
 #include "kit/joined.h"
@@ -77,7 +77,7 @@ Result<Done> bring_bundle(const NodeFile& node, const Installed& installed, cons
 
 Result<Done> run_systemctl(std::vector<std::string> words) {
     words.insert(words.begin(), "systemctl");
-    const doctor::Printed printed = doctor::run_program(words);
+    const Printed printed = run_program(words);
     if (printed.exit == 0) return Done{};
     return failed("the configuration files were written, but systemctl " + words[1] +
                   " failed: " + std::string(trimmed(printed.error)) + ". Fix the problem and run this command again");
@@ -86,15 +86,15 @@ Result<Done> run_systemctl(std::vector<std::string> words) {
 }  // namespace
 
 Result<Done> check_ports_free(const MachinePlan& plan, const Installed& installed) {
-    const std::vector<doctor::Socket> sockets = doctor::tcp_sockets();
+    const std::vector<Socket> sockets = tcp_sockets();
     for (const NodeFile& node : plan.nodes) {
         if (node.number == 1 || installed.nodes.contains(node.number)) continue;
         for (const char* setting :
              {"listen.clients", "listen.admin", "listen.http", "listen.peers", "listen.background"}) {
             const std::string& address = node.text(installed, setting);
             const std::string host = host_of(address);
-            const auto is_in_the_way = [&](const doctor::Socket& socket) {
-                return socket.state == doctor::Socket::State::listening && socket.local_port == port_of(address) &&
+            const auto is_in_the_way = [&](const Socket& socket) {
+                return socket.state == Socket::State::listening && socket.local_port == port_of(address) &&
                        (host.empty() || socket.local == host || socket.local == "0.0.0.0" || socket.local == "::");
             };
             if (std::ranges::any_of(sockets, is_in_the_way))

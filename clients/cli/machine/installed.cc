@@ -9,14 +9,14 @@
 
 #include <boost/json.hpp>
 
-#include "doctor/program.h"
+#include "common/process.h"
 
 namespace ashlar::cli::machine {
 namespace {
 
 Result<std::string> ask_ashlard(const MachineFiles& files, unsigned node, const char* flag) {
     const std::string number = std::to_string(node);
-    doctor::Printed printed = doctor::run_program({files.ashlard, "--config", files.config, "--node", number, flag});
+    Printed printed = run_program({files.ashlard, "--config", files.config, "--node", number, flag});
     if (printed.exit == 0) return std::move(printed.out);
     while (printed.error.ends_with('\n')) printed.error.pop_back();
     if (printed.exit != 2)

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli::machine {
 

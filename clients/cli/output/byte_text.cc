@@ -238,4 +238,11 @@ std::string byte_size(double bytes) {
     return text.data();
 }
 
+DotParts parts_of(const std::string& dot) {
+    auto first = dot.find(':');
+    auto second = first == std::string::npos ? first : dot.find(':', first + 1);
+    if (second == std::string::npos) return {};
+    return {dot.substr(0, first), dot.substr(first + 1, second - first - 1), dot.substr(second + 1)};
+}
+
 }  // namespace ashlar::cli

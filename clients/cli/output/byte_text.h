@@ -44,4 +44,13 @@ std::string percent(std::int32_t ppm);
 /// 1536 as "1.5 KiB".
 std::string byte_size(double bytes);
 
+/// What a dot says: who wrote, in which of its lives, and the how many-th of its writes that was. Empty parts where
+/// the text is no dot.
+struct DotParts {
+    std::string node;  ///< 16 hex digits
+    std::string incarnation;
+    std::string counter;
+};
+DotParts parts_of(const std::string& dot);
+
 }  // namespace ashlar::cli

@@ -1,7 +1,5 @@
 #include "output/json_output.h"
 
-#include "commands/siblings.h"
-#include "connection/error_text.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
@@ -44,20 +42,6 @@ json::object json_achieved(const thrift::Achieved& achieved) {
     return {{"answered", achieved.answered}, {"owners", achieved.owners}, {"synced", achieved.synced},
             {"hints", achieved.hints},       {"needed", achieved.needed}, {"replicas", achieved.replicas},
             {"epoch", achieved.epoch},       {"merged", achieved.merged}};
-}
-
-json::object json_failure(const Failure& failure) {
-    json::object error = {{"detail", failure.sentence}, {"exit", static_cast<int>(failure.exit)}};
-    if (failure.error_code != 0) {
-        error["code"] = failure.error_code;
-        error["name"] = error_name(failure.error_code);
-    }
-    if (failure.retry_after_ms) error["retry_after_ms"] = *failure.retry_after_ms;
-    if (!failure.request_id.empty()) error["request_id"] = failure.request_id;
-    if (failure.achieved) error["achieved"] = json_achieved(*failure.achieved);
-    json::object out = json_document();
-    out["error"] = std::move(error);
-    return out;
 }
 
 }  // namespace ashlar::cli

@@ -6,7 +6,7 @@
 
 #include <boost/json.hpp>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 
@@ -19,6 +19,5 @@ void add_bytes(boost::json::object& into, std::string_view name, std::string_vie
 boost::json::object json_version(const thrift::VersionValue& version);
 boost::json::array json_versions(const std::vector<thrift::VersionValue>& versions);
 boost::json::object json_achieved(const thrift::Achieved& achieved);
-boost::json::object json_failure(const Failure& failure);
 
 }  // namespace ashlar::cli

@@ -9,7 +9,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "interruption.h"
+#include "common/signals.h"
 #include "output/columns.h"
 
 namespace ashlar::cli {

@@ -1,12 +1,9 @@
-#include "console_controls.h"
+#include "playground/console_controls.h"
 
 #include <algorithm>
-#include <csignal>
 #include <cstdlib>
 
-#include <fcntl.h>
-#include <unistd.h>
-
+#include "common/process.h"
 #include "kit/machine_word.h"
 
 namespace ashlar::cli::play {
@@ -101,17 +98,9 @@ void ConsoleControls::tell(double now, const Figures& figures) {
 
 void open_in_browser(const std::string& link) {
     if (std::getenv("DISPLAY") == nullptr && std::getenv("WAYLAND_DISPLAY") == nullptr) return;
-    if (::fork() != 0) return;
-    // It outlives the playground, and must neither write between its lines nor keep its signals blocked.
-    ::setsid();
-    sigset_t none;
-    ::sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
-    std::signal(SIGPIPE, SIG_DFL);
-    const int nothing = ::open("/dev/null", O_RDWR);
-    for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(nothing, stream);
-    ::execlp("xdg-open", "xdg-open", link.c_str(), static_cast<char*>(nullptr));
-    ::_exit(127);
+    // The browser outlives the playground, and must not write between its lines.
+    constexpr int none = SpawnOptions::null_device;
+    spawn({"xdg-open", link}, {.in = none, .out = none, .error = none, .leads = SpawnOptions::Leads::session});
 }
 
 }  // namespace ashlar::cli::play

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "console_server.h"
-#include "daemons.h"
-#include "load.h"
+#include "playground/console_server.h"
+#include "playground/daemons.h"
+#include "playground/load.h"
 
 namespace ashlar::cli::play {
 

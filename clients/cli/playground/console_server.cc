@@ -1,4 +1,4 @@
-#include "console_server.h"
+#include "playground/console_server.h"
 
 #include <algorithm>
 #include <cerrno>

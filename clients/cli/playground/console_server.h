@@ -14,7 +14,7 @@
 #include <thread>
 #include <vector>
 
-#include "layout.h"
+#include "playground/layout.h"
 
 namespace ashlar::cli::play {
 

@@ -1,8 +1,7 @@
-#include "daemons.h"
+#include "playground/daemons.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,6 +9,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <deque>
@@ -18,22 +18,14 @@
 #include <thread>
 #include <utility>
 
+#include "common/process.h"
+
 namespace ashlar::cli::play {
 namespace {
 
 using namespace std::chrono_literals;
 
 constexpr auto stop_patience = 20s;  ///< for a clean stop
-
-/// Settings in our environment are not meant for the nodes: --set is.
-void forget_own_settings() {
-    std::vector<std::string> ours;
-    for (char** at = environ; *at != nullptr; ++at) {
-        std::string_view line = *at;
-        if (line.starts_with("ASHLAR")) ours.emplace_back(line.substr(0, line.find('=')));
-    }
-    for (const std::string& name : ours) ::unsetenv(name.c_str());
-}
 
 /// Who holds the lock of a node's data directory; 0: nobody. The holder has noted its number there.
 pid_t holder_of(const NodePlace& node) {
@@ -61,27 +53,18 @@ Result<Done> Daemons::start() {
 }
 
 pid_t Daemons::launch(const NodePlace& node) const {
-    const pid_t parent = ::getpid();
-    pid_t child = ::fork();
-    if (child != 0) return child;
-    // A group of its own, so that Ctrl-C at the terminal reaches us alone; but never without us.
-    ::setpgid(0, 0);
-    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (::getppid() != parent) ::_exit(1);
-    sigset_t none;
-    ::sigemptyset(&none);
-    ::sigprocmask(SIG_SETMASK, &none, nullptr);
-    std::signal(SIGPIPE, SIG_DFL);
-    int nothing = ::open("/dev/null", O_RDONLY), log = ::open(node.log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-    ::dup2(nothing, STDIN_FILENO);
-    ::dup2(log, STDOUT_FILENO);
-    ::dup2(log, STDERR_FILENO);
-    forget_own_settings();
-    ::execlp(layout_.program.c_str(), layout_.program.c_str(), "--config", node.config.c_str(),
-             static_cast<char*>(nullptr));
-    std::string why = "cannot run " + layout_.program + ": " + std::strerror(errno) + "\n";
-    if (::write(STDERR_FILENO, why.data(), why.size()) < 0) ::_exit(126);
-    ::_exit(127);
+    const int log = ::open(node.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    // Nodes are configured with --set, and not by the settings in our environment.
+    const Spawned daemon = spawn({layout_.program, "--config", node.config}, {.in = SpawnOptions::null_device,
+                                                                              .out = log,
+                                                                              .error = log,
+                                                                              .leads = SpawnOptions::Leads::group,
+                                                                              .ends_with_us = true,
+                                                                              .hidden_prefix = "ASHLAR"});
+    if (daemon.error != 0) ::dprintf(log, "cannot run %s: %s\n", layout_.program.c_str(), std::strerror(daemon.error));
+    ::close(log);
+    errno = daemon.error;
+    return daemon.process;
 }
 
 std::vector<Daemons::End> Daemons::ended() {

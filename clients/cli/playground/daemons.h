@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "layout.h"
+#include "playground/layout.h"
 
 namespace ashlar::cli::play {
 
@@ -46,6 +46,7 @@ public:
     std::vector<End> stop();
 
 private:
+    /// Returns -1 and sets errno if no process could be created.
     pid_t launch(const NodePlace& node) const;
     /// Also one that somebody else started; 0: none.
     pid_t runner_of(std::size_t node) const;

@@ -1,10 +1,11 @@
-#include "forming.h"
+#include "playground/forming.h"
 
 #include <algorithm>
 #include <chrono>
 
 #include "AshlarAdmin.h"
 #include "ashlar_constants.h"
+#include "common/signals.h"
 
 namespace ashlar::cli::play {
 namespace {
@@ -29,16 +30,16 @@ Result<Answer> ask(const std::shared_ptr<const TlsKeys>& keys, const NodePlace& 
 using Clock = std::chrono::steady_clock;
 
 /// A short pause; a failure when waiting on is in vain. `why` says what fails so far.
-std::optional<Failure> pause(const Layout& layout, Daemons& daemons, Interrupts& interrupts, const std::string& what,
-                             const std::string& why, Clock::time_point end) {
+std::optional<Failure> pause(const Layout& layout, Daemons& daemons, const std::string& what, const std::string& why,
+                             Clock::time_point end) {
     for (const auto& gone : daemons.ended()) {
         const NodePlace& node = layout.nodes[gone.node];
         return failed(node.name + " exited " + how_it_ended(gone.status) + " while waiting for " + what +
                       last_words(node, 5));
     }
-    if (interrupts.wait(pause_ms)) {
+    if (wait_for_interrupt(pause_ms)) {
         Failure stopped = failed("interrupted while waiting for " + what);
-        stopped.exit = static_cast<Exit>(interrupts.exit_code());
+        stopped.exit = interrupted_exit();
         return stopped;
     }
     if (Clock::now() > end) return failed("timed out waiting for " + what + ": " + why);
@@ -55,7 +56,7 @@ bool lives(const NodePlace& place, const std::vector<thrift::NodeStanding>& hear
 
 }  // namespace
 
-Result<std::int64_t> wait_for_ring(const Layout& layout, Daemons& daemons, Interrupts& interrupts) {
+Result<std::int64_t> wait_for_ring(const Layout& layout, Daemons& daemons) {
     const auto keys = operator_keys(layout);
     auto ready = [&](std::string& why) -> std::optional<std::int64_t> {
         std::int64_t epoch = 0;
@@ -74,11 +75,11 @@ Result<std::int64_t> wait_for_ring(const Layout& layout, Daemons& daemons, Inter
     const auto end = Clock::now() + form_patience;
     for (std::string why;;) {
         if (auto epoch = ready(why)) return *epoch;
-        if (auto vain = pause(layout, daemons, interrupts, "the cluster to form", why, end)) return *vain;
+        if (auto vain = pause(layout, daemons, "the cluster to form", why, end)) return *vain;
     }
 }
 
-Result<thrift::TableDescription> wait_for_table(const Layout& layout, Daemons& daemons, Interrupts& interrupts) {
+Result<thrift::TableDescription> wait_for_table(const Layout& layout, Daemons& daemons) {
     const auto& is = thrift::g_ashlar_constants;
     thrift::CreateTableRequest request;
     request.name = table_name;
@@ -117,7 +118,7 @@ Result<thrift::TableDescription> wait_for_table(const Layout& layout, Daemons& d
     const auto end = Clock::now() + form_patience;
     for (std::string why;;) {
         if (auto table = ready(why)) return *table;
-        if (auto vain = pause(layout, daemons, interrupts, "the table", why, end)) return *vain;
+        if (auto vain = pause(layout, daemons, "the table", why, end)) return *vain;
     }
 }
 

@@ -1,4 +1,4 @@
-#include "free_ports.h"
+#include "playground/free_ports.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

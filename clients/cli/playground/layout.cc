@@ -1,4 +1,4 @@
-#include "layout.h"
+#include "playground/layout.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "keys/key_folder.h"
-#include "layout.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
+#include "playground/layout.h"
 
 namespace ashlar::cli::play {
 namespace {

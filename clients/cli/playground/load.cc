@@ -1,4 +1,4 @@
-#include "load.h"
+#include "playground/load.h"
 
 #include <algorithm>
 #include <random>
@@ -6,7 +6,7 @@
 
 #include "ashlar_constants.h"
 #include "bench/driver.h"
-#include "layout.h"
+#include "playground/layout.h"
 
 namespace ashlar::cli::play {
 namespace {

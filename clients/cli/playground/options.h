@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

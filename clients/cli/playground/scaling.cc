@@ -1,4 +1,4 @@
-#include "scaling.h"
+#include "playground/scaling.h"
 
 #include <algorithm>
 #include <chrono>

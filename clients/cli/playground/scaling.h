@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "autoscale/operator.h"
-#include "layout.h"
-#include "wave.h"
+#include "playground/layout.h"
+#include "playground/wave.h"
 
 namespace ashlar::cli::play {
 

@@ -1,15 +1,16 @@
-#include "watch.h"
+#include "playground/watch.h"
 
 #include <chrono>
 #include <cstdio>
 #include <optional>
 
-#include "console_controls.h"
-#include "load.h"
+#include "common/signals.h"
 #include "output/byte_text.h"
 #include "output/columns.h"
 #include "output/json_output.h"
-#include "scaling.h"
+#include "playground/console_controls.h"
+#include "playground/load.h"
+#include "playground/scaling.h"
 
 namespace ashlar::cli::play {
 namespace {
@@ -94,14 +95,14 @@ public:
     bool is_over() const { return load_ && wave_.part() == Wave::Part::over; }
 
     /// Reads every value once more, and says how it went.
-    Exit finish(Interrupts& interrupts) {
+    Exit finish() {
         if (!load_) return Exit::ok;
         finishes_ = true;
         load_->finish();
-        const int asked = interrupts.times_asked();
+        const int asked = interrupt_count();
         const double end = now() + check_patience_s;
-        while (!load_->is_over() && now() < end && interrupts.times_asked() == asked) {
-            interrupts.wait(look_under_load_ms);
+        while (!load_->is_over() && now() < end && interrupt_count() == asked) {
+            wait_for_interrupt(look_under_load_ms);
             look();
         }
         load_->stop();
@@ -222,7 +223,7 @@ std::string scene_of(const Playground& wanted) {
                          : " The demo ends once the cluster has shrunk again.");
 }
 
-Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Interrupts& interrupts, Session& session) {
+Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Session& session) {
     std::unique_ptr<ConsoleControls> console;
     if (wanted.open) {
         auto opened = ConsoleControls::open(layout, daemons);
@@ -236,8 +237,8 @@ Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Int
         open_in_browser(console->link());
     }
     Watch at(wanted, layout, daemons, std::move(console), session);
-    while (!at.is_over() && !interrupts.wait(at.pause_ms())) at.look();
-    Exit out = at.finish(interrupts);
+    while (!at.is_over() && !wait_for_interrupt(at.pause_ms())) at.look();
+    Exit out = at.finish();
     // Before the threads of the load are waited for, which may ask a node that hangs.
     for (const auto& bad : daemons.stop()) {
         const NodePlace& node = layout.nodes[bad.node];

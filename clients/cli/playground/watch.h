@@ -2,9 +2,8 @@
 #pragma once
 
 #include "connection/session.h"
-#include "daemons.h"
-#include "interrupts.h"
-#include "layout.h"
+#include "playground/daemons.h"
+#include "playground/layout.h"
 
 namespace ashlar::cli::play {
 
@@ -16,6 +15,6 @@ std::string scene_of(const Playground& wanted);
 
 /// Until somebody asks to end, or the load is over; then it stops the nodes. Fails when a request failed, a write was
 /// lost or a node does not end cleanly.
-Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Interrupts& interrupts, Session& session);
+Exit watch(const Playground& wanted, const Layout& layout, Daemons& daemons, Session& session);
 
 }  // namespace ashlar::cli::play

@@ -1,4 +1,4 @@
-#include "wave.h"
+#include "playground/wave.h"
 
 #include <algorithm>
 

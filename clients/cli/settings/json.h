@@ -3,7 +3,7 @@
 
 #include <boost/json.hpp>
 
-#include "connection/result.h"
+#include "common/result.h"
 #include "kit/setting_text.h"
 
 namespace ashlar::cli {

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "host/config/setting_value.h"
+#include "kit/nearest.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -23,21 +24,6 @@ std::string_view current_name(const FormerNames& former, const std::string& name
 
 std::string full_name(const ConfigSection& section, const SettingSpec& spec) {
     return section.name + "." + spec.name;
-}
-
-/// The edit distance of two words (Levenshtein).
-std::size_t distance(std::string_view a, std::string_view b) {
-    std::vector<std::size_t> row(b.size() + 1);
-    for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
-    for (std::size_t i = 1; i <= a.size(); ++i) {
-        std::size_t diagonal = std::exchange(row[0], i);
-        for (std::size_t j = 1; j <= b.size(); ++j) {
-            std::size_t swapped = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-            diagonal = row[j];
-            row[j] = std::min({swapped, row[j] + 1, row[j - 1] + 1});
-        }
-    }
-    return row[b.size()];
 }
 
 constexpr std::string_view environment = "environment ";
@@ -92,7 +78,7 @@ std::string unknown(const ConfigSchema& schema, std::string_view name,
     std::vector<std::string> names;
     for (const auto& [candidate, ignored] : known) names.push_back(candidate);
     for (const auto& [candidate, ignored] : former) names.push_back(candidate);
-    std::string near = nearest(name, names);
+    std::string near = kit::nearest(name, names);
     if (near.empty()) near = namesake(name, names);
     const std::string_view best = current_name(former, near);
     return kit::text("unknown setting ", name,
@@ -108,19 +94,6 @@ bool is_section(const ConfigSchema& schema, std::string_view name) {
 }
 
 }  // namespace
-
-std::string nearest(std::string_view name, const std::vector<std::string>& known) {
-    std::string best;
-    std::size_t least = 4;  // a larger distance is no likely typo
-    for (const std::string& candidate : known) {
-        std::size_t far = name.size() > 200 ? least : distance(name, candidate);
-        if (far < least) {
-            least = far;
-            best = candidate;
-        }
-    }
-    return best;
-}
 
 Result<Config> Config::make(const ConfigSchema& schema, const std::vector<WrittenSetting>& written) {
     const FormerNames former = former_names(schema);

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "kit/nearest.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -140,7 +141,7 @@ EnvironmentNotes unknown_environment(const ConfigSources& sources, const ConfigS
         const std::string& name = setting.first;
         if (std::find(known.begin(), known.end(), name) != known.end()) continue;
         if (std::find(of_the_client.begin(), of_the_client.end(), name) != of_the_client.end()) continue;
-        std::string near = nearest(name, known);
+        std::string near = kit::nearest(name, known);
         if (auto now = former.find(near); now != former.end()) near = now->second;
         const bool is_of_a_section = std::any_of(schema.begin(), schema.end(), [&](const ConfigSection& section) {
             return name.starts_with(environment_name(section.name) + "_") ||

@@ -26,9 +26,6 @@ inline constexpr std::size_t config_settings_max = 10'000;
 inline constexpr std::size_t config_depth_max = 16;
 inline constexpr std::size_t config_name_max = 100;  ///< for each part of a dotted name
 
-/// The known name that `name` is most likely a typo of; empty: none.
-std::string nearest(std::string_view name, const std::vector<std::string>& known);
-
 Result<std::vector<WrittenSetting>> read_config_text(const std::string& text, const std::string& file);
 
 }  // namespace ashlar::host

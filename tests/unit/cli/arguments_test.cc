@@ -6,10 +6,10 @@
 
 #include "arguments/argument_values.h"
 #include "arguments/duration.h"
-#include "arguments/nearest.h"
 #include "ashlar_constants.h"
 #include "connection/endpoint.h"
 #include "import/options.h"
+#include "kit/nearest.h"
 #include "settings/calls.h"
 
 namespace ashlar::cli {
@@ -82,12 +82,11 @@ TEST(Numbers, AreDecimalAndInBounds) {
 
 TEST(Slips, AreNamedByTheNearestWord) {
     const std::vector<std::string> verbs = {"get", "put", "remove", "status", "table"};
-    EXPECT_EQ(nearest("gte", verbs), "get");
-    EXPECT_EQ(nearest("stauts", verbs), "status");
-    EXPECT_EQ(nearest("tables", verbs), "table");
-    EXPECT_EQ(nearest("rem", verbs), "remove");
-    for (const char* far : {"", "x", "frobnicate", "snapshot"}) EXPECT_EQ(nearest(far, verbs), "") << far;
-    EXPECT_EQ(nearest(std::string(100'000, 'g'), verbs), "");
+    EXPECT_EQ(kit::nearest("gte", verbs, 1), "get");
+    EXPECT_EQ(kit::nearest("stauts", verbs, 1), "status");
+    EXPECT_EQ(kit::nearest("tables", verbs, 2), "table");
+    for (const char* far : {"", "x", "frobnicate", "snapshot"}) EXPECT_EQ(kit::nearest(far, verbs, 2), "") << far;
+    EXPECT_EQ(kit::nearest(std::string(100'000, 'g'), verbs), "");
 }
 
 TEST(Options, LevelByNameOrNumber) {

@@ -1,5 +1,5 @@
 // Debian control paragraphs.
-#include "control.h"
+#include "import/control.h"
 
 #include <gtest/gtest.h>
 

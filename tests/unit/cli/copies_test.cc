@@ -1,5 +1,5 @@
 // How many replicas of a table there are nodes for.
-#include "commands/replica_count.h"
+#include "settings/replica_count.h"
 
 #include <gtest/gtest.h>
 

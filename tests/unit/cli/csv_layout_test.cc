@@ -1,5 +1,5 @@
 // What separates columns, and where they are named.
-#include "csv_layout.h"
+#include "import/csv_layout.h"
 
 #include <gtest/gtest.h>
 

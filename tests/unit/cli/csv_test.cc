@@ -1,5 +1,5 @@
 // CSV: how rows are cut, which columns count, and what a broken row costs.
-#include "csv.h"
+#include "import/csv.h"
 
 #include <gtest/gtest.h>
 

@@ -1,13 +1,13 @@
 // What an import remembers, and its account.
-#include "state.h"
+#include "import/state.h"
 
 #include <fstream>
 
 #include <gtest/gtest.h>
 
-#include "batch.h"
-#include "input.h"
-#include "seen_keys.h"
+#include "import/batch.h"
+#include "import/input.h"
+#include "import/seen_keys.h"
 #include "test_folder.h"
 
 namespace ashlar::cli::import {

@@ -1,5 +1,5 @@
 // JSON: the form of export, whole objects, over any number of lines, and everything that is neither.
-#include "json_records.h"
+#include "import/json_records.h"
 
 #include <gtest/gtest.h>
 

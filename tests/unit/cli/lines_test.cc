@@ -1,5 +1,5 @@
 // Lines: cut anywhere, bounded, counted.
-#include "lines.h"
+#include "import/lines.h"
 
 #include <cerrno>
 

@@ -1,11 +1,10 @@
 // Values that merge, on their way into a file and out of it.
-#include "merging.h"
+#include "import/merging.h"
 
 #include <gtest/gtest.h>
 
-#include "commands/crdt_operation.h"
-#include "entry_line.h"
-#include "value_kinds.h"
+#include "connection/crdt_operation.h"
+#include "output/entry_line.h"
 
 namespace ashlar::cli {
 namespace {
@@ -56,41 +55,24 @@ TEST(Merging, AnOperationHasItsBounds) {
     for (const std::string& one : *small) EXPECT_LE(one.size(), 64u);
 }
 
-TEST(Merging, KindsAreReadFromTheRefusalOfAQuestion) {
-    EXPECT_EQ(told_kinds("the key holds nothing")->size(), 0u);
-    const auto told = told_kinds("the key holds counter 01:1:2, plain 02:1:7");
-    ASSERT_TRUE(told);
-    ASSERT_EQ(told->size(), 2u);
-    EXPECT_EQ((*told)[1].kind + "=" + (*told)[1].dot, "plain=02:1:7");
-    EXPECT_FALSE(
-        told_kinds("the key holds a counter, the operation is for a set: remove the key first, or use another"));
-    EXPECT_FALSE(told_kinds("no such table"));
-    thrift::VersionValue counter, plain, other;
-    counter.dot = "01:1:2";
-    plain.dot = "02:1:7";
-    other.dot = "03:1:1";
-    EXPECT_EQ(kinds_of({plain, counter}, *told), (Bytes{"plain", "counter"}));
-    EXPECT_FALSE(kinds_of({other}, *told)) << "it changed meanwhile, and may be either";
-    EXPECT_EQ(kinds_of({other}, {{"counter", "01:1:2"}}), (Bytes{"counter"}));
-    EXPECT_FALSE(kinds_of({other}, {}));
-}
-
 TEST(Merging, AnEntryIsALineThatSaysAllOfIt) {
     thrift::ScanEntry entry;
     entry.key = "k";
     entry.values.resize(1);
     entry.values[0].value = "42";
-    EXPECT_EQ(entry_line(entry, {"plain"}), "{\"key\":\"k\",\"value\":\"42\",\"expires\":\"never\"}\n");
-    EXPECT_EQ(entry_line(entry, {"counter"}), "{\"key\":\"k\",\"value\":\"42\",\"kind\":\"counter\"}\n");
+    EXPECT_EQ(entry_line(entry), "{\"key\":\"k\",\"value\":\"42\",\"expires\":\"never\"}\n");
+    entry.values[0].__set_kind("counter");
+    EXPECT_EQ(entry_line(entry), "{\"key\":\"k\",\"value\":\"42\",\"kind\":\"counter\"}\n");
+    entry.values[0].__set_kind("plain");
     entry.values[0].__set_expires_us(7);
     const boost::json::object settings = {{"name", "t"}};
-    EXPECT_EQ(entry_line(entry, {"plain"}, &settings),
+    EXPECT_EQ(entry_line(entry, &settings),
               "{\"key\":\"k\",\"value\":\"42\",\"expires_us\":7,\"table\":{\"name\":\"t\"}}\n");
     entry.values.push_back(entry.values[0]);
     entry.values[0].dot = "a";
     entry.values[1].dot = "b";
     entry.values[1].value = "\xff";
-    EXPECT_EQ(entry_line(entry, {"plain", "plain"}),
+    EXPECT_EQ(entry_line(entry),
               "{\"key\":\"k\",\"siblings\":[{\"value\":\"42\",\"expires_us\":7,\"dot\":\"a\"},"
               "{\"value_base64\":\"/w==\",\"expires_us\":7,\"dot\":\"b\"}]}\n");
 }

@@ -1,5 +1,5 @@
 // Operations as bytes: those of docs/crdt.md, which the resolver's own test holds, too.
-#include "commands/crdt_operation.h"
+#include "connection/crdt_operation.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // A file appears whole, with the rights it had, or nothing changes.
-#include "output_file.h"
+#include "output/output_file.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include "bench/tally.h"
 #include "output/columns.h"
-#include "wave.h"
+#include "playground/wave.h"
 
 namespace ashlar::cli::play {
 namespace {

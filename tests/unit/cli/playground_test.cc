@@ -4,10 +4,10 @@
 #include <chrono>
 #include <fstream>
 
-#include "layout.h"
+#include "playground/layout.h"
 #include "playground/options.h"
+#include "playground/watch.h"
 #include "test_folder.h"
-#include "watch.h"
 
 namespace ashlar::cli {
 namespace {

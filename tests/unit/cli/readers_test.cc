@@ -6,9 +6,9 @@
 
 #include <gtest/gtest.h>
 
-#include "control.h"
-#include "csv.h"
-#include "json_records.h"
+#include "import/control.h"
+#include "import/csv.h"
+#include "import/json_records.h"
 #include "text_input.h"
 
 namespace ashlar::cli::import {

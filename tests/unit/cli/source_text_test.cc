@@ -1,5 +1,5 @@
 // A sample as people save it: every packing, encoding and line end gives the same records, or a sentence.
-#include "source_text.h"
+#include "import/source_text.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#include "decode.h"
+#include "import/decode.h"
 #include "test_folder.h"
 #include "text_input.h"
 

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "ashlar_constants.h"
-#include "export/table_facts.h"
 #include "setting_facts.h"
+#include "settings/table_facts.h"
 
 namespace ashlar::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "lines.h"
-#include "record.h"
+#include "import/lines.h"
+#include "import/record.h"
 
 namespace ashlar::cli::import {
 

@@ -6,7 +6,7 @@
 
 #include "connection/session.h"
 
-namespace ashlar::cli::import {
+namespace ashlar::cli {
 
 /// How often a node is asked again, and after which pauses.
 class Patience {
@@ -45,4 +45,4 @@ std::string new_request_id();
 /// Whether a request ID has that form.
 bool has_time(const std::string& request_id);
 
-}  // namespace ashlar::cli::import
+}  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-#include "commands/jobs.h"
+#include "connection/jobs.h"
 
 #include <algorithm>
 #include <chrono>

@@ -5,7 +5,7 @@
 
 #include <boost/json.hpp>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

@@ -1,4 +1,4 @@
-#include "settings/json_file.h"
+#include "commands/json_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>

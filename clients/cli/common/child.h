@@ -12,13 +12,13 @@
 #include <utility>
 #include <vector>
 
-#include "connection/result.h"
+#include "common/process.h"
+#include "common/result.h"
 
-namespace ashlar::cli::backup {
+namespace ashlar::cli {
 
 class Child {
 public:
-    using Environment = std::vector<std::pair<std::string, std::string>>;
     enum class Pipes { in, out, both };
 
     Child() = default;
@@ -44,7 +44,7 @@ public:
 
 private:
     /// Since it was started: one that runs after a signal is to end as it likes.
-    bool interrupted() const;
+    bool must_stop() const;
     bool wait_for(int descriptor, short event) const;
     void end();
     void end_group();
@@ -56,4 +56,4 @@ private:
     bool went_well_ = false;  ///< it ended with exit code 0
 };
 
-}  // namespace ashlar::cli::backup
+}  // namespace ashlar::cli

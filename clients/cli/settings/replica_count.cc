@@ -1,4 +1,4 @@
-#include "commands/replica_count.h"
+#include "settings/replica_count.h"
 
 #include <algorithm>
 

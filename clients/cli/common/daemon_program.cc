@@ -1,4 +1,4 @@
-#include "commands/daemon_program.h"
+#include "common/daemon_program.h"
 
 #include <climits>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "commands/crdt_operation.h"
+#include "connection/crdt_operation.h"
 
 namespace ashlar::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "output_file.h"
+#include "output/output_file.h"
 
 #include <cerrno>
 #include <csignal>
@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "import/interrupt.h"
+#include "common/signals.h"
 
 namespace ashlar::cli {
 namespace {
@@ -86,7 +86,7 @@ Result<Done> OutputFile::open_beside() {
     // A rename asks for rights on the directory only: a file that is protected stays.
     if (there && ::faccessat(AT_FDCWD, target_.c_str(), W_OK, AT_EACCESS) != 0) return trouble();
     // From here on a signal must not leave it behind, nor that of a file over the size that the user may write.
-    import::watch_interrupts();
+    watch_interrupts();
     std::signal(SIGXFSZ, SIG_IGN);
     beside_ = target_ + ".XXXXXX";
     descriptor_ = ::mkostemp(beside_.data(), O_CLOEXEC);

@@ -1,11 +1,10 @@
-#include "backup/child.h"
+#include "common/child.h"
 
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <cstring>
-#include <string_view>
 #include <thread>
 
 #include <fcntl.h>
@@ -13,48 +12,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "import/interrupt.h"
+#include "common/signals.h"
 
-namespace ashlar::cli::backup {
+namespace ashlar::cli {
 namespace {
 
 void close_one(int& descriptor) {
     if (descriptor >= 0) ::close(descriptor);
     descriptor = -1;
-}
-
-/// What the program gets, made before the fork: another thread may hold a lock at that moment that the child would
-/// need.
-struct Start {
-    Start(const std::vector<std::string>& words, const Child::Environment& more) : texts(words) {
-        for (char** at = environ; *at != nullptr; ++at) {
-            const std::string_view one = *at;
-            const bool replaced = std::ranges::any_of(more, [&](const auto& pair) {
-                return one.starts_with(pair.first) && one.substr(pair.first.size()).starts_with('=');
-            });
-            if (!replaced) environment.push_back(*at);
-        }
-        for (const auto& [name, value] : more) added.push_back(name + "=" + value);
-        for (std::string& word : texts) arguments.push_back(word.data());
-        for (std::string& one : added) environment.push_back(one.data());
-        arguments.push_back(nullptr);
-        environment.push_back(nullptr);
-    }
-    std::vector<std::string> texts, added;
-    std::vector<char*> arguments, environment;
-};
-
-/// In the child: becomes the program, or exits with what the shell says for a program that is not there.
-[[noreturn]] void become(const Start& start, int in, int out) {
-    ::setpgid(0, 0);
-    if (in >= 0) ::dup2(in, STDIN_FILENO);
-    if (out >= 0) ::dup2(out, STDOUT_FILENO);
-    std::signal(SIGPIPE, SIG_DFL);
-    // Whoever asks the terminal for a password gets an error, and does not wait for ever.
-    std::signal(SIGTTIN, SIG_IGN);
-    std::signal(SIGTTOU, SIG_IGN);
-    ::execvpe(start.arguments.front(), start.arguments.data(), start.environment.data());
-    ::_exit(127);
 }
 
 }  // namespace
@@ -73,34 +38,32 @@ Child& Child::operator=(Child&& other) noexcept {
 
 Result<Child> Child::start(const std::vector<std::string>& words, const Environment& more, Pipes pipes) {
     Child out;
-    out.signal_ = import::interrupted();
+    out.signal_ = interrupted();
     int to[2] = {-1, -1}, from[2] = {-1, -1};
     const bool writes = pipes != Pipes::out, reads = pipes != Pipes::in;
     const bool made = (!writes || ::pipe2(to, O_CLOEXEC) == 0) && (!reads || ::pipe2(from, O_CLOEXEC) == 0);
-    const Start prepared(words, more);
-    out.process_ = made ? ::fork() : -1;
-    if (out.process_ == 0) become(prepared, to[0], from[1]);
-    const int error = errno;
-    // Also here: whoever comes first, the group is there before it may have to be ended.
-    if (out.process_ > 0) ::setpgid(out.process_, out.process_);
+    const Spawned spawned =
+        made ? spawn(words, {.in = to[0], .out = from[1], .leads = SpawnOptions::Leads::group, .environment = more})
+             : Spawned{-1, errno};
+    out.process_ = spawned.process;
     close_one(to[0]);
     close_one(from[1]);
     out.in_ = to[1];
     if (writes && made) ::fcntl(to[1], F_SETFL, O_NONBLOCK);
     out.out_ = from[0];
-    if (out.process_ < 0) return failed("cannot run " + words.front() + ": " + std::strerror(error));
+    if (out.process_ < 0) return failed("cannot run " + words.front() + ": " + std::strerror(spawned.error));
     return out;
 }
 
-bool Child::interrupted() const {
-    return import::interrupted() != signal_ && import::out_of_time();
+bool Child::must_stop() const {
+    return interrupted() != signal_ && out_of_time();
 }
 
 /// False: a signal came first, after which nothing is waited for. A program may hang.
 bool Child::wait_for(int descriptor, short event) const {
     constexpr int look_every_ms = 100;
     pollfd one = {descriptor, event, 0};
-    while (!interrupted())
+    while (!must_stop())
         if (::poll(&one, 1, look_every_ms) > 0) return true;
     return false;
 }
@@ -152,7 +115,7 @@ bool Child::finish() {
     close_one(out_);
     auto pause = std::chrono::microseconds(100);
     while (!has_ended()) {
-        if (interrupted()) {
+        if (must_stop()) {
             end_group();
             how_ = "because it was interrupted";
             return false;
@@ -183,4 +146,4 @@ void Child::end() {
     finish();
 }
 
-}  // namespace ashlar::cli::backup
+}  // namespace ashlar::cli

@@ -1,4 +1,4 @@
-#include "entry_line.h"
+#include "output/entry_line.h"
 
 #include "output/byte_text.h"
 
@@ -16,10 +16,10 @@ void add_lean(json::object& into, std::string_view name, std::string_view bytes)
     }
 }
 
-void add_version(json::object& into, const thrift::VersionValue& version, const std::string& kind) {
+void add_version(json::object& into, const thrift::VersionValue& version) {
     add_lean(into, "value", version.value);
-    if (kind != "plain") {
-        into["kind"] = kind;
+    if (version.__isset.kind && version.kind != "plain") {
+        into["kind"] = version.kind;
     } else if (version.__isset.expires_us) {
         into["expires_us"] = version.expires_us;
     } else {
@@ -29,18 +29,17 @@ void add_version(json::object& into, const thrift::VersionValue& version, const 
 
 }  // namespace
 
-std::string entry_line(const thrift::ScanEntry& entry, const std::vector<std::string>& kinds,
-                       const json::object* settings) {
+std::string entry_line(const thrift::ScanEntry& entry, const json::object* settings) {
     json::object out;
     add_lean(out, "key", entry.key);
     if (entry.values.size() == 1) {
-        add_version(out, entry.values[0], kinds[0]);
+        add_version(out, entry.values[0]);
     } else {
         json::array siblings;
-        for (std::size_t i = 0; i < entry.values.size(); ++i) {
+        for (const thrift::VersionValue& version : entry.values) {
             json::object one;
-            add_version(one, entry.values[i], kinds[i]);
-            one["dot"] = entry.values[i].dot;
+            add_version(one, version);
+            one["dot"] = version.dot;
             siblings.push_back(std::move(one));
         }
         out["siblings"] = std::move(siblings);

@@ -1,4 +1,4 @@
-#include "table_facts.h"
+#include "settings/table_facts.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "patience.h"
+#include "connection/patience.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,9 +6,9 @@
 #include <thread>
 
 #include "ashlar_constants.h"
-#include "interrupt.h"
+#include "common/signals.h"
 
-namespace ashlar::cli::import {
+namespace ashlar::cli {
 namespace {
 
 constexpr std::int64_t pause_max_ms = 2000;
@@ -55,4 +55,4 @@ bool has_time(const std::string& request_id) {
     return request_id.size() == 16 && request_id.compare(6, 2, "ms") == 0;
 }
 
-}  // namespace ashlar::cli::import
+}  // namespace ashlar::cli

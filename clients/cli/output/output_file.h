@@ -3,14 +3,14 @@
 // A regular file is written beside its place, synced, given the rights of the one it replaces, and renamed over it;
 // until then the older one stays as it was. Where the place allows no rename, the file is written into, and emptied
 // after a failure. A device or a pipe is written into, too; a link stands for the file it leads to. Without finish()
-// nothing is left behind: Ctrl-C becomes something to look at (import/interrupt.h).
+// nothing is left behind: Ctrl-C becomes something to look at (common/signals.h).
 #pragma once
 
 #include <memory>
 #include <string>
 #include <string_view>
 
-#include "connection/result.h"
+#include "common/result.h"
 
 namespace ashlar::cli {
 

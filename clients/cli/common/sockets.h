@@ -7,7 +7,7 @@
 
 #include <sys/types.h>
 
-namespace ashlar::cli::doctor {
+namespace ashlar::cli {
 
 struct Socket {
     enum class State { connected, listening, other };
@@ -22,4 +22,4 @@ std::vector<Socket> tcp_sockets();
 /// The process that has the socket open; 0: only root can tell.
 pid_t owner_of(const std::string& inode);
 
-}  // namespace ashlar::cli::doctor
+}  // namespace ashlar::cli

@@ -1,12 +1,12 @@
-#include "commands/pages.h"
+#include "connection/pages.h"
 
-#include "import/patience.h"
+#include "connection/patience.h"
 
 namespace ashlar::cli {
 
 Result<Done> each_page(Session& session, thrift::ScanRequest& request,
                        const std::function<bool(const thrift::ScanResponse&)>& take) {
-    import::Patience patience;
+    Patience patience;
     while (true) {
         auto answer = session.data.ask(Repeat::elsewhere, [&](auto& client) {
             thrift::ScanResponse out;

@@ -1,4 +1,4 @@
-#include "doctor/sockets.h"
+#include "common/sockets.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -11,7 +11,7 @@
 #include <sstream>
 #include <string_view>
 
-namespace ashlar::cli::doctor {
+namespace ashlar::cli {
 namespace {
 
 /// From the kernel's digits: each four bytes of an address are one number of the machine.
@@ -77,4 +77,4 @@ std::vector<Socket> tcp_sockets() {
     return out;
 }
 
-}  // namespace ashlar::cli::doctor
+}  // namespace ashlar::cli

@@ -1,0 +1,44 @@
+// Starts other programs. Every process that the command creates comes from spawn().
+#pragma once
+
+#include <sys/types.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace ashlar::cli {
+
+using Environment = std::vector<std::pair<std::string, std::string>>;
+
+struct SpawnOptions {
+    /// A program in its own process group or session does not receive Ctrl-C from our terminal.
+    enum class Leads { nothing, group, session };
+    /// In place of a descriptor, these select our own stream or /dev/null.
+    static constexpr int inherited = -1, null_device = -2;
+
+    int in = inherited, out = inherited, error = inherited;
+    Leads leads = Leads::nothing;
+    bool ends_with_us = false;       ///< the program receives SIGTERM when the calling thread ends
+    Environment environment = {};    ///< added to our own
+    std::string hidden_prefix = {};  ///< variables that start with this are not passed on
+};
+
+struct Spawned {
+    pid_t process = -1;  ///< -1 if no process could be created
+    int error = 0;       ///< errno; if there is a process, it could not run the program and exits with code 127
+};
+
+/// Runs `words`, searching PATH for the first. The program starts with no signal blocked and SIGPIPE not ignored.
+Spawned spawn(std::vector<std::string> words, const SpawnOptions& options);
+
+struct Printed {
+    int exit = -1;  ///< -1 if the program could not be run or was ended by a signal
+    std::string out;
+    std::string error;
+};
+
+/// Runs a program to its end, without input, and returns what it printed.
+Printed run_program(const std::vector<std::string>& words);
+
+}  // namespace ashlar::cli

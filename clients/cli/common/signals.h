@@ -1,0 +1,39 @@
+// How the command reacts to Ctrl-C, SIGTERM and SIGHUP.
+//
+// By default Ctrl-C ends the program. A command that has work to finish first calls either watch_interrupts() or
+// defer_interrupts(), and then checks interrupted(). All of this state belongs to the whole process.
+#pragma once
+
+#include "common/result.h"
+
+namespace ashlar::cli {
+
+/// Makes SIGINT end the program with exit code 130.
+void end_at_interrupt();
+/// Records the first signal instead of ending the program; a second one ends it at once. Open any file that can block
+/// open(), such as a pipe, before this call.
+void watch_interrupts();
+/// Blocks the signals, so that they arrive only in wait_for_interrupt() and no number of them ends the program. Call
+/// this before starting any thread.
+void defer_interrupts();
+
+/// The signal that has arrived, or 0.
+int interrupted();
+/// The number of deferred signals that have arrived.
+int interrupt_count();
+/// Whether to abandon the work in progress. This becomes true two seconds after a signal, when most work is done.
+bool out_of_time();
+/// Waits until a deferred signal arrives, a child process exits or the time is up. Returns true once interrupted.
+bool wait_for_interrupt(int ms);
+/// Waits for input or the end of the file. Returns false if a watched signal arrives first.
+bool wait_readable(int descriptor);
+
+/// The exit code that a shell reports for the signal that has arrived, such as 130 for Ctrl-C.
+Exit interrupted_exit();
+/// Returns the exit code, as the last step of a run. After Ctrl-C at a terminal, the program dies of the signal
+/// instead, because only then does a shell leave the loop that runs the program.
+int end_interrupted(int exit_code);
+/// Records whether the terminal shows an unfinished line, which must be ended if Ctrl-C ends the program.
+void note_line(bool begun);
+
+}  // namespace ashlar::cli
