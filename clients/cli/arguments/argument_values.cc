@@ -1,9 +1,6 @@
 #include "arguments/argument_values.h"
 
 #include <algorithm>
-#include <array>
-#include <limits>
-#include <utility>
 
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
@@ -101,7 +98,7 @@ std::optional<Failure> finish_consistency(const TypedOptions& typed, thrift::Req
 
 std::optional<Failure> finish_ttl(const std::string& typed, std::optional<std::int64_t>& out) {
     if (typed.empty()) return std::nullopt;
-    out = parse_seconds(typed);
+    out = kit::read_seconds(typed);
     if (!out) return misused("--ttl " + typed + " is not a duration in whole seconds, such as 30s, 1h30m or 7d");
     return std::nullopt;
 }

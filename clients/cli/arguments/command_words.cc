@@ -95,12 +95,6 @@ std::vector<std::string> known_of(CLI::App& app) {
 }
 
 /// Verbs of other stores are often written in capitals.
-std::string lowercase(std::string word) {
-    for (char& c : word)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return word;
-}
-
 /// "ashlar table create"
 std::string called(const CLI::App& app) {
     const CLI::App* parent = app.get_parent();
@@ -215,11 +209,11 @@ std::optional<Failure> Words::take_word(const std::string& word) {
         out_.emplace_back("--version");
         return std::nullopt;
     }
-    const std::string wanted = verb_of(*app_, lowercase(word));
+    const std::string wanted = verb_of(*app_, CLI::detail::to_lower(word));
     for (CLI::App* verb : verbs) {
         if (verb->get_name() != wanted) continue;
         app_ = verb;
-        typed_verb_ = lowercase(word);
+        typed_verb_ = CLI::detail::to_lower(word);
         out_.push_back(wanted);
         return std::nullopt;
     }

@@ -39,7 +39,6 @@ private:
     /// Whether an option that is taken once was there before.
     bool is_again(const CLI::Option& option);
     Failure unknown_option(const std::string& name) const;
-    Failure unknown_verb(const std::string& word) const;
 
     CLI::App* app_;           ///< the verb so far
     std::string typed_verb_;  ///< the word that chose it, in lower case

@@ -35,26 +35,16 @@ std::vector<Candidate> listed_in(const std::string& description) {
     return out;
 }
 
-using Node = thrift::AshlarAdminClient;
-
-template <class Answer, class Request>
-Result<Answer> ask(const std::string& admin, void (Node::*call)(Answer&, const Request&)) {
-    auto endpoints = parse_endpoints(admin, 7312);
-    if (!endpoints) return endpoints.failure();
-    return Connection<Node>({*endpoints, "--admin", patience_ms}).ask(Repeat::elsewhere, [call](Node& node) {
-        Answer out;
-        (node.*call)(out, Request());
-        return out;
-    });
-}
-
 std::vector<Candidate> named_by_node(Offers wanted, const std::string& admin) {
     std::vector<Candidate> out;
+    const auto endpoints = parse_endpoints(admin, 7312);
+    if (!endpoints) return out;
+    Connection<thrift::AshlarAdminClient> node({*endpoints, "--admin", patience_ms});
     if (wanted == Offers::tables) {
-        if (auto answer = ask(admin, &Node::describe_tables))
+        if (auto answer = node.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_tables))
             for (const auto& table : answer->tables) out.push_back({table.name, table.resolver});
     } else if (wanted == Offers::plugins) {
-        if (auto answer = ask(admin, &Node::plugins))
+        if (auto answer = node.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::plugins))
             for (const auto& plugin : answer->plugins) out.push_back({plugin.name, plugin.summary});
     }
     return out;

@@ -2,8 +2,6 @@
 
 #include <charconv>
 
-#include "kit/quantity.h"
-
 namespace ashlar::cli {
 namespace {
 
@@ -27,14 +25,6 @@ std::string no_number(std::string_view text, std::int64_t first, std::int64_t la
 
 std::optional<std::int64_t> parse_milliseconds(std::string_view text) {
     return kit::read_quantity(text, kit::time_units, 1);
-}
-
-std::optional<std::int64_t> parse_seconds(std::string_view text) {
-    return kit::read_seconds(text);
-}
-
-std::string written_seconds(std::int64_t seconds) {
-    return kit::written_seconds(seconds);
 }
 
 std::optional<std::int64_t> parse_bytes(std::string_view text) {

@@ -10,6 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "kit/quantity.h"
+
 namespace ashlar::cli {
 
 /// A whole number from `first` to `last`.
@@ -20,12 +22,6 @@ std::string no_number(std::string_view text, std::int64_t first, std::int64_t la
 
 /// Milliseconds; a bare number is milliseconds.
 std::optional<std::int64_t> parse_milliseconds(std::string_view text);
-
-/// Whole seconds; a bare number is seconds. A part of a second is refused, not rounded.
-std::optional<std::int64_t> parse_seconds(std::string_view text);
-
-/// 5400 as "1h30m", which parse_seconds reads.
-std::string written_seconds(std::int64_t seconds);
 
 /// k, M and G are 1024 times the one before; a bare number is bytes.
 std::optional<std::int64_t> parse_bytes(std::string_view text);

@@ -1,7 +1,5 @@
 #include "autoscale/machine_commands.h"
 
-#include <algorithm>
-
 #include "autoscale/next_step.h"
 
 namespace ashlar::cli::autoscale {

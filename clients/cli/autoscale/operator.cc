@@ -6,7 +6,6 @@
 
 #include "ashlar_constants.h"
 #include "autoscale/memory.h"
-#include "connection/admin_call.h"
 
 namespace ashlar::cli::autoscale {
 namespace {
@@ -36,11 +35,8 @@ std::vector<thrift::ChangeRingResponse> ask_each(const Session& session, const t
         Route route = session.admin_route;
         route.endpoints = {endpoint};
         route.timeout_ms = note_ms;
-        auto answer = Connection<thrift::AshlarAdminClient>(route).ask(Repeat::never, [&](auto& client) {
-            thrift::ChangeRingResponse told;
-            client.change_ring(told, request);
-            return told;
-        });
+        auto answer = Connection<thrift::AshlarAdminClient>(route).ask(
+            Repeat::never, &thrift::AshlarAdminClient::change_ring, request);
         if (answer) out.push_back(std::move(*answer));
     }
     return out;
@@ -50,8 +46,8 @@ Result<thrift::ChangeRingResponse> change(Session& session, const thrift::Change
     thrift::ChangeRingRequest request = asked;
     request.__set_timeout_ms(agree_ms);
     const bool only_looks = asked.action == "plan" || asked.action == "advice";
-    return ask_admin(session, only_looks ? Repeat::elsewhere : Repeat::never, &thrift::AshlarAdminClient::change_ring,
-                     request);
+    return session.admin.ask(only_looks ? Repeat::elsewhere : Repeat::never, &thrift::AshlarAdminClient::change_ring,
+                             request);
 }
 
 }  // namespace
@@ -62,7 +58,7 @@ Result<Seen> see(Session& session, const thrift::CapacityRules& rules) {
     request.__set_rules(rules);
     auto ring = change(session, request);
     if (!ring) return ring.failure();
-    auto status = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::status, thrift::StatusRequest());
+    auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     if (!status) return status.failure();
     return Seen{ring->advice, status->nodes, !ring->plan.empty() || ring->partitions_moving != 0,
                 std::min(ring->epoch, status->epoch)};

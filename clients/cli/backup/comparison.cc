@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "ashlar_constants.h"
-#include "connection/error_text.h"
 #include "kit/context.h"
 
 namespace ashlar::cli::backup {
@@ -86,11 +85,7 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
     request.__set_table(habits.table);
     for (std::size_t index : open) request.keys.push_back(records[index].key);
     if (auto ready = endpoints_.ready(); !ready) return ready;
-    auto answer = session_.data.ask(Repeat::never, [&](auto& client) {
-        thrift::MultiGetResponse got;
-        client.multi_get(got, request);
-        return got;
-    });
+    auto answer = session_.data.ask(Repeat::never, &thrift::AshlarClient::multi_get, request);
     if (!answer) return answer.failure();
     endpoints_.answered();
     if (answer->items.size() != open.size())

@@ -20,15 +20,15 @@ std::string plan_of(const Manifest& manifest, const EntryStream::Wanted& wanted)
     std::string out = "ashlar-reading-plan 1\n";
     if (wanted.after) {
         out += "after " + kit::hex16(wanted.after->token) + " " + std::to_string(wanted.after->table) + " " +
-               to_hex(wanted.after->key) + "\n";
+               kit::hex(wanted.after->key) + "\n";
     }
-    if (wanted.key) out += "key " + to_hex(*wanted.key) + "\n";
+    if (wanted.key) out += "key " + kit::hex(*wanted.key) + "\n";
     for (const BackupTable& table : manifest.tables) {
         if (!wanted.tables.contains(static_cast<std::uint32_t>(table.id))) continue;
         out += "table " + std::to_string(table.id) + " " + table.resolver + "\n";
         const boost::json::value* group_by = table.settings.if_contains("group_by");
         if (wanted.key && group_by != nullptr && group_by->is_string())
-            out += "group-by " + std::to_string(table.id) + " " + to_hex(std::string(group_by->get_string())) + "\n";
+            out += "group-by " + std::to_string(table.id) + " " + kit::hex(std::string(group_by->get_string())) + "\n";
     }
     for (const BackupNode& node : manifest.nodes) {
         out += "node " + node.id + " " + node.form + " " + node.engine + "\n";

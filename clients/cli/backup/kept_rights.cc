@@ -7,7 +7,7 @@
 
 #include "ashlar_constants.h"
 #include "backup/catalogue.h"
-#include "connection/admin_call.h"
+#include "connection/session.h"
 #include "setting_facts.h"
 
 namespace ashlar::cli::backup {
@@ -45,11 +45,7 @@ Result<kit::Names> revocations_for(Store& store, const Manifest& manifest) {
 }
 
 Result<Done> look_at_access(Session& session, const Manifest& manifest, Destination& destination) {
-    const auto hello = session.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::HelloResponse out;
-        client.hello(out, thrift::HelloRequest());
-        return out;
-    });
+    const auto hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (!hello) return hello.failure();
     destination.is_backed_up_cluster = !hello->cluster_id.empty() && hello->cluster_id == manifest.cluster_id;
     if (const auto& keys = session.data_route.keys)
@@ -60,8 +56,7 @@ Result<Done> look_at_access(Session& session, const Manifest& manifest, Destinat
             destination.user.first_name = certificate.first_name;
         }
     destination.user.name = hello->user;
-    const auto cluster = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster,
-                                   thrift::DescribeClusterRequest());
+    const auto cluster = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
     if (!cluster) {
         const Failure& why = cluster.failure();
         if (why.unknown_call || why.error_code == thrift::g_ashlar_constants.ERROR_NOT_AUTHORIZED) return Done{};

@@ -9,6 +9,7 @@
 #include "kit/joined.h"
 #include "kit/text.h"
 #include "output/byte_text.h"
+#include "output/json_output.h"
 
 namespace ashlar::cli::backup {
 namespace {
@@ -17,11 +18,6 @@ namespace json = boost::json;
 
 constexpr const char* mark = "ashlar_backup";
 constexpr std::string_view seal_begin = "{\"checksum\":\"";
-
-std::string text_of(const json::object& from, std::string_view name) {
-    const json::value* value = from.if_contains(name);
-    return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-}
 
 std::int64_t number_of(const json::object& from, std::string_view name) {
     const json::value* value = from.if_contains(name);
@@ -74,18 +70,18 @@ bool take_entries(const json::value& from, std::map<std::int64_t, std::uint64_t>
 
 /// False: a name that could lead elsewhere, or something that is missing.
 bool take_node(const json::object& from, BackupNode& out) {
-    out = {text_of(from, "node"), text_of(from, "name"),   text_of(from, "datacentre"),
-           text_of(from, "form"), text_of(from, "engine"), {}};
+    out = {text_in(from, "node"), text_in(from, "name"),   text_in(from, "datacentre"),
+           text_in(from, "form"), text_in(from, "engine"), {}};
     if (!from_hex16(out.id) || (out.form != "engine" && out.form != "entries") || !is_plain_name(out.engine))
         return false;
     for (const json::value& one : list_of(from, "files")) {
         if (!one.is_object()) return false;
         const json::object& file = one.get_object();
-        const auto checksum = from_hex16(text_of(file, "checksum"));
+        const auto checksum = from_hex16(text_in(file, "checksum"));
         const std::int64_t bytes = number_of(file, "bytes");
-        BackupFile taken{text_of(file, "name"), text_of(file, "object"), static_cast<std::uint64_t>(bytes),
+        BackupFile taken{text_in(file, "name"), text_in(file, "object"), static_cast<std::uint64_t>(bytes),
                          checksum.value_or(0)};
-        taken.mark = text_of(file, "mark");
+        taken.mark = text_in(file, "mark");
         if (const std::int64_t stored = number_of(file, "stored_bytes"); stored >= 0)
             taken.stored_bytes = static_cast<std::uint64_t>(stored);
         taken.read_us = std::max<std::int64_t>(number_of(file, "read_us"), 0);
@@ -106,8 +102,8 @@ bool take_table(const json::object& from, BackupTable& out) {
         out.bytes_once = static_cast<std::uint64_t>(bytes);
     if (const json::value* read_only = from.if_contains("read_only"); read_only != nullptr && read_only->is_bool())
         out.read_only = read_only->get_bool();
-    out.name = text_of(out.settings, "name");
-    out.resolver = text_of(out.settings, "resolver");
+    out.name = text_in(out.settings, "name");
+    out.resolver = text_in(out.settings, "resolver");
     return out.id > 0 && out.id <= 0xffffffff && out.copies > 0 && is_plain_name(out.resolver) && !out.name.empty();
 }
 
@@ -207,14 +203,14 @@ Result<Manifest> manifest_from(const std::string& text, const std::string& name)
     if (error || !value.is_object()) return damaged;
     const json::object& from = value.get_object();
     Manifest out;
-    out.version = text_of(from, "version");
+    out.version = text_in(from, "version");
     if (number_of(from, mark) != manifest_format)
         return failed(name + " was written by ashlar " + out.version +
                       " in a format that ashlar " ASHLAR_VERSION
                       " cannot read: use the version that wrote it or a later one");
-    out.id = text_of(from, "id");
-    out.cluster = text_of(from, "cluster");
-    out.cluster_id = text_of(from, "cluster_id");
+    out.id = text_in(from, "id");
+    out.cluster = text_in(from, "cluster");
+    out.cluster_id = text_in(from, "cluster_id");
     out.given_up = from.contains("given_up");
     if (const json::value* rights = from.if_contains("rights"); rights != nullptr && rights->is_object())
         out.rights = rights->get_object();

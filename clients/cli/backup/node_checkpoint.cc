@@ -27,11 +27,12 @@ NodeCheckpoint::NodeCheckpoint(NodeCheckpoint&& other) noexcept
       files_(std::move(other.files_)),
       asked_(other.asked_) {}
 
-template <class Answer, class Call>
-Result<Answer> NodeCheckpoint::ask(Link& link, Call call) const {
+template <class Answer, class Request>
+Result<Answer> NodeCheckpoint::ask(Link& link, void (Client::*method)(Answer&, const Request&),
+                                   const Request& request) const {
     Patience patience;
     while (true) {
-        auto answer = link.ask(Repeat::never, call);
+        auto answer = link.ask(Repeat::never, method, request);
         if (answer) return answer;
         Failure why = answer.failure();
         const bool passes = why.exit == Exit::unreachable || is_passing(why.error_code);
@@ -46,11 +47,7 @@ Result<Answer> NodeCheckpoint::ask(Link& link, Call call) const {
 
 Result<thrift::CheckpointResponse> NodeCheckpoint::tell(const thrift::CheckpointRequest& request) {
     asked_ = std::chrono::steady_clock::now();
-    return ask<thrift::CheckpointResponse>(*node_->link, [&](Client& client) {
-        thrift::CheckpointResponse out;
-        client.checkpoint(out, request);
-        return out;
-    });
+    return ask(*node_->link, &Client::checkpoint, request);
 }
 
 Result<Done> NodeCheckpoint::begin(bool count) {
@@ -117,11 +114,7 @@ Result<Done> NodeCheckpoint::copy(Link& link, const thrift::CheckpointFile& file
     for (std::int64_t at = 0; at < file.bytes;) {
         if (out_of_time()) return failed("interrupted");
         request.__set_offset(at);
-        auto piece = ask<thrift::ReadCheckpointResponse>(link, [&](Client& client) {
-            thrift::ReadCheckpointResponse out;
-            client.read_checkpoint(out, request);
-            return out;
-        });
+        auto piece = ask(link, &Client::read_checkpoint, request);
         if (!piece) return piece.failure();
         if (piece->content.empty() || piece->checksum != kit::hex16(kit::hash64(piece->content)))
             return failed("node " + node().name + ": " + file.name + " was truncated or corrupted in transit at byte " +
@@ -139,11 +132,7 @@ void NodeCheckpoint::remove(bool complete) {
     request.__set_remove(true);
     if (complete) request.__set_complete(true);
     // If it does not hear this, it removes the checkpoint by itself.
-    static_cast<void>(node_->link->ask(Repeat::never, [&](Client& client) {
-        thrift::CheckpointResponse out;
-        client.checkpoint(out, request);
-        return out;
-    }));
+    static_cast<void>(node_->link->ask(Repeat::never, &Client::checkpoint, request));
 }
 
 }  // namespace ashlar::cli::backup

@@ -48,8 +48,9 @@ public:
     const std::vector<thrift::CheckpointFile>& files() const { return files_; }
 
 private:
-    template <class Answer, class Call>
-    Result<Answer> ask(Link& link, Call call) const;
+    template <class Answer, class Request>
+    Result<Answer> ask(Link& link, void (thrift::AshlarAdminClient::*method)(Answer&, const Request&),
+                       const Request& request) const;
     Result<thrift::CheckpointResponse> tell(const thrift::CheckpointRequest& request);
 
     Asked* node_;

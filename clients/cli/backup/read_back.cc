@@ -82,11 +82,7 @@ Result<Done> ReadBack::take_away(const RestoredTable& table, const std::string& 
         request.__set_context(context);
         Patience patience;
         while (true) {
-            auto done = session_.data.ask(Repeat::elsewhere, [&](auto& client) {
-                thrift::RemoveResponse out;
-                client.remove(out, request);
-                return out;
-            });
+            auto done = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::remove, request);
             if (done) break;
             const Failure& why = done.failure();
             const bool passes = why.exit == Exit::unreachable || is_worth_repeating(why.error_code);

@@ -200,7 +200,7 @@ Result<Done> Restoration::find_place() {
 
 Result<std::unique_ptr<EntryStream>> Restoration::open_stream() const {
     EntryStream::Wanted wanted;
-    wanted.program = wanted_.daemon.empty() ? daemon_program() : wanted_.daemon;
+    wanted.program = daemon_program(wanted_.daemon);
     wanted.directory = directory_;
     for (const auto& [id, table] : by_id_) wanted.tables.insert(id);
     if (after_ && !after_->key.empty()) wanted.after = after_;  // it may have ended before the first was stored

@@ -5,9 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/comparison.h"
 #include "backup/manifest.h"
-#include "backup/options.h"
 #include "import/restore.h"
 #include "import/target.h"
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "settings/replica_count.h"
 #include "settings/table_facts.h"
@@ -45,7 +44,7 @@ Shortage shortage_of(const std::vector<NodeRoom>& nodes, std::uint64_t bytes) {
 
 Result<Done> check_room(Session& session, const Manifest& manifest,
                         const std::vector<std::unique_ptr<RestoredTable>>& tables) {
-    auto status = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::status, thrift::StatusRequest());
+    auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     const std::optional<RingNodes> ring = nodes_of(session);
     if (!status || !ring) return Done{};
     std::uint64_t reserve = 0;

@@ -115,8 +115,7 @@ private:
                    (one && one->ends_s != 0 && one->ends_s <= now_s - revocation_kept_s);
         });
         if (revoked.empty()) return Done{};
-        const std::string which =
-            std::to_string(revoked.size()) + (revoked.size() == 1 ? " revocation" : " revocations");
+        const std::string which = counted(revoked.size(), "revocation");
         if (!wanted_.revocations) {
             out_.notes.push_back("--no-revocations skips " + which +
                                  " in the backup, so this cluster will accept those certificates");

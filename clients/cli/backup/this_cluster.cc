@@ -1,6 +1,5 @@
 #include "backup/this_cluster.h"
 
-#include "connection/admin_call.h"
 #include "import/batch.h"
 #include "settings/table_facts.h"
 
@@ -8,22 +7,16 @@ namespace ashlar::cli::backup {
 
 std::optional<ThisCluster> this_cluster(Session& session, bool restores) {
     ThisCluster out;
-    auto greet = [](auto& client) {
-        thrift::HelloResponse answer;
-        client.hello(answer, thrift::HelloRequest());
-        return answer;
-    };
     Result<thrift::HelloResponse> hello = failed("not asked");
     // `backup create` needs --admin alone, and the usual endpoint may be a node of another cluster.
     if (restores || !session.data_route.is_usual || session.admin_route.is_usual)
-        hello = session.data.ask(Repeat::elsewhere, greet);
+        hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (hello) {
         out.name = hello->cluster;
         out.id = hello->cluster_id;
         for (std::string& node : ring_nodes(session)) out.nodes.insert(std::move(node));
     }
-    const auto status =
-        ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::status, thrift::StatusRequest());
+    const auto status = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::status);
     // The two ports are named apart from each other: they may belong to two clusters.
     if (status && status->epoch > 0 && (!hello || out.nodes.contains(status->node))) {
         out.name = status->cluster;

@@ -27,7 +27,6 @@ public:
     /// Sends what it can, and the rest with the next flush(). False: the connection is gone.
     bool send(std::string_view bytes);
     bool flush();
-    bool has_more_to_send() const { return !unsent_.empty(); }
     /// Appends what has come to `heard`. False: the connection is gone.
     bool receive();
 

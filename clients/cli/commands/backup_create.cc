@@ -141,11 +141,7 @@ Result<Done> Creation::prepare() {
 /// Before the checkpoints: a write that was acknowledged by now belongs to one of these tables.
 Result<Done> Creation::look_at_tables() {
     const std::optional<RingNodes> ring = nodes_of(session_);
-    auto tables = nodes_.nodes().front().link->ask(Repeat::never, [](Client& client) {
-        thrift::DescribeTablesResponse out;
-        client.describe_tables(out, thrift::DescribeTablesRequest());
-        return out;
-    });
+    auto tables = nodes_.nodes().front().link->ask(Repeat::never, &Client::describe_tables);
     if (!tables) return tables.failure();
     for (const thrift::TableDescription& table : tables->tables) {
         const std::vector<Copies> replicas = copies_of(table, ring);
@@ -155,11 +151,7 @@ Result<Done> Creation::look_at_tables() {
         for (const Copies& some : replicas) into.replicas += some.there;
     }
     if (!tables->__isset.node) return Done{};  // a release without rights
-    const auto cluster = nodes_.nodes().front().link->ask(Repeat::never, [](Client& client) {
-        thrift::ClusterResponse out;
-        client.describe_cluster(out, thrift::DescribeClusterRequest());
-        return out;
-    });
+    const auto cluster = nodes_.nodes().front().link->ask(Repeat::never, &Client::describe_cluster);
     if (!cluster) return cluster.failure();
     AllRights rights{settings_of(*cluster), {}};
     for (const thrift::TableDescription& table : tables->tables) rights.tables[table.name] = settings_of(table);
@@ -217,11 +209,7 @@ Result<Done> Creation::make_checkpoints() {
 Result<Done> Creation::same_epoch(bool& same) {
     same = true;
     for (Asked& node : nodes_.nodes()) {
-        auto status = node.link->ask(Repeat::never, [](Client& client) {
-            thrift::StatusResponse out;
-            client.status(out, thrift::StatusRequest());
-            return out;
-        });
+        auto status = node.link->ask(Repeat::never, &Client::status);
         if (!status) return status.failure();
         same = same && status->epoch == node.status.epoch;
         node.status = std::move(*status);
@@ -265,11 +253,7 @@ Result<Done> Creation::look_at_nodes() {
         for (const thrift::NodeStanding& one : node.nodes)
             if (one.node == node.node) into.datacentre = one.datacentre;
         into.form = checkpoints_[i].form();
-        auto tables = nodes_.nodes()[i].link->ask(Repeat::never, [](Client& client) {
-            thrift::DescribeTablesResponse out;
-            client.describe_tables(out, thrift::DescribeTablesRequest());
-            return out;
-        });
+        auto tables = nodes_.nodes()[i].link->ask(Repeat::never, &Client::describe_tables);
         if (!tables) return tables.failure();
         into.engine = checkpoints_[i].engine();
         // For an older node this is a guess, which the reader of the backup corrects.

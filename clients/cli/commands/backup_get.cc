@@ -29,7 +29,7 @@ struct Answer {
 Result<Answer> look_up(const BackupGet& wanted, const Manifest& manifest, const BackupTable& table,
                        const std::string& directory) {
     EntryStream::Wanted entries;
-    entries.program = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
+    entries.program = daemon_program(wanted.daemon);
     entries.directory = directory;
     entries.tables.insert(static_cast<std::uint32_t>(table.id));
     entries.key = wanted.key;

@@ -17,10 +17,6 @@ namespace {
 using namespace backup;
 namespace json = boost::json;
 
-std::string counted(std::size_t count, const char* what) {
-    return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
-}
-
 class Pruning {
 public:
     Pruning(const BackupPrune& wanted, Store& store, const Contents& contents, Session& session)

@@ -10,7 +10,6 @@
 #include "common/signals.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
-#include "output/progress.h"
 
 namespace ashlar::cli {
 namespace {
@@ -114,7 +113,7 @@ void introduce(const Found& found, const BackupRestore& wanted, Session& session
     const Manifest& manifest = found.manifest;
     if (!session.json)
         session.out.line("backup " + manifest.id + " of cluster " + escape(manifest.cluster) + ", " +
-                         std::to_string(manifest.nodes.size()) + (manifest.nodes.size() == 1 ? " node" : " nodes") +
+                         counted(manifest.nodes.size(), "node") +
                          (found.whose.empty() ? "" : ", " + escape(found.whose)));
     session.out.flush();
     for (const std::string& other : found.passed_over) session.out.complain(escape(other));
@@ -209,11 +208,7 @@ Exit report(const Restoration& run, const Result<Done>& done, const BackupRestor
 }
 
 Result<thrift::HelloResponse> greet(Connection<thrift::AshlarClient>& connection) {
-    return connection.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::HelloResponse out;
-        client.hello(out, thrift::HelloRequest());
-        return out;
-    });
+    return connection.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
 }
 
 /// An older node does not know how old a value is (PutRequest.written_us), and stores it as a new one: beside a later

@@ -1,6 +1,5 @@
 // backup verify: every file as it was stored, and every block in it as the node wrote it.
 #include <algorithm>
-#include <filesystem>
 
 #include "backup/choice.h"
 #include "backup/entry_stream.h"
@@ -38,7 +37,7 @@ private:
         FileState state;
     };
     bool is_local() const { return !store_.directory().empty(); }
-    std::string program() const { return wanted_.daemon.empty() ? daemon_program() : wanted_.daemon; }
+    std::string program() const { return daemon_program(wanted_.daemon); }
     Result<Done> check_files();
     Result<Done> take_copies(const LocalFiles& copies);
     /// Files have checksums of what the node sent. What its disk had changed before is known to the engine alone.

@@ -8,7 +8,6 @@
 #include "bench/driver.h"
 #include "bench/report.h"
 #include "common/signals.h"
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -35,7 +34,7 @@ constexpr std::size_t patience_s = 10;
 Result<bool> make_table(const Bench& wanted, Session& session) {
     thrift::CreateTableRequest request;
     request.__set_name(wanted.table);
-    const auto made = ask_admin(session, Repeat::never, &thrift::AshlarAdminClient::create_table, request);
+    const auto made = session.admin.ask(Repeat::never, &thrift::AshlarAdminClient::create_table, request);
     if (made) return true;
     if (made.failure().error_code == thrift::g_ashlar_constants.ERROR_CONFLICT) return false;
     Failure out = made.failure();
@@ -76,11 +75,7 @@ void show(const bench::Tally& tally, const std::vector<bench::Server>& servers, 
 /// Those that were named, and who answers requests with them.
 std::vector<Endpoint> servers_of(const bench::Target& target, Session& session) {
     std::vector<Endpoint> out = target.endpoints;
-    auto ring = session.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::RingResponse answer;
-        client.ring(answer, thrift::RingRequest());
-        return answer;
-    });
+    auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return out;  // then the named ones must do
     for (const thrift::RingMember& member : ring->members)
         if (const auto address = parse_endpoints(member.address, 0)) out.push_back(address->front());
@@ -238,7 +233,7 @@ std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
     out.workload.conditional = typed.conditional;
     if (typed.conditional && !typed.redis.empty())
         return misused("--conditional cannot be used with --redis, because Redis has no put_if");
-    const auto seconds = parse_seconds(typed.time);
+    const auto seconds = kit::read_seconds(typed.time);
     constexpr std::int64_t day_s = 24 * 60 * 60;
     if (!seconds || *seconds < 1 || *seconds > day_s)
         return misused("--for " + typed.time + " must be a whole number of seconds from 1s to 24h");

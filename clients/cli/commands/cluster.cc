@@ -1,11 +1,8 @@
 // ashlar cluster: plans of the ring, and how far they are.
 #include "commands/cluster.h"
 
-#include <algorithm>
-
 #include "arguments/duration.h"
 #include "commands/ring_text.h"
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 #include "output/machine_column.h"
@@ -243,7 +240,7 @@ thrift::ChangeRingRequest& request_of(Verb& verb) {
 
 void time_option(Verb& verb, const std::string& name, std::int32_t& out, const char* about, std::int64_t hours_most) {
     const auto parse = [&out, name, hours_most](const std::string& typed) -> std::optional<Failure> {
-        const auto seconds = parse_seconds(typed);
+        const auto seconds = kit::read_seconds(typed);
         if (!seconds || *seconds > hours_most * 3600)
             return misused(name + " " + typed + " is not a duration of at most " + std::to_string(hours_most) +
                            " hours, such as 90s, 30m or 24h");
@@ -317,7 +314,7 @@ Exit change_ring(const thrift::ChangeRingRequest& asked, Session& session) {
     request.__set_timeout_ms(static_cast<std::int32_t>(session.admin_route.timeout_ms));
     const std::string& action = request.action;
     const bool only_looks = action == "status" || action == "plan" || action == "advice";
-    auto ring = ask_admin(session, only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
+    auto ring = session.admin.ask(only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
     if (!ring) return session.fail(ring.failure());
     if (session.json)
         print_json(*ring, action == "plan", session);

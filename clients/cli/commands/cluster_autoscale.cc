@@ -48,7 +48,7 @@ void add_cluster_autoscale(Verb& ashlar) {
     verb.option("--remove-command", &asked.remove_command,
                 "Shell command that releases a machine from --add-command after its node $ASHLAR_NODE has left");
     const auto replace_after = [&asked](const std::string& typed) -> std::optional<Failure> {
-        asked.replace_dead_after_s = parse_seconds(typed).value_or(0);
+        asked.replace_dead_after_s = kit::read_seconds(typed).value_or(0);
         if (asked.replace_dead_after_s != 0) return std::nullopt;
         return misused("--replace-dead-after " + typed + " is not a duration, such as 30m");
     };

@@ -90,7 +90,7 @@ Exit simulate_today(const RingSimulation& wanted, Session& session) {
 
 Exit run(const RingSimulation& wanted, Session& session) {
     if (wanted.today) return simulate_today(wanted, session);
-    const std::string program = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
+    const std::string program = daemon_program(wanted.daemon);
     std::vector<std::string> words{program, "--simulate-ring", simulated_ring(wanted)};
     for (const std::string& setting : simulated_settings(wanted)) words.insert(words.end(), {"--set", setting});
     auto child = Child::start(words, {}, Child::Pipes::out);

@@ -6,7 +6,6 @@
 
 #include "arguments/verb.h"
 #include "common/daemon_program.h"
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -23,7 +22,7 @@ struct ConfigCheck {
 };
 
 Exit run(const ConfigShow& wanted, Session& session) {
-    auto answer = ask_admin(session, Repeat::elsewhere, &Client::config, thrift::ConfigRequest());
+    auto answer = session.admin.ask(Repeat::elsewhere, &Client::config);
     if (!answer) return session.fail(answer.failure());
     Grid grid({"SETTING", "VALUE", "SOURCE"});
     boost::json::array settings;
@@ -50,7 +49,7 @@ Exit run(const ConfigShow& wanted, Session& session) {
 }
 
 Exit run(const ConfigCheck& check, Session& session) {
-    std::string program = check.daemon.empty() ? daemon_program() : check.daemon;
+    std::string program = daemon_program(check.daemon);
     session.out.flush();
     // Becomes the daemon's check: its messages (file:line: reason) and its exit code are the answer.
     ::execlp(program.c_str(), "ashlard", "--check-config", check.file.c_str(), static_cast<char*>(nullptr));

@@ -1,6 +1,6 @@
 // console: the way into the page that a node serves for people.
 #include "arguments/verb.h"
-#include "connection/admin_call.h"
+#include "common/sockets.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -9,17 +9,12 @@ namespace {
 
 struct ConsoleOpen {};
 
-bool is_any(const std::string& host) {
-    return host == "0.0.0.0" || host == "::";
-}
-
 bool is_loopback(const std::string& host) {
     return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
 Exit run(const ConsoleOpen&, Session& session) {
-    const auto answer =
-        ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::open_console, thrift::OpenConsoleRequest());
+    const auto answer = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::open_console);
     if (!answer) return session.fail(answer.failure());
     auto page = parse_endpoints(answer->address, 0);
     if (!page) return session.fail(page.failure());

@@ -5,7 +5,6 @@
 
 #include "arguments/verb.h"
 #include "common/daemon_program.h"
-#include "connection/admin_call.h"
 #include "connection/local_node.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -37,18 +36,14 @@ std::optional<thrift::StatusResponse> ask_node(const doctor::NodeSettings& setti
     Connection<thrift::AshlarAdminClient> node(
         Route{{admin}, "--admin", patience_ms, false, keys_for(settings, session)});
     node.take_waiting();
-    auto status = node.ask(Repeat::never, [](auto& client) {
-        thrift::StatusResponse out;
-        client.status(out, thrift::StatusRequest());
-        return out;
-    });
+    auto status = node.ask(Repeat::never, &thrift::AshlarAdminClient::status);
     if (!status) return std::nullopt;
     return *status;
 }
 
 Checks all_checks(const Doctor& wanted, const Session& session) {
     Checks out;
-    const std::string ashlard = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
+    const std::string ashlard = daemon_program(wanted.daemon);
     doctor::Service service = doctor::read_service(wanted.node);
     const auto settings = doctor::read_settings(ashlard, wanted.config, service, out);
     if (settings) doctor::find_process(*settings, service);

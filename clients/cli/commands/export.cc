@@ -64,11 +64,7 @@ Exit Exporting::go() {
 
 void Exporting::look_at_table() {
     const TableFacts facts = table_facts(session_, wanted_.table, ring_nodes(session_));
-    const auto hello = session_.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::HelloResponse out;
-        client.hello(out, thrift::HelloRequest());
-        return out;
-    });
+    const auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     constexpr std::int32_t reports_kinds = 3;  // the API version
     may_hide_crdts_ = facts.table ? facts.table->resolver == "crdt" : !hello || hello->api_version < reports_kinds;
     if (facts.table) {

@@ -67,7 +67,7 @@ void check_touched(const Get& get, const thrift::GetResponse& answer, std::chron
     };
     if (get.touch_s == 0 || std::ranges::none_of(answer.values, is_short)) return;
     session.out.remark(
-        "the TTL was not extended: the value expires in less than " + written_seconds(get.touch_s) +
+        "the TTL was not extended: the value expires in less than " + kit::written_seconds(get.touch_s) +
         ". Too few replicas accepted the write, the table is read-only, or a node runs a version before 0.8.0");
 }
 
@@ -132,7 +132,7 @@ void add_get(Verb& ashlar) {
     get.option("--strict", &got.strict, "Exit with code 6 if the key has siblings");
     get.number("--sibling", got.sibling, "Print only the sibling with this number, starting at 1", 1);
     const auto touch = [&got](const std::string& typed) -> std::optional<Failure> {
-        const auto seconds = parse_seconds(typed);
+        const auto seconds = kit::read_seconds(typed);
         if (!seconds)
             return misused("--touch " + typed + " is not a duration in whole seconds, such as 30s, 1h30m or 7d");
         got.touch_s = *seconds;

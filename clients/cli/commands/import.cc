@@ -126,7 +126,7 @@ Result<Done> Run::find_place() {
     state_.identity = *identity + " as " + text_->format() + " key " + wanted_.key_field + " value " +
                       wanted_.value_column + (wanted_.ttl_field.empty() ? "" : " ttl " + wanted_.ttl_field) +
                       " delimiter " + wanted_.delimiter + " header " + std::to_string(wanted_.header_line) +
-                      " encoding " + wanted_.encoding + " prefix " + to_hex(wanted_.key_prefix);
+                      " encoding " + wanted_.encoding + " prefix " + kit::hex(wanted_.key_prefix);
     state_.place = target_.place();
     const std::string path = wanted_.state_file.empty() ? wanted_.file + ".ashlar-import" : wanted_.state_file;
     auto note = NoteFile::open(path);

@@ -135,11 +135,7 @@ Exit run(const Repair& wanted, Session& session) {
             return session.fail(kept.failure());
     // When all that are up are asked, each partition can be left to the first of its owners.
     request.__set_as_first(errands.nodes().size() > 1 && errands.left_out(request.datacentre, true).empty());
-    errands.begin([&](Client& client) {
-        thrift::ErrandResponse out;
-        client.repair(out, request);
-        return out;
-    });
+    errands.begin(&Client::repair, request);
     if (auto why = nobody(errands)) return session.fail(*why);
     if (wanted.wait) errands.follow();
     std::optional<Exit> lost = complain_of_lost(errands, session);
@@ -165,11 +161,7 @@ Exit run(const Repair& wanted, Session& session) {
 Exit run(const Scrub& wanted, Session& session) {
     Errands errands(session);
     if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
-    errands.begin([](Client& client) {
-        thrift::ErrandResponse out;
-        client.scrub(out, thrift::ScrubRequest());
-        return out;
-    });
+    errands.begin(&Client::scrub, thrift::ScrubRequest());
     if (auto why = nobody(errands)) return session.fail(*why);
     if (wanted.wait) errands.follow();
     std::optional<Exit> lost = complain_of_lost(errands, session);
@@ -197,11 +189,7 @@ Exit run(const ErrandList&, Session& session) {
     auto document = json_document();
     json::array all;
     for (Asked& asked : errands.nodes()) {
-        auto answer = asked.link->ask(Repeat::never, [](Client& client) {
-            thrift::ErrandsResponse out;
-            client.errands(out, thrift::ErrandsRequest());
-            return out;
-        });
+        auto answer = asked.link->ask(Repeat::never, &Client::errands);
         if (!answer) return session.fail(answer.failure());
         for (const thrift::ErrandReport& report : answer->errands) {
             json::object one = json_errand(report);
@@ -248,11 +236,7 @@ Exit run(const ErrandCancel& wanted, Session& session) {
     if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
     thrift::CancelErrandRequest request;
     request.errand = wanted.number;
-    errands.begin([&](Client& client) {
-        thrift::ErrandResponse out;
-        client.cancel_errand(out, request);
-        return out;
-    });
+    errands.begin(&Client::cancel_errand, request);
     drop_ignorant(errands);
     if (errands.nodes().empty()) return session.fail(unknown_errand(wanted.number));
     const std::optional<Exit> lost = complain_of_lost(errands, session);

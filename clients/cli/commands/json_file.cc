@@ -92,7 +92,7 @@ std::optional<std::size_t> repeated_member(std::string_view text) {
 Result<boost::json::value> read_json_file(const std::string& path) {
     const std::string name = path == "-" ? "standard input" : path;
     const int descriptor = path == "-" ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) return failed("cannot read " + name + ": " + std::strerror(errno));
+    if (descriptor < 0) return cannot("read", name);
     const auto text = decoded_text_of(descriptor, name);
     if (path != "-") ::close(descriptor);
     if (!text) return text.failure();

@@ -2,8 +2,6 @@
 #include <algorithm>
 
 #include "arguments/verb.h"
-#include "commands/siblings.h"
-#include "connection/admin_call.h"
 #include "kit/joined.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -110,10 +108,6 @@ std::string listed(const std::vector<std::string>& words) {
     return escape(kit::joined(words));
 }
 
-std::string counted(std::size_t number, const char* one, const char* several) {
-    return std::to_string(number) + " " + (number == 1 ? one : several);
-}
-
 std::size_t values_of(const thrift::ExplainedEntry& entry) {
     return static_cast<std::size_t>(std::count_if(entry.versions.begin(), entry.versions.end(),
                                                   [](const auto& version) { return version.what == "value"; }));
@@ -126,8 +120,8 @@ std::string holds(const Replica& replica) {
     if (replica.said != "entry") return escape(replica.said);
     const std::size_t values = values_of(replica.entry), tombstones = replica.entry.versions.size() - values;
     std::string out;
-    if (values > 0) out = counted(values, "value", "values");
-    if (tombstones > 0) out += (out.empty() ? "" : ", ") + counted(tombstones, "tombstone", "tombstones");
+    if (values > 0) out = counted(values, "value");
+    if (tombstones > 0) out += (out.empty() ? "" : ", ") + counted(tombstones, "tombstone");
     return out;
 }
 
@@ -160,7 +154,7 @@ void print_replicas(const Answer& answer, Output& out) {
                   told ? std::to_string(replica.outdated) : "-", replica.owes.empty() ? "-" : listed(replica.owes)});
     }
     grid.print(out);
-    if (others > 0) out.line("and " + counted(others, "other node", "other nodes") + " without a copy");
+    if (others > 0) out.line("and " + counted(others, "other node") + " without a copy");
 }
 
 bool held_by(const Replica& replica, const std::string& dot) {
@@ -245,16 +239,16 @@ void print_verdict(const Answer& answer, Output& out) {
         out.line("the replicas that responded are in sync: nothing to repair");
     } else {
         out.line(out.paint(Colour::yellow, "replicas differ: ") + "a read at consistency level all would repair " +
-                 listed(mended) + " with the merged entry, " +
-                 counted(answer.joined.versions.size(), "version", "versions") + " in " +
-                 std::to_string(answer.joined.entry_bytes) + " bytes, hash " + escape(answer.joined.entry_hash));
+                 listed(mended) + " with the merged entry, " + counted(answer.joined.versions.size(), "version") +
+                 " in " + std::to_string(answer.joined.entry_bytes) + " bytes, hash " +
+                 escape(answer.joined.entry_hash));
     }
     if (values_of(answer.joined) > 1)
-        out.line(counted(values_of(answer.joined), "sibling", "siblings") + ": use ashlar get to see them");
+        out.line(counted(values_of(answer.joined), "sibling") + ": use ashlar get to see them");
 }
 
 Exit run(const KeyExplain& wanted, Session& session) {
-    auto answer = ask_admin(session, Repeat::elsewhere, &Client::explain_key, wanted.request);
+    auto answer = session.admin.ask(Repeat::elsewhere, &Client::explain_key, wanted.request);
     if (!answer) return session.fail(answer.failure());
     if (session.json) {
         print_json(wanted, *answer, session);
@@ -263,7 +257,7 @@ Exit run(const KeyExplain& wanted, Session& session) {
         out.line("\"" + session.shown(wanted.request.key) + "\" in table " + escape(answer->table) + ": token " +
                  escape(answer->token) + " in partition " + escape(answer->partition_first) + " to " +
                  escape(answer->partition_last) + ", ring epoch " + std::to_string(answer->epoch) + ", " +
-                 counted(static_cast<std::size_t>(answer->owners), "replica", "replicas") + ", resolver " +
+                 counted(static_cast<std::size_t>(answer->owners), "replica") + ", resolver " +
                  escape(answer->resolver));
         if (const Replica* leader = leader_of(*answer)) out.line("the key's leader is " + escape(leader->name));
         out.line("");

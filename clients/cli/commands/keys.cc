@@ -91,15 +91,6 @@ void warn_of_lost(const std::string& directory, const std::string& name, const s
                                 keys::command_for(directory, words)));
 }
 
-std::string any_text(const std::vector<std::string>& words) {
-    std::string out;
-    for (std::size_t i = 0; i < words.size(); ++i) {
-        const char* between = i == 0 ? "" : i + 1 == words.size() ? " or " : ", ";
-        out += between + words[i];
-    }
-    return out;
-}
-
 Exit run(const KeysInit& wanted, Session& session) {
     auto folder = keys::KeyFolder::create(wanted.directory, wanted.cluster);
     if (!folder) return session.fail(folder.failure());
@@ -129,8 +120,8 @@ Exit run(const KeysNode& wanted, Session& session) {
     if (!issued) return session.fail(issued.failure());
     if (last) warn_of_lost(wanted.directory, wanted.name, last->addresses, issued->addresses, session);
     const std::string file = escape("node-" + wanted.name + ".pem");
-    std::vector<std::string> next{"Clients can connect to the node as " + escape(any_text(issued->addresses)) + ".",
-                                  ""};
+    std::vector<std::string> next{
+        "Clients can connect to the node as " + escape(in_sentence(issued->addresses, " or ")) + ".", ""};
     if (last)
         next.insert(
             next.end(),

@@ -5,8 +5,6 @@
 #include <ctime>
 #include <set>
 
-#include "connection/admin_call.h"
-#include "connection/tls_keys.h"
 #include "host/security/certificate.h"
 #include "host/security/openssl_handle.h"
 #include "keys/folder_options.h"
@@ -93,8 +91,7 @@ Result<Done> add_listed(const std::string& path, Session& session, Revoked& into
     const auto& own_keys = session.admin_route.keys;
     const auto lists = keys::read_revocation_lists(path, own_keys ? own_keys->context() : nullptr);
     if (!lists) return lists.failure();
-    const auto cluster = ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster,
-                                   thrift::DescribeClusterRequest());
+    const auto cluster = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
     if (!cluster) return cluster.failure();
     const kit::Names before = settings_of(*cluster).revoked;
     std::set<std::string> next(before.begin(), before.end());

@@ -27,8 +27,7 @@ struct MachineSetup : MachineStatus {
 };
 
 machine::MachineFiles machine_files(const MachineStatus& asked) {
-    return {asked.daemon.empty() ? daemon_program() : asked.daemon,
-            std::filesystem::absolute(asked.config).lexically_normal().string()};
+    return {daemon_program(asked.daemon), std::filesystem::absolute(asked.config).lexically_normal().string()};
 }
 
 std::string this_host_name() {
@@ -56,8 +55,7 @@ std::string shown_state(const std::string& state) {
 }
 
 void print_machine(const std::string& name, const boost::json::array& nodes, Output& out) {
-    out.line(out.paint(Colour::bold, "machine " + escape(name)) + ": " + std::to_string(nodes.size()) +
-             (nodes.size() == 1 ? " node" : " nodes"));
+    out.line(out.paint(Colour::bold, "machine " + escape(name)) + ": " + counted(nodes.size(), "node"));
     out.line("");
     Grid grid({"NODE", "NAME", "CLIENTS", "ADMIN", "CORES", "MEMORY", "DATA", "STATE"});
     for (const boost::json::value& node : nodes) {

@@ -66,7 +66,7 @@ private:
     Result<Done> lock() {
         const std::string name = path() + "/playground.lock";
         lock_ = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-        if (lock_ < 0) return failed("cannot open " + name + ": " + std::strerror(errno));
+        if (lock_ < 0) return cannot("open", name);
         if (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
             char noted[32] = {};
             if (::pread(lock_, noted, sizeof noted - 1, 0) < 0) noted[0] = '\0';
@@ -74,8 +74,7 @@ private:
                           ": stop that playground first, or choose another directory");
         }
         const std::string own = std::to_string(::getpid());
-        if (::ftruncate(lock_, 0) != 0 || ::pwrite(lock_, own.data(), own.size(), 0) < 0)
-            return failed("cannot write " + name + ": " + std::strerror(errno));
+        if (::ftruncate(lock_, 0) != 0 || ::pwrite(lock_, own.data(), own.size(), 0) < 0) return cannot("write", name);
         return Done{};
     }
 
@@ -84,15 +83,11 @@ private:
     int lock_ = -1;
 };
 
-std::string counted(std::size_t number, const char* what) {
-    return std::to_string(number) + " " + what + (number == 1 ? "" : "s");
-}
-
 Result<Layout> layout_in(const std::string& directory, const Playground& wanted) {
     FreePorts ports;
     auto found = read_layout(directory);
     if (!found) return found.failure();
-    std::string program = wanted.daemon.empty() ? daemon_program() : wanted.daemon;
+    std::string program = daemon_program(wanted.daemon);
     if (*found) {
         Layout& layout = **found;
         const auto datacentres = static_cast<std::size_t>(layout.datacentres);

@@ -1,6 +1,5 @@
 // plugin list and plugin info: what the node found in its plugin directory, and what it runs.
 #include "arguments/verb.h"
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -34,7 +33,7 @@ std::string state_of(const thrift::PluginCard& card) {
 }
 
 Result<thrift::PluginsResponse> ask_plugins(Session& session) {
-    return ask_admin(session, Repeat::elsewhere, &Client::plugins, thrift::PluginsRequest());
+    return session.admin.ask(Repeat::elsewhere, &Client::plugins);
 }
 
 Exit run(const PluginList&, Session& session) {

@@ -7,7 +7,7 @@ namespace ashlar::cli {
 void print_value(const std::string& value, Session& session) {
     Output& out = session.out;
     if (session.hex) {
-        out.line(to_hex(value));
+        out.line(kit::hex(value));
     } else if (!out.to_terminal()) {
         out.raw(value);
     } else if (std::string text = escape(value);

@@ -19,11 +19,7 @@ constexpr std::size_t removal_workers = 8;
 
 /// `ann` would take `anna/...` along, and in a table without groups any prefix reads all of it.
 Result<Done> check_names_group(const PrefixRemoval& removal, Session& session) {
-    auto ring = session.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::RingResponse out;
-        client.ring(out, thrift::RingRequest());
-        return out;
-    });
+    auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return ring.failure();
     const auto table = std::ranges::find(ring->tables, removal.table, &thrift::RingTable::name);
     const std::string separator = table == ring->tables.end() ? "" : table->group_by;

@@ -3,7 +3,7 @@
 
 #include "arguments/duration.h"
 #include "commands/json_file.h"
-#include "connection/admin_call.h"
+#include "connection/session.h"
 #include "kit/quoted_name.h"
 #include "kit/rights.h"
 #include "output/byte_text.h"
@@ -51,8 +51,7 @@ std::string escape_but_backslashes(View text) {
 }
 
 Exit run(const HistoryShow&, Session& session) {
-    const auto answer =
-        ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::history, thrift::HistoryRequest());
+    const auto answer = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::history);
     if (!answer) return session.fail(answer.failure());
     json::array changes;
     Grid grid({"TIME", "NODE", "USER", "CHANGE"});
@@ -80,8 +79,7 @@ Exit run(const HistoryShow&, Session& session) {
 }
 
 Exit show_unnamed(Session& session) {
-    const auto answer =
-        ask_admin(session, Repeat::elsewhere, &thrift::AshlarAdminClient::unnamed_uses, thrift::UnnamedUsesRequest());
+    const auto answer = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::unnamed_uses);
     if (!answer) return session.fail(answer.failure());
     if (session.json) {
         auto document = json_document();
@@ -104,7 +102,7 @@ Exit show_unnamed(Session& session) {
         grid.add({use.user.empty() ? "(anonymous)" : escape(use.user),
                   escape(use.right + (use.table.empty() ? "" : " ") + use.table),
                   kit::text(grouped(use.times), use.times == 1 ? " time" : " times", ", last ",
-                            written_seconds(use.ago_s), " ago from ", escape(use.address))});
+                            kit::written_seconds(use.ago_s), " ago from ", escape(use.address))});
     if (!answer->uses.empty())
         grid.print(session.out);
     else
@@ -168,11 +166,7 @@ void print_rights(const AllRights& all, Session& session) {
 Exit run(const RightsShow& wanted, Session& session) {
     if (wanted.unnamed) return show_unnamed(session);
     if (!wanted.apply.empty()) return apply_file(wanted, session);
-    const auto hello = session.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::HelloResponse out;
-        client.hello(out, thrift::HelloRequest());
-        return out;
-    });
+    const auto hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (hello && !hello->__isset.user)
         return session.fail(
             failed(session.data.where().text() + " runs 0.6.0 or older, which does not support permissions"));

@@ -14,11 +14,7 @@ constexpr std::size_t shown_most = 240;
 /// Where the writers of the siblings listen. Asked for people only; without an answer their ids must do.
 std::map<std::string, std::string> addresses(Session& session) {
     std::map<std::string, std::string> out;
-    auto ring = session.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::RingResponse answer;
-        client.ring(answer, thrift::RingRequest());
-        return answer;
-    });
+    auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     if (!ring) return out;
     for (const auto& member : ring->members) out[member.node] = member.address;
     return out;
@@ -50,7 +46,7 @@ void print_siblings(const std::string& table, const std::string& key, const thri
     say("context: " + context);
     // What a shell or the option parser might take for something else is given in hex.
     const bool plain = !session.hex && escape(key) == key && !key.starts_with('-');
-    const std::string typed_key = plain ? quoted_word(key) : "--hex " + to_hex(key);
+    const std::string typed_key = plain ? quoted_word(key) : "--hex " + kit::hex(key);
     const std::string typed_table = table == "default" ? "" : " -t " + escape(table);
     say("to resolve them: ashlar put " + typed_key + typed_table + " VALUE --context " + context);
     say("to print one:    ashlar get " + typed_key + typed_table + " --sibling N");

@@ -3,7 +3,6 @@
 
 #include "arguments/verb.h"
 #include "ashlar_admin_constants.h"
-#include "connection/admin_call.h"
 #include "kit/joined.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -240,7 +239,7 @@ Exit run(const Status& wanted, Session& session) {
     thrift::StatusRequest request;
     request.__set_counters(wanted.counters);
     session.admin.take_waiting();  // it says what it waits for
-    auto status = ask_admin(session, Repeat::elsewhere, &Client::status, request);
+    auto status = session.admin.ask(Repeat::elsewhere, &Client::status, request);
     if (!status) return session.fail(status.failure());
     complain_of_silent(*status, session);
     if (session.json) {

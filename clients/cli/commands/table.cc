@@ -5,7 +5,6 @@
 #include "arguments/argument_values.h"
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 #include "settings/calls.h"
@@ -75,7 +74,7 @@ void print_tables(const std::vector<thrift::TableDescription>& tables, const std
         grid.add({escape(table.name), std::to_string(table.id), text_of(copies_of(table, nodes)),
                   level_name(table.read_level, table.read_replicas),
                   level_name(table.write_level, table.write_replicas), escape(table.resolver), escape(table.engine),
-                  table.ttl_s == 0 ? "-" : written_seconds(table.ttl_s), other_settings(table),
+                  table.ttl_s == 0 ? "-" : kit::written_seconds(table.ttl_s), other_settings(table),
                   table.__isset.keys_here ? "about " + grouped(table.keys_here) : "-",
                   table.__isset.bytes_here ? "about " + byte_size(static_cast<double>(table.bytes_here)) : "-"});
     }
@@ -137,7 +136,7 @@ Exit run(const TableChange& change, Session& session) {
 }
 
 Exit run(const TableList&, Session& session) {
-    auto answer = ask_admin(session, Repeat::elsewhere, &Client::describe_tables, thrift::DescribeTablesRequest());
+    auto answer = session.admin.ask(Repeat::elsewhere, &Client::describe_tables);
     if (!answer) return session.fail(answer.failure());
     const auto nodes = nodes_of(session);
     if (!session.json) {
@@ -155,7 +154,7 @@ Exit run(const TableList&, Session& session) {
 Exit run(const TableShow& wanted, Session& session) {
     thrift::DescribeTablesRequest request;
     request.__set_name(wanted.name);
-    auto answer = ask_admin(session, Repeat::elsewhere, &Client::describe_tables, request);
+    auto answer = session.admin.ask(Repeat::elsewhere, &Client::describe_tables, request);
     if (!answer) return session.fail(answer.failure());
     if (!answer->tables.empty()) return show(answer->tables.front(), session);
     Failure missing = failed("table " + wanted.name + " does not exist: see ashlar table list");
@@ -166,7 +165,7 @@ Exit run(const TableShow& wanted, Session& session) {
 Exit run(const RingShow& wanted, Session& session) {
     thrift::OwnershipRequest request;
     request.table = wanted.table;
-    auto ring = ask_admin(session, Repeat::elsewhere, &Client::ownership, request);
+    auto ring = session.admin.ask(Repeat::elsewhere, &Client::ownership, request);
     if (!ring) return session.fail(ring.failure());
     std::sort(ring->shares.begin(), ring->shares.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
     if (session.json) {
@@ -191,7 +190,7 @@ Exit run(const TableDrop& drop, Session& session) {
     if (!drop.sure && !agreed(name, session)) {
         return session.fail(misused("the table was not dropped: pass --yes, or type the table's name at the prompt"));
     }
-    auto answer = ask_admin(session, Repeat::never, &Client::drop_table, drop.request);
+    auto answer = session.admin.ask(Repeat::never, &Client::drop_table, drop.request);
     if (!answer) return session.fail(answer.failure());
     if (session.json) {
         auto document = json_document();

@@ -15,7 +15,7 @@ Result<std::string> read_all(int descriptor, const std::string& name) {
     while (true) {
         ssize_t got = ::read(descriptor, block.data(), block.size());
         if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return failed("cannot read " + name + ": " + std::strerror(errno));
+        if (got < 0) return cannot("read", name);
         if (got == 0) return out;
         out.append(block, 0, static_cast<std::size_t>(got));
         if (out.size() > value_bytes_max) {

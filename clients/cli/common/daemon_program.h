@@ -1,11 +1,16 @@
-// Which ashlard the command starts when nobody names one.
+// Finds the ashlard program, and its running processes.
 #pragma once
+
+#include <sys/types.h>
 
 #include <string>
 
 namespace ashlar::cli {
 
-/// ashlard beside this program (as installed, and as built); else the one in PATH.
-std::string daemon_program();
+/// Returns `named` unless it is empty, or else the ashlard beside this program (installed or built), or the one in
+/// PATH.
+std::string daemon_program(const std::string& named = {});
+/// Returns the node that has recorded its process ID in a data directory, or 0 if it no longer runs.
+pid_t daemon_in(const std::string& directory);
 
 }  // namespace ashlar::cli

@@ -3,8 +3,10 @@
 // Nothing here throws; exceptions of Thrift stop in connection.h, those of CLI11 in Grammar::read.
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <cstdlib>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <utility>
@@ -59,6 +61,10 @@ struct Done {};
 
 inline Failure failed(std::string sentence) {
     return Failure{Exit::failed, std::move(sentence), 0, {}, {}};
+}
+/// Reports the errno of a failed system call as "cannot ACTION PATH: reason".
+inline Failure cannot(const std::string& action, const std::string& path) {
+    return failed("cannot " + action + " " + path + ": " + std::strerror(errno));
 }
 inline Failure misused(std::string sentence) {
     return Failure{Exit::usage, std::move(sentence), 0, {}, {}};

@@ -21,5 +21,12 @@ struct Socket {
 std::vector<Socket> tcp_sockets();
 /// The process that has the socket open; 0: only root can tell.
 pid_t owner_of(const std::string& inode);
+/// Returns 0 if a port of 127.0.0.1 can be bound, or else the errno. A process that listens there notices nothing.
+int probe_loopback_port(std::uint16_t port);
+
+/// Whether a listening address stands for all addresses of the machine.
+inline bool is_any(const std::string& host) {
+    return host == "0.0.0.0" || host == "::";
+}
 
 }  // namespace ashlar::cli

@@ -152,6 +152,16 @@ public:
         }
     }
 
+    /// Calls one method of the API, such as `&AshlarClient::get`.
+    template <class Answer, class Request>
+    Result<Answer> ask(Repeat repeat, void (Client::*method)(Answer&, const Request&), const Request& request = {}) {
+        return ask(repeat, [&](Client& client) {
+            Answer out;
+            (client.*method)(out, request);
+            return out;
+        });
+    }
+
     Result<Done> connect() {
         if (client_ && wire_.connected()) return Done{};
         if (auto ready = wire_.connect(greeting); !ready) return ready.failure();

@@ -1,7 +1,6 @@
 // From the server's refusal and Thrift's exceptions to a Failure: the one table of exit codes.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include <thrift/Thrift.h>

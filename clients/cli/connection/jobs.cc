@@ -39,11 +39,7 @@ Result<Done> Errands::gather() {
         route.endpoints = {endpoint};
         Asked asked;
         asked.link = std::make_unique<Connection<Client>>(route);
-        auto status = asked.link->ask(Repeat::never, [](Client& client) {
-            thrift::StatusResponse out;
-            client.status(out, thrift::StatusRequest());
-            return out;
-        });
+        auto status = asked.link->ask(Repeat::never, &Client::status);
         if (!status) {
             last = status.failure();
             const std::string silent = passed_over_text(asked.link->passed_over());
@@ -95,11 +91,7 @@ std::vector<std::string> Errands::left_out(const std::string& datacentre, bool a
 bool Errands::poll(Asked& asked) {
     thrift::ErrandsRequest request;
     request.__set_errand(asked.report.errand);
-    auto answer = asked.link->ask(Repeat::never, [&](Client& client) {
-        thrift::ErrandsResponse out;
-        client.errands(out, request);
-        return out;
-    });
+    auto answer = asked.link->ask(Repeat::never, &Client::errands, request);
     if (!answer) {
         const bool gone = answer.failure().error_code == thrift::g_ashlar_constants.ERROR_NOT_FOUND;
         if (!gone && std::chrono::steady_clock::now() - asked.heard < silence_max) return false;

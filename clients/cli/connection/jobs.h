@@ -36,11 +36,11 @@ public:
     /// all); `alive`: only those that run.
     std::vector<std::string> left_out(const std::string& datacentre, bool alive) const;
 
-    /// call(client) begins it on one node, and answers with its number.
-    template <class Call>
-    void begin(Call call) {
+    /// Starts the job on every node, by a call that returns the job's number.
+    template <class Method, class Request>
+    void begin(Method method, const Request& request) {
         for (Asked& asked : asked_) {
-            auto answer = asked.link->ask(Repeat::never, call);
+            auto answer = asked.link->ask(Repeat::never, method, request);
             if (!answer) {
                 asked.lost = answer.failure();
                 continue;

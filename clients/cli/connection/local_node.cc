@@ -1,11 +1,7 @@
 #include "connection/local_node.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,28 +10,13 @@
 
 #include "common/daemon_program.h"
 #include "common/process.h"
+#include "common/sockets.h"
 
 namespace ashlar::cli {
 namespace {
 
-/// Whether a process listens on a port of 127.0.0.1, without a connection that it would notice.
-bool is_taken(std::uint16_t port) {
-    const int file = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const int yes = 1;
-    // What is left of earlier connections does not count then.
-    ::setsockopt(file, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    const bool out =
-        ::bind(file, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 && errno == EADDRINUSE;
-    ::close(file);
-    return out;
-}
-
 bool is_missed(const Route& route) {
-    return route.is_usual && !is_taken(route.endpoints.front().port);
+    return route.is_usual && probe_loopback_port(route.endpoints.front().port) != EADDRINUSE;
 }
 
 /// "clients" or "admin".

@@ -37,12 +37,12 @@ void Session::document(const boost::json::object& object) {
 }
 
 std::string Session::shown(std::string_view bytes) const {
-    return hex ? to_hex(bytes) : escape(bytes);
+    return hex ? kit::hex(bytes) : escape(bytes);
 }
 
 std::string Session::shown(std::string_view bytes, std::size_t most) const {
     if (!hex) return preview(bytes, most);
-    return to_hex(bytes.substr(0, most)) + (bytes.size() > most ? "..." : "");
+    return kit::hex(bytes.substr(0, most)) + (bytes.size() > most ? "..." : "");
 }
 
 }  // namespace ashlar::cli

@@ -1,7 +1,6 @@
 #include "connection/tls_socket.h"
 
 #include <cerrno>
-#include <cstring>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

@@ -71,7 +71,7 @@ Failure WriteRetries::outcome(const Failure& last) const {
     if (!doubt_ || (is_serial_ && last.error_code == thrift::g_ashlar_constants.ERROR_CONFLICT)) return last;
     Failure out = *doubt_;
     if (last.sentence != out.sentence) out.sentence += "; the last retry failed with: " + last.sentence;
-    out.request_id = to_hex(options_.request_id);
+    out.request_id = kit::hex(options_.request_id);
     out.sentence += "; to retry it as the same write, add --request-id " + out.request_id;
     if (is_serial_) out.sentence += "; `ashlar settle` with this option tells whether the write was applied";
     return out;

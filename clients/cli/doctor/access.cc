@@ -129,13 +129,13 @@ Check check_data_directory(const NodeSettings& settings, const Service& service)
             return bad(without_links(one) + ": " + barrier->why,
                        "run sudo systemctl edit ashlard, add the lines [Service], " + barrier->lines +
                            ", then restart the service");
-    if (!is_there) return {"data directory", data + " will be created when the node first starts", {}, {}};
+    if (!is_there) return {"data directory", data + " will be created when the node first starts"};
     if (::access(data.c_str(), R_OK | X_OK) != 0)
-        return {"data directory", "only root can read " + data + ": run this command as root", {}, {}};
+        return {"data directory", "only root can read " + data + ": run this command as root"};
     const bool is_open = ::stat(data.c_str(), &facts) == 0 && may(service, facts, read | write | enter);
     if (const std::string found = is_open ? unusable(service, data) : data; !found.empty())
         return bad(user + " cannot access " + found, "sudo chown -R " + user + ": " + data + "/");
-    return {"data directory", user + " can access everything in " + data, {}, {}};
+    return {"data directory", user + " can access everything in " + data};
 }
 
 }  // namespace ashlar::cli::doctor

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -147,14 +146,11 @@ Check check_kind(const Mount& mount) {
 Check check_syncs(const std::string& directory, const Mount& mount) {
     const Syncs syncs = measure_syncs(directory);
     if (!syncs.problem.empty())
-        return {"syncs", "not measured in " + directory + " (" + syncs.problem + "): run this command as root", {}, {}};
+        return {"syncs", "not measured in " + directory + " (" + syncs.problem + "): run this command as root"};
     const bool rotates = is_on_plates(mount.source);
-    Check out{"syncs",
-              "median " + std::to_string(syncs.median_us) + " us, slowest " + std::to_string(syncs.slowest_us) +
-                  " us, over " + std::to_string(syncs.count) + " syncs in " + directory +
-                  (rotates ? " on a rotating disk" : ""),
-              {},
-              {}};
+    Check out{"syncs", "median " + std::to_string(syncs.median_us) + " us, slowest " +
+                           std::to_string(syncs.slowest_us) + " us, over " + std::to_string(syncs.count) +
+                           " syncs in " + directory + (rotates ? " on a rotating disk" : "")};
     // A plate turns 7,200 or 15,000 times a minute, and a block can be written once in each turn. The fastest flash
     // memory takes 10 us for a write.
     const std::int64_t possible_us = rotates ? 1000 : 8;
@@ -178,18 +174,15 @@ Check check_syncs(const std::string& directory, const Mount& mount) {
 Check check_space(const NodeSettings& settings, const std::string& directory) {
     constexpr std::uint64_t mib = 1 << 20;
     struct statvfs facts {};
-    if (::statvfs(directory.c_str(), &facts) != 0) return {"disk space", std::strerror(errno), {}, {}};
+    if (::statvfs(directory.c_str(), &facts) != 0) return {"disk space", std::strerror(errno)};
     const std::uint64_t free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
     const std::uint64_t reserve = settings.number("storage_engine.lsm.disk_reserve_bytes");
     // Below this the node warns, too: State::little_room() of the storage engine.
     const std::uint64_t size = free + static_cast<std::uint64_t>(facts.f_blocks - facts.f_bfree) * facts.f_frsize;
     const std::uint64_t share = std::min(size / 10, std::uint64_t{100} << 30);
     const std::uint64_t little = std::max(2 * reserve + 64 * mib, reserve + share);
-    Check out{"disk space",
-              std::to_string(free / mib) + " of " + std::to_string(size / mib) +
-                  " MiB free; writes are refused below " + std::to_string(reserve / mib) + " MiB",
-              {},
-              {}};
+    Check out{"disk space", std::to_string(free / mib) + " of " + std::to_string(size / mib) +
+                                " MiB free; writes are refused below " + std::to_string(reserve / mib) + " MiB"};
     if (free >= little) return out;
     out.harm = free < reserve
                    ? "The node refuses writes."

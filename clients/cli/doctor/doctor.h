@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "AshlarAdmin.h"
-#include "common/result.h"
 #include "connection/endpoint.h"
 
 namespace ashlar::cli::doctor {
@@ -20,8 +19,8 @@ namespace ashlar::cli::doctor {
 struct Check {
     std::string name;
     std::string measured;  ///< with its numbers
-    std::string harm;      ///< why it hurts; empty: it does not
-    std::string remedy;    ///< a command, or what to change
+    std::string harm{};    ///< why it hurts; empty: it does not
+    std::string remedy{};  ///< a command, or what to change
 };
 using Checks = std::vector<Check>;
 

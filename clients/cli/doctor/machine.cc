@@ -55,7 +55,7 @@ std::optional<std::int64_t> off_by_chrony() {
 Check check_clock() {
     timex clock{};
     const bool is_synchronised = ::adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) == 0;
-    Check out{"clock", "synchronised, at most " + std::to_string(clock.maxerror / 1000) + " ms off", {}, {}};
+    Check out{"clock", "synchronised, at most " + std::to_string(clock.maxerror / 1000) + " ms off"};
     if (is_synchronised) return out;
     // Without rtcsync in its configuration chrony keeps the clock right and does not tell the kernel.
     if (const auto off_ms = off_by_chrony()) {
@@ -69,11 +69,8 @@ Check check_clock() {
 }
 
 Check check_descriptors(const NodeSettings& settings, const Service& service) {
-    Check out{"descriptors",
-              std::to_string(service.descriptors) + " open files allowed, " + std::to_string(settings.descriptors) +
-                  " needed",
-              {},
-              {}};
+    Check out{"descriptors", std::to_string(service.descriptors) + " open files allowed, " +
+                                 std::to_string(settings.descriptors) + " needed"};
     if (service.descriptors >= settings.descriptors) return out;
     out.harm =
         "The node accepts fewer connections than limits.connections allows and has to reopen SSTables repeatedly.";
@@ -95,9 +92,7 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
         whose = "this container is limited to ";
     }
     Check out{"memory",
-              whose + mebibytes(allowed) + "; the node is configured to use up to " + mebibytes(settings.memory_bytes),
-              {},
-              {}};
+              whose + mebibytes(allowed) + "; the node is configured to use up to " + mebibytes(settings.memory_bytes)};
     if (settings.memory_bytes <= allowed) return out;
     out.harm = "Under load, the node can run out of memory and be killed by the kernel.";
     out.remedy = "lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes, or give the node more memory";
@@ -106,10 +101,10 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
 
 Check check_swap(const Service& service) {
     const std::uint64_t swap = swap_bytes();
-    if (swap == 0) return {"swap", "none", {}, {}};
+    if (swap == 0) return {"swap", "none"};
     int swappiness = 60;
     std::ifstream("/proc/sys/vm/swappiness") >> swappiness;
-    Check out{"swap", mebibytes(swap) + ", vm.swappiness is " + std::to_string(swappiness), {}, {}};
+    Check out{"swap", mebibytes(swap) + ", vm.swappiness is " + std::to_string(swappiness)};
     if (!service.may_swap) {
         out.measured += ", but the service does not use swap (MemorySwapMax=0)";
         return out;

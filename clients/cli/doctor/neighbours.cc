@@ -15,8 +15,7 @@ Check check_own_machine(const NodeSettings& settings, const thrift::StatusRespon
         static_cast<std::uint64_t>(std::ranges::count_if(status.nodes, [&](const thrift::NodeStanding& node) {
             return node.machine == machine && node.state != "down";
         }));
-    Check out{
-        "machine", machine + ": " + std::to_string(up) + " of " + std::to_string(wanted) + " nodes are up", {}, {}};
+    Check out{"machine", machine + ": " + std::to_string(up) + " of " + std::to_string(wanted) + " nodes are up"};
     if (up < wanted) {
         out.harm = "Some of this machine's cores are idle, and some keys are missing a replica.";
         out.remedy =

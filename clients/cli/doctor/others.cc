@@ -80,11 +80,8 @@ Check check_clocks(const std::vector<thrift::NodeStanding>& others) {
         return std::abs(a.clock_ahead_ms) < std::abs(b.clock_ahead_ms);
     });
     const std::int64_t ahead = worst.clock_ahead_ms;
-    Check out{"other clocks",
-              "the largest offset is on " + worst.name + ", " + std::to_string(std::abs(ahead)) + " ms " +
-                  (ahead < 0 ? "behind" : "ahead"),
-              {},
-              {}};
+    Check out{"other clocks", "the largest offset is on " + worst.name + ", " + std::to_string(std::abs(ahead)) +
+                                  " ms " + (ahead < 0 ? "behind" : "ahead")};
     if (std::abs(ahead) <= apart_ms) return out;
     out.harm = "Values expire at different times, and last_write_wins may keep the older write.";
     out.remedy = "run `chronyc tracking` on both machines to see which clock is wrong";
@@ -114,7 +111,7 @@ bool check_seeds(const NodeSettings& settings, Checks& checks) {
         const Reached peers = requests[i].get();
         if (reached.is_self) continue;
         is_any_reached = is_any_reached || (!reached.is_refused && reached.problem.empty());
-        Check out{"seed " + (*seeds)[i].text(), "reachable", {}, {}};
+        Check out{"seed " + (*seeds)[i].text(), "reachable"};
         if (reached.is_refused) out.measured = "the host responds, but no node is listening";
         if (!reached.problem.empty()) out.measured = "unreachable: " + reached.problem;
         if (reached.problem.empty() && !peers.problem.empty())
@@ -136,8 +133,7 @@ void check_others(const thrift::StatusResponse& status, bool is_seed_reached, Ch
     if (others.empty()) return;
     checks.push_back(check_clocks(others));
     const auto heard = static_cast<std::size_t>(std::count_if(others.begin(), others.end(), is_heard));
-    Check gossip{
-        "other nodes", std::to_string(heard) + " of " + std::to_string(others.size()) + " are responding", {}, {}};
+    Check gossip{"other nodes", std::to_string(heard) + " of " + std::to_string(others.size()) + " are responding"};
     if (heard == 0 && is_seed_reached) {
         gossip.harm = "This node can reach a seed, but no node can reach this one, so the cluster considers it down.";
         gossip.remedy = std::string("open this machine's node-to-node ports") + ports + " to the other nodes";

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <filesystem>
 #include <fstream>
 
@@ -14,12 +13,6 @@
 
 namespace ashlar::cli::doctor {
 namespace {
-
-namespace files = std::filesystem;
-
-bool is_any(const std::string& address) {
-    return address == "0.0.0.0" || address == "::";
-}
 
 std::string name_of(pid_t process) {
     std::string out;
@@ -51,7 +44,7 @@ std::string harm_of(const std::string& setting, const NodeSettings& settings) {
 
 Check check_port(const std::string& setting, const Endpoint& at, const NodeSettings& settings, const Service& service,
                  bool is_serving) {
-    Check out{"port " + std::to_string(at.port), setting + " is " + at.text() + ", available", {}, {}};
+    Check out{"port " + std::to_string(at.port), setting + " is " + at.text() + ", available"};
     if (!is_here(at.host)) {
         out.measured = setting + " is " + at.text() + ", but this machine does not have that address";
         out.harm = harm_of(setting, settings);

@@ -6,7 +6,7 @@
 namespace ashlar::cli::doctor {
 
 Check check_security(const NodeSettings& settings) {
-    Check out{"security", {}, {}, {}};
+    Check out{"security", {}};
     const std::string mode = settings.values.contains("security.mode") ? settings.text("security.mode") : "off";
     out.measured = mode == "required" ? "clients must use TLS with a certificate"
                    : mode == "both"   ? "clients can use TLS, but no certificate is required"

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "common/daemon_program.h"
 #include "common/process.h"
 #include "doctor/doctor.h"
 
@@ -20,15 +21,6 @@ std::uint64_t whole_number(std::string_view text) {
     std::uint64_t out = 0;
     std::from_chars(text.data(), text.data() + text.size(), out);
     return out;
-}
-
-/// The process that noted itself in the data directory, if it still runs.
-pid_t process_of(const std::string& directory) {
-    std::string noted;
-    std::getline(std::ifstream(directory + "/lock"), noted);
-    std::string program;
-    std::getline(std::ifstream("/proc/" + noted + "/comm"), program);
-    return program == "ashlard" ? static_cast<pid_t>(whole_number(noted)) : 0;
 }
 
 std::uint64_t descriptors_of(pid_t process) {
@@ -116,7 +108,7 @@ Service read_service(unsigned node) {
 }
 
 void find_process(const NodeSettings& settings, Service& service) {
-    service.process = process_of(settings.text("node.data_directory"));
+    service.process = daemon_in(settings.text("node.data_directory"));
     if (service.process != 0) {
         service.descriptors = descriptors_of(service.process);
         struct stat owner {};
@@ -135,7 +127,7 @@ void find_process(const NodeSettings& settings, Service& service) {
 Check check_service(const Service& service) {
     const std::string& state = service.property("ActiveState");
     const std::string& status = service.property("StatusText");
-    Check out{"service", "", {}, {}};
+    Check out{"service", ""};
     if (!service.is_installed) {
         out.measured = service.process != 0
                            ? "not managed by systemd; the node is running as process " + std::to_string(service.process)

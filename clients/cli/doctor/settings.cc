@@ -70,7 +70,7 @@ std::optional<NodeSettings> read_settings(const std::string& ashlard, const std:
         std::error_code wrong;
         const json::value parsed = json::parse(read.out, wrong);
         if (!wrong) {
-            checks.push_back({"configuration", "valid", {}, {}});
+            checks.push_back({"configuration", "valid"});
             return settings_of(parsed.as_object());
         }
     }

@@ -5,8 +5,6 @@
 // it.
 #pragma once
 
-#include <string>
-
 #include "import/lines.h"
 #include "import/record.h"
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <clocale>
 #include <cwctype>
-#include <string>
 
 namespace ashlar::cli::import {
 namespace {

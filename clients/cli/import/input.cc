@@ -4,7 +4,6 @@
 #include <cerrno>
 #include <climits>
 #include <cstdlib>
-#include <cstring>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -17,10 +16,6 @@ namespace ashlar::cli::import {
 namespace {
 
 constexpr std::size_t head_bytes = 64 * 1024;
-
-Failure trouble(const std::string& what, const std::string& file) {
-    return failed("cannot " + what + " " + file + ": " + std::strerror(errno));
-}
 
 /// FNV-1a: tells files apart, not against malice.
 std::uint64_t fnv(std::string_view bytes) {
@@ -62,10 +57,10 @@ std::string format_of(std::string_view head) {
 Result<std::unique_ptr<Input>> Input::open(const std::string& file) {
     bool standard = file == "-";
     int descriptor = standard ? ::dup(STDIN_FILENO) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) return trouble("open", standard ? "standard input" : file);
+    if (descriptor < 0) return cannot("open", standard ? "standard input" : file);
     std::unique_ptr<Input> out(new Input(descriptor, standard ? "standard input" : file));
     struct stat facts {};
-    if (::fstat(descriptor, &facts) != 0) return trouble("inspect", out->file_);
+    if (::fstat(descriptor, &facts) != 0) return cannot("inspect", out->file_);
     if (S_ISDIR(facts.st_mode)) return failed(file + " is a directory");
     out->regular_ = S_ISREG(facts.st_mode) && !standard;
     out->size_ = S_ISREG(facts.st_mode) ? static_cast<std::uint64_t>(facts.st_size) : 0;
@@ -93,7 +88,7 @@ bool Input::is_ready(std::chrono::milliseconds within) const {
 Result<std::string> Input::identity() const {
     std::string head(head_bytes, '\0');
     ssize_t got = ::pread(descriptor_, head.data(), head.size(), 0);
-    if (got < 0) return trouble("read", file_);
+    if (got < 0) return cannot("read", file_);
     head.resize(static_cast<std::size_t>(got));
     std::array<char, PATH_MAX> whole{};
     const char* path = ::realpath(file_.c_str(), whole.data());

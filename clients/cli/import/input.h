@@ -6,7 +6,6 @@
 #include <memory>
 #include <string>
 
-#include "common/result.h"
 #include "import/lines.h"
 #include "import/options.h"
 

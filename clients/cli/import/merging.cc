@@ -1,6 +1,5 @@
 #include "import/merging.h"
 
-#include <charconv>
 #include <functional>
 
 #include <boost/json.hpp>

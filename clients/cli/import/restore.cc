@@ -29,11 +29,7 @@ Result<bool> Restorer::table_merges() {
     request.__set_operation(true);
     request.__set_ttl_s(0);
     for (Patience patience;;) {
-        const auto answer = session_.data.ask(Repeat::elsewhere, [&](auto& client) {
-            thrift::PutResponse out;
-            client.put(out, request);
-            return out;
-        });
+        const auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::put, request);
         const Failure why = answer ? failed("the node accepted an operation that it must refuse") : answer.failure();
         if (why.sentence.find("the key holds ") != std::string::npos) return merges_.emplace(true);
         if (why.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return merges_.emplace(false);

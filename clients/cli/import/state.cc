@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "output/byte_text.h"
+#include "output/json_output.h"
 
 namespace ashlar::cli::import {
 namespace {
@@ -25,11 +26,6 @@ std::optional<std::uint64_t> unsigned_of(const json::object& from, std::string_v
     const json::value* value = from.if_contains(name);
     if (value == nullptr || !value->is_int64() || value->get_int64() < 0) return std::nullopt;
     return static_cast<std::uint64_t>(value->get_int64());
-}
-
-std::string text_of(const json::object& from, std::string_view name) {
-    const json::value* value = from.if_contains(name);
-    return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
 }
 
 Failure note_trouble(const char* what, const std::string& path) {
@@ -80,12 +76,12 @@ std::optional<State> state_from(std::string_view text) {
     const json::object& object = value.get_object();
     auto version = unsigned_of(object, mark), offset = unsigned_of(object, "offset");
     auto line = unsigned_of(object, "line"), stored = unsigned_of(object, "stored");
-    auto last_key = from_base64(text_of(object, "last_key_base64"));
+    auto last_key = from_base64(text_in(object, "last_key_base64"));
     if (version != state_version || !offset || !line || !stored || !last_key) return std::nullopt;
     State out;
-    out.identity = text_of(object, "identity");
-    out.place.cluster = text_of(object, "cluster");
-    out.place.table = text_of(object, "table");
+    out.identity = text_in(object, "identity");
+    out.place.cluster = text_in(object, "cluster");
+    out.place.table = text_in(object, "table");
     out.place.nodes = texts_of(object, "nodes");
     if (auto id = unsigned_of(object, "table_id")) out.place.table_id = static_cast<std::int64_t>(*id);
     out.offset = *offset;

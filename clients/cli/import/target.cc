@@ -2,7 +2,6 @@
 
 #include "ashlar/version.h"
 #include "ashlar_constants.h"
-#include "connection/admin_call.h"
 #include "connection/patience.h"
 #include "output/byte_text.h"
 
@@ -14,14 +13,10 @@ namespace json = boost::json;
 }  // namespace
 
 Result<Done> Target::look() {
-    auto hello = session_.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::HelloRequest request;
-        request.__set_client("ashlar " ASHLAR_VERSION);
-        request.__set_api_version(thrift::g_ashlar_constants.API_VERSION);
-        thrift::HelloResponse out;
-        client.hello(out, request);
-        return out;
-    });
+    thrift::HelloRequest request;
+    request.__set_client("ashlar " ASHLAR_VERSION);
+    request.__set_api_version(thrift::g_ashlar_constants.API_VERSION);
+    auto hello = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello, request);
     if (!hello) return hello.failure();
     hello_ = *hello;
     place_.cluster = hello_.cluster;
@@ -99,11 +94,7 @@ Result<Done> Target::wait_until_served() {
     request.__set_key("-");
     Patience patience;
     while (true) {
-        auto answer = session_.data.ask(Repeat::elsewhere, [&](auto& client) {
-            thrift::ExistsResponse out;
-            client.exists(out, request);
-            return out;
-        });
+        auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::exists, request);
         if (answer || answer.failure().error_code != thrift::g_ashlar_constants.ERROR_NOT_FOUND) return Done{};
         if (!patience.wait(0)) return answer.failure();
     }
@@ -118,11 +109,7 @@ bool Target::may_have(const std::string& key) {
     thrift::ExistsRequest request;
     request.__set_table(wanted_.table);
     request.__set_key(key);
-    auto answer = session_.data.ask(Repeat::elsewhere, [&](auto& client) {
-        thrift::ExistsResponse out;
-        client.exists(out, request);
-        return out;
-    });
+    auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::exists, request);
     return !answer || answer->found;
 }
 

@@ -16,6 +16,7 @@
 
 #include "connection/endpoint.h"
 #include "host/security/certificate.h"
+#include "host/security/openssl_handle.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::keys {
@@ -26,15 +27,8 @@ namespace {
 constexpr std::size_t name_max = 255;
 constexpr std::string_view authority_word = "authority ";
 
-template <auto Free>
-struct Release {
-    template <class T>
-    void operator()(T* held) const {
-        Free(held);
-    }
-};
 template <class T, auto Free>
-using Held = std::unique_ptr<T, Release<Free>>;
+using Held = std::unique_ptr<T, host::OpensslFree<Free>>;
 using Bio = Held<BIO, BIO_free_all>;
 
 /// The first reason that OpenSSL has kept; forgets the others.
@@ -62,18 +56,6 @@ bool name_part(X509_NAME* name, const char* field, const std::string& text) {
     return X509_NAME_add_entry_by_txt(name, field, V_ASN1_UTF8STRING,
                                       reinterpret_cast<const unsigned char*>(text.data()),
                                       static_cast<int>(text.size()), -1, 0) == 1;
-}
-
-std::string name_part_of(const X509* certificate, int field) {
-    const X509_NAME* name = X509_get_subject_name(certificate);
-    const int at = X509_NAME_get_index_by_NID(name, field, -1);
-    if (at < 0) return {};
-    unsigned char* text = nullptr;
-    const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at)));
-    if (size < 0) return {};
-    std::string out(reinterpret_cast<char*>(text), static_cast<std::size_t>(size));
-    OPENSSL_free(text);
-    return out;
 }
 
 bool extend(X509* certificate, X509* issuer, int kind, const char* value) {
@@ -190,18 +172,6 @@ Result<Identity> Identity::read_key(const std::string& text) {
     return Identity(std::move(key), nullptr);
 }
 
-Result<Identity> Identity::read(const std::string& key, const std::string& certificate) {
-    std::shared_ptr<EVP_PKEY> read_key(PEM_read_bio_PrivateKey(reader_of(key).get(), nullptr, nullptr, nullptr),
-                                       EVP_PKEY_free);
-    if (!read_key) return refusal("the private key cannot be read");
-    std::shared_ptr<X509> read_certificate(PEM_read_bio_X509(reader_of(certificate).get(), nullptr, nullptr, nullptr),
-                                           X509_free);
-    if (!read_certificate) return refusal("the certificate cannot be read");
-    if (X509_check_private_key(read_certificate.get(), read_key.get()) != 1)
-        return refusal("the certificate does not match the private key");
-    return Identity(std::move(read_key), std::move(read_certificate));
-}
-
 Result<std::vector<Identity>> Identity::read_certificates(const std::string& text) {
     std::vector<Identity> out;
     const Bio in = reader_of(text);
@@ -261,7 +231,7 @@ std::string Identity::java_store(const std::vector<Identity>& trusted) const {
 }
 
 std::string Identity::cluster() const {
-    return name_part_of(certificate_.get(), NID_organizationName);
+    return host::read_certificate(*certificate_).cluster;
 }
 
 std::string Identity::name() const {
@@ -269,11 +239,7 @@ std::string Identity::name() const {
 }
 
 std::string Identity::serial() const {
-    const Held<BIGNUM, BN_free> number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate_.get()), nullptr));
-    char* text = BN_bn2hex(number.get());
-    std::string out = text;
-    OPENSSL_free(text);
-    return out;
+    return host::read_certificate(*certificate_).serial;
 }
 
 std::string Identity::end_day() const {

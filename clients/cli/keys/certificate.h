@@ -39,8 +39,6 @@ class Identity {
 public:
     /// Signed by `authority`, or by itself without one.
     static Result<Identity> issue(const Subject& subject, const Identity* authority);
-    /// From the text of two PEM files.
-    static Result<Identity> read(const std::string& key, const std::string& certificate);
     /// A key alone.
     static Result<Identity> read_key(const std::string& text);
     /// Every certificate of a PEM file, without their keys.

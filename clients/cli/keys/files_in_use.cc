@@ -8,7 +8,6 @@
 
 #include "connection/tls_socket.h"
 #include "keys/authority_change.h"
-#include "output/byte_text.h"
 
 namespace ashlar::cli::keys {
 namespace {
@@ -19,13 +18,9 @@ Result<thrift::StatusResponse> ask(Route route, const Endpoint& endpoint) {
     route.endpoints = {endpoint};
     Connection<thrift::AshlarAdminClient> link(route);
     link.take_waiting();
-    return link.ask(Repeat::never, [](auto& client) {
-        thrift::StatusRequest request;
-        request.__set_clients(true);
-        thrift::StatusResponse out;
-        client.status(out, request);
-        return out;
-    });
+    thrift::StatusRequest request;
+    request.__set_clients(true);
+    return link.ask(Repeat::never, &thrift::AshlarAdminClient::status, request);
 }
 
 /// What the node shows to whoever calls it at the address that clients have.

@@ -1,7 +1,5 @@
 #include "keys/folder_files.h"
 
-#include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <memory>
 #include <sstream>
@@ -14,10 +12,6 @@ namespace {
 constexpr mode_t readable_by_all = 0644;
 
 }  // namespace
-
-Failure trouble(const std::string& what, const std::string& path) {
-    return failed("cannot " + what + " " + path + ": " + std::strerror(errno));
-}
 
 Result<Done> write_all(const std::string& directory, const std::vector<NewFile>& all) {
     std::vector<std::unique_ptr<OutputFile>> files;
@@ -40,7 +34,7 @@ Result<Done> write_all(const std::string& directory, const std::vector<NewFile>&
 Result<std::string> text_of(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
     std::ostringstream text;
-    if (!file || !(text << file.rdbuf())) return trouble("read", path);
+    if (!file || !(text << file.rdbuf())) return cannot("read", path);
     return text.str();
 }
 

@@ -34,7 +34,5 @@ struct NewFile {
 /// All of them, or none if there is no room: they go together. Over those that are there.
 Result<Done> write_all(const std::string& directory, const std::vector<NewFile>& all);
 Result<std::string> text_of(const std::string& path);
-/// Of errno.
-Failure trouble(const std::string& what, const std::string& path);
 
 }  // namespace ashlar::cli::keys

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <set>
 
@@ -12,16 +11,12 @@
 #include <boost/json.hpp>
 
 #include "output/byte_text.h"
+#include "output/json_output.h"
 
 namespace ashlar::cli::keys {
 namespace {
 
 namespace json = boost::json;
-
-std::string text_in(const json::object& from, const char* name) {
-    const json::value* found = from.if_contains(name);
-    return found != nullptr && found->is_string() ? json::value_to<std::string>(*found) : std::string();
-}
 
 std::vector<std::string> texts_in(const json::object& from, const char* name) {
     std::vector<std::string> out;
@@ -58,7 +53,7 @@ Result<std::vector<IssuedLine>> IssuedList::read() const {
     std::vector<IssuedLine> out;
     if (::access(path_.c_str(), F_OK) != 0) return out;
     std::ifstream file(path_);
-    if (!file) return failed("cannot read " + path_ + ": " + std::strerror(errno));
+    if (!file) return cannot("read", path_);
     std::set<std::string> revoked;
     for (std::string line; std::getline(file, line);) {
         std::error_code wrong;
@@ -88,9 +83,8 @@ Result<Done> IssuedList::add_revocation(const std::string& serial) const {
 }
 
 Result<Done> IssuedList::append(std::string text) const {
-    const auto trouble = [this] { return failed("cannot write " + path_ + ": " + std::strerror(errno)); };
     const int file = ::open(path_.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
-    if (file < 0) return trouble();
+    if (file < 0) return cannot("write", path_);
     // A crash may have left half a line.
     char last = '\n';
     if (const off_t size = ::lseek(file, 0, SEEK_END);
@@ -99,7 +93,7 @@ Result<Done> IssuedList::append(std::string text) const {
     // Some shares cannot sync.
     const bool is_whole = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                           (::fsync(file) == 0 || errno == EINVAL || errno == ENOTSUP || errno == ENOSYS);
-    Result<Done> out = is_whole ? Result<Done>(Done{}) : trouble();
+    Result<Done> out = is_whole ? Result<Done>(Done{}) : cannot("write", path_);
     ::close(file);
     return out;
 }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
 
 #include <fcntl.h>
@@ -34,7 +33,7 @@ public:
     Result<Done> make() {
         if (::mkdtemp(beside_.data()) != nullptr) return Done{};
         beside_.clear();
-        return trouble("create", path_);
+        return cannot("create", path_);
     }
     const std::string& path() const { return beside_; }
     Result<Done> finish() {
@@ -43,7 +42,7 @@ public:
         // Many shares and USB disks know only the plain call.
         const bool is_unknown = done != 0 && (errno == EINVAL || errno == ENOSYS || errno == ENOTSUP);
         if (is_unknown && ::access(path_.c_str(), F_OK) != 0) done = ::rename(beside_.c_str(), path_.c_str());
-        if (done != 0) return trouble("create", path_);
+        if (done != 0) return cannot("create", path_);
         beside_.clear();
         return Done{};
     }

@@ -10,7 +10,6 @@
 // A file or folder appears whole or not at all, and none is written over but by renew().
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

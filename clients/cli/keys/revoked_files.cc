@@ -32,11 +32,7 @@ Result<std::vector<IssuedLine>> issued_with_revocations(const KeyFolder& folder,
     auto lines = folder.issued();
     if (!lines || session.admin_route.is_usual) return lines;
     Connection<thrift::AshlarAdminClient> link(operator_route(session, folder.directory()));
-    const auto cluster = link.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::ClusterResponse out;
-        client.describe_cluster(out, thrift::DescribeClusterRequest());
-        return out;
-    });
+    const auto cluster = link.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_cluster);
     if (!cluster) {
         if (!cluster.failure().unknown_call)
             session.out.remark(

@@ -27,7 +27,7 @@ bool is_there(const FilePath& path) {
 /// With these rights whatever the umask: the user of the service must get through.
 Result<Done> make_folder(const std::string& path, mode_t mode) {
     if (is_there(path)) return Done{};
-    if (::mkdir(path.c_str(), mode) != 0 || ::chmod(path.c_str(), mode) != 0) return keys::trouble("create", path);
+    if (::mkdir(path.c_str(), mode) != 0 || ::chmod(path.c_str(), mode) != 0) return cannot("create", path);
     return Done{};
 }
 
@@ -95,7 +95,7 @@ Result<Done> check_ports_free(const MachinePlan& plan, const Installed& installe
             const std::string host = host_of(address);
             const auto is_in_the_way = [&](const Socket& socket) {
                 return socket.state == Socket::State::listening && socket.local_port == port_of(address) &&
-                       (host.empty() || socket.local == host || socket.local == "0.0.0.0" || socket.local == "::");
+                       (host.empty() || socket.local == host || is_any(socket.local));
             };
             if (std::ranges::any_of(sockets, is_in_the_way))
                 return failed(
@@ -174,8 +174,7 @@ Result<Done> write_nodes(const MachinePlan& plan, const Installed& installed, co
         return failed(done.failure().sentence + (is_as_before ? ". No configuration was changed" : ""));
     }
     for (const unsigned number : plan.removed)
-        if (!std::filesystem::remove(files.file_of(number), unknown))
-            return keys::trouble("remove", files.file_of(number));
+        if (!std::filesystem::remove(files.file_of(number), unknown)) return cannot("remove", files.file_of(number));
     return Done{};
 }
 

@@ -5,10 +5,10 @@
 #include <cerrno>
 #include <charconv>
 #include <filesystem>
-#include <fstream>
 
 #include <boost/json.hpp>
 
+#include "common/daemon_program.h"
 #include "common/process.h"
 
 namespace ashlar::cli::machine {
@@ -29,15 +29,6 @@ Result<std::string> ask_ashlard(const MachineFiles& files, unsigned node, const 
                   printed.error);
 }
 
-/// The process that noted itself in the data directory, if it still runs.
-pid_t process_in(const std::string& directory) {
-    pid_t noted = 0;
-    std::ifstream(directory + "/lock") >> noted;
-    std::string program;
-    std::getline(std::ifstream("/proc/" + std::to_string(noted) + "/comm"), program);
-    return program == "ashlard" ? noted : 0;
-}
-
 Result<InstalledNode> read_node(const MachineFiles& files, unsigned node, std::uint64_t& memory_bytes) {
     const auto printed = ask_ashlard(files, node, "--config-json");
     if (!printed) return printed.failure();
@@ -55,7 +46,7 @@ Result<InstalledNode> read_node(const MachineFiles& files, unsigned node, std::u
     }
     memory_bytes = read.at("memory_limit").at("bytes").to_number<std::uint64_t>();
     const std::string& directory = out.text("node.data_directory");
-    out.process = process_in(directory);
+    out.process = daemon_in(directory);
     if (const boost::json::value* stored = read.as_object().if_contains("stored")) {
         // A node leaves the unused ring of another cluster. If that was used, check_node() refuses.
         const auto cluster = boost::json::value_to<std::string>(stored->at("cluster"));

@@ -1,24 +1,16 @@
 #include "output/byte_text.h"
 
 #include <array>
-#include <cmath>
 #include <cstdio>
 #include <ctime>
+
+#include <openssl/evp.h>
+#include <boost/algorithm/hex.hpp>
 
 #include "kit/quoted_name.h"
 
 namespace ashlar::cli {
 namespace {
-
-constexpr std::string_view hex_digits = "0123456789abcdef";
-constexpr std::string_view base64_digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-int hex_value(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
 
 unsigned byte_of(char c) {
     return static_cast<unsigned char>(c);
@@ -49,67 +41,31 @@ bool steers_terminal(std::string_view sequence) {
 
 }  // namespace
 
-std::string to_hex(std::string_view bytes) {
-    std::string out;
-    out.reserve(bytes.size() * 2);
-    for (char c : bytes) {
-        out.push_back(hex_digits[byte_of(c) >> 4]);
-        out.push_back(hex_digits[byte_of(c) & 15]);
-    }
-    return out;
-}
-
 std::optional<std::string> from_hex(std::string_view text) {
-    if (text.size() % 2 != 0) return std::nullopt;
     std::string out;
-    out.reserve(text.size() / 2);
-    for (std::size_t i = 0; i < text.size(); i += 2) {
-        int high = hex_value(text[i]), low = hex_value(text[i + 1]);
-        if (high < 0 || low < 0) return std::nullopt;
-        out.push_back(static_cast<char>(high * 16 + low));
+    try {
+        boost::algorithm::unhex(text.begin(), text.end(), std::back_inserter(out));
+    } catch (const boost::algorithm::hex_decode_error&) {
+        return std::nullopt;
     }
     return out;
 }
 
 std::string to_base64(std::string_view bytes) {
-    std::string out;
-    out.reserve((bytes.size() + 2) / 3 * 4);
-    for (std::size_t i = 0; i < bytes.size(); i += 3) {
-        std::size_t have = std::min<std::size_t>(3, bytes.size() - i);
-        std::uint32_t group = byte_of(bytes[i]) << 16;
-        if (have > 1) group |= byte_of(bytes[i + 1]) << 8;
-        if (have > 2) group |= byte_of(bytes[i + 2]);
-        out.push_back(base64_digits[group >> 18]);
-        out.push_back(base64_digits[(group >> 12) & 63]);
-        out.push_back(have > 1 ? base64_digits[(group >> 6) & 63] : '=');
-        out.push_back(have > 2 ? base64_digits[group & 63] : '=');
-    }
+    std::string out((bytes.size() + 2) / 3 * 4, '\0');  // OpenSSL also overwrites the string's terminating zero
+    EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), reinterpret_cast<const unsigned char*>(bytes.data()),
+                    static_cast<int>(bytes.size()));
     return out;
 }
 
 std::optional<std::string> from_base64(std::string_view text) {
     if (text.size() % 4 != 0) return std::nullopt;
-    std::size_t padding = text.empty() ? 0 : text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-    std::string out;
-    out.reserve(text.size() / 4 * 3);
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        std::size_t digit = 0;
-        if (i < text.size() - padding) {
-            digit = base64_digits.find(text[i]);
-            if (digit == std::string_view::npos) return std::nullopt;
-        }
-        group = (group << 6) | static_cast<std::uint32_t>(digit);
-        if (i % 4 != 3) continue;
-        for (int shift = 16; shift >= 0; shift -= 8) out.push_back(static_cast<char>((group >> shift) & 0xFF));
-        group = 0;
-    }
-    // The bits that the padding stands for must be zero, else two texts would mean the same bytes.
-    for (std::size_t i = 0; i < padding; ++i) {
-        if (out.back() != 0) return std::nullopt;
-        out.pop_back();
-    }
-    return out;
+    std::string out(text.size() / 4 * 3, '\0');
+    EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()), reinterpret_cast<const unsigned char*>(text.data()),
+                    static_cast<int>(text.size()));
+    out.resize(out.size() - (text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0));
+    // OpenSSL accepts blanks and stray bits. Encoding again rejects those along with all invalid text.
+    return to_base64(out) == text ? std::optional(std::move(out)) : std::nullopt;
 }
 
 bool is_utf8(std::string_view bytes) {
@@ -151,37 +107,10 @@ std::string escape(std::string_view bytes) {
         } else if (length == 0 || steers_terminal(sign)) {
             for (char c : sign) {
                 out += "\\x";
-                out += to_hex({&c, 1});
+                out += kit::hex({&c, 1});
             }
         } else {
             out += sign;
-        }
-    }
-    return out;
-}
-
-std::optional<std::string> unescape(std::string_view text) {
-    std::string out;
-    out.reserve(text.size());
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        if (text[i] != '\\') {
-            out.push_back(text[i]);
-            continue;
-        }
-        if (++i == text.size()) return std::nullopt;
-        if (text[i] == '\\') {
-            out.push_back('\\');
-        } else if (text[i] == 'n') {
-            out.push_back('\n');
-        } else if (text[i] == 't') {
-            out.push_back('\t');
-        } else if (text[i] == 'x' && i + 2 < text.size()) {
-            auto byte = from_hex(text.substr(i + 1, 2));
-            if (!byte) return std::nullopt;
-            out += *byte;
-            i += 2;
-        } else {
-            return std::nullopt;
         }
     }
     return out;
@@ -219,6 +148,17 @@ std::string grouped(std::int64_t number) {
         digits.insert(at, 1, ',');
     }
     return digits;
+}
+
+std::string counted(std::size_t number, std::string_view noun) {
+    return kit::text(number, " ", noun, number == 1 ? "" : "s");
+}
+
+std::string in_sentence(const std::vector<std::string>& words, const char* last_joint) {
+    std::string out;
+    for (std::size_t i = 0; i < words.size(); ++i)
+        out += (i == 0 ? "" : i + 1 == words.size() ? last_joint : ", ") + words[i];
+    return out;
 }
 
 std::string percent(std::int32_t ppm) {

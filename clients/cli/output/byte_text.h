@@ -7,10 +7,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "kit/text.h"
 
 namespace ashlar::cli {
 
-std::string to_hex(std::string_view bytes);
 /// Both cases; an odd number of digits or any other sign: nothing.
 std::optional<std::string> from_hex(std::string_view text);
 
@@ -22,9 +24,8 @@ std::optional<std::string> from_base64(std::string_view text);
 bool is_utf8(std::string_view bytes);
 
 /// One line for a person or a line-wise tool: valid UTF-8 as it is; control signs, backslash and other bytes as
-/// \n \t \\ \xNN. Reversible with unescape, and harmless to a terminal.
+/// \n \t \\ \xNN. The result is unambiguous, and harmless to a terminal.
 std::string escape(std::string_view bytes);
-std::optional<std::string> unescape(std::string_view text);
 
 /// escape() of at most `most` bytes, with "..." when something was left out.
 std::string preview(std::string_view bytes, std::size_t most);
@@ -39,6 +40,10 @@ std::string quoted_word(std::string_view text);
 std::string utc_time(std::int64_t microseconds);
 /// 1234567 as "1,234,567": for people only.
 std::string grouped(std::int64_t number);
+/// Returns "1 node" or "2 nodes".
+std::string counted(std::size_t number, std::string_view noun);
+/// Returns "a, b and c" if `last_joint` is " and ".
+std::string in_sentence(const std::vector<std::string>& words, const char* last_joint);
 /// Of millionths: "33.3 %".
 std::string percent(std::int32_t ppm);
 /// 1536 as "1.5 KiB".

@@ -10,6 +10,11 @@ json::object json_document() {
     return {{"schema", json_schema}};
 }
 
+std::string text_in(const json::object& from, std::string_view name) {
+    const json::value* value = from.if_contains(name);
+    return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
+}
+
 void add_bytes(json::object& into, std::string_view name, std::string_view bytes) {
     if (is_utf8(bytes)) into[name] = bytes;
     into[std::string(name) + "_base64"] = to_base64(bytes);

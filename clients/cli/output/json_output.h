@@ -15,6 +15,8 @@ inline constexpr int json_schema = 1;
 
 /// {"schema": 1}, to be added to.
 boost::json::object json_document();
+/// Returns a member that is a string, or else an empty string.
+std::string text_in(const boost::json::object& from, std::string_view name);
 void add_bytes(boost::json::object& into, std::string_view name, std::string_view bytes);
 boost::json::object json_version(const thrift::VersionValue& version);
 boost::json::array json_versions(const std::vector<thrift::VersionValue>& versions);

@@ -17,17 +17,6 @@ namespace {
 
 constexpr std::size_t buffer_bytes = 64 * 1024;
 
-/// 0 or errno.
-int write_all(int descriptor, std::string_view bytes) {
-    while (!bytes.empty()) {
-        ssize_t wrote = ::write(descriptor, bytes.data(), bytes.size());
-        if (wrote < 0 && errno == EINTR) continue;
-        if (wrote < 0) return errno;
-        bytes.remove_prefix(static_cast<std::size_t>(wrote));
-    }
-    return 0;
-}
-
 /// Signs a terminal has in a line; `otherwise` where it does not say, or there is none.
 std::size_t width_of(int descriptor, std::size_t otherwise) {
     winsize window{};
@@ -42,6 +31,16 @@ bool may_colour() {
 }
 
 }  // namespace
+
+int write_all(int descriptor, std::string_view bytes) {
+    while (!bytes.empty()) {
+        ssize_t wrote = ::write(descriptor, bytes.data(), bytes.size());
+        if (wrote < 0 && errno == EINTR) continue;
+        if (wrote < 0) return errno;
+        bytes.remove_prefix(static_cast<std::size_t>(wrote));
+    }
+    return 0;
+}
 
 void hold_standard_descriptors() {
     for (int number = STDIN_FILENO; number <= STDERR_FILENO; ++number) {

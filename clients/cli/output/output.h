@@ -14,6 +14,8 @@ namespace ashlar::cli {
 /// what is printed would be written there. Takes these numbers, so that reading and writing them fails. First of all in
 /// main.
 void hold_standard_descriptors();
+/// Writes all the bytes. Returns 0, or the errno, which also stays set.
+int write_all(int descriptor, std::string_view bytes);
 
 enum class Colour { plain, bold, dim, green, yellow, red };
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/signals.h"
+#include "output/output.h"
 
 namespace ashlar::cli {
 namespace {
@@ -123,12 +124,7 @@ Result<Done> OutputFile::write(std::string_view bytes) {
 }
 
 Result<Done> OutputFile::flush() {
-    for (std::string_view rest = buffer_; !rest.empty();) {
-        const ssize_t took = ::write(descriptor_, rest.data(), rest.size());
-        if (took < 0 && errno == EINTR) continue;
-        if (took < 0) return trouble();
-        rest.remove_prefix(static_cast<std::size_t>(took));
-    }
+    if (write_all(descriptor_, buffer_) != 0) return trouble();
     buffer_.clear();
     return Done{};
 }

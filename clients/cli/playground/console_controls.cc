@@ -5,6 +5,7 @@
 
 #include "common/process.h"
 #include "kit/machine_word.h"
+#include "output/byte_text.h"
 
 namespace ashlar::cli::play {
 namespace {
@@ -19,13 +20,6 @@ std::string clock_text(double seconds) {
     const auto all = static_cast<int>(seconds);
     const std::string rest = std::to_string(100 + all % 60).substr(1);
     return std::to_string(all / 60) + ":" + rest;
-}
-
-std::string listed(const std::vector<std::string>& names) {
-    std::string out;
-    for (std::size_t i = 0; i < names.size(); ++i)
-        out += (i == 0 ? "" : i + 1 == names.size() ? " and " : ", ") + names[i];
-    return out;
 }
 
 void add(json::array& history, double value) {
@@ -66,7 +60,7 @@ void ConsoleControls::note(double now, const std::string& sentence) {
 
 std::string ConsoleControls::scene(const std::vector<std::string>& dead) const {
     if (dead.empty()) return "All nodes are up.";
-    return listed(dead) +
+    return in_sentence(dead, " and ") +
            (dead.size() == 1
                 ? " is down. The other nodes keep serving requests and store hints for the writes that it misses."
                 : " are down. The other nodes serve the requests that they can and store hints for the missed writes.");

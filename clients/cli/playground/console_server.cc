@@ -1,6 +1,5 @@
 #include "playground/console_server.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -230,11 +229,7 @@ std::string ConsoleServer::ticket_of(std::size_t node, bool is_new) {
                                                  std::chrono::milliseconds(node_time).count(),
                                                  false,
                                                  operator_keys(layout_)});
-    const auto link = admin.ask(Repeat::never, [](auto& client) {
-        thrift::OpenConsoleResponse out;
-        client.open_console(out, thrift::OpenConsoleRequest());
-        return out;
-    });
+    const auto link = admin.ask(Repeat::never, &thrift::AshlarAdminClient::open_console);
     if (!link) return {};
     const std::lock_guard lock(lock_);
     return tickets_[node] = link->ticket;

@@ -19,12 +19,7 @@ constexpr int pause_ms = 20;
 template <class Answer, class Request>
 Result<Answer> ask(const std::shared_ptr<const TlsKeys>& keys, const NodePlace& node,
                    void (Client::*call)(Answer&, const Request&), const Request& request) {
-    Connection<Client> link({{node.admin}, "--admin", call_ms, false, keys});
-    return link.ask(Repeat::never, [&](Client& client) {
-        Answer out;
-        (client.*call)(out, request);
-        return out;
-    });
+    return Connection<Client>({{node.admin}, "--admin", call_ms, false, keys}).ask(Repeat::never, call, request);
 }
 
 using Clock = std::chrono::steady_clock;

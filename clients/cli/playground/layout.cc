@@ -1,8 +1,6 @@
 #include "playground/layout.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <map>
 
 namespace ashlar::cli::play {
 
@@ -173,21 +171,16 @@ std::optional<Layout> parse_layout(const json::value& value) try {
         for (auto [name, member] : {std::pair{"clients", &NodePlace::clients},
                                     {"admin", &NodePlace::admin},
                                     {"peers", &NodePlace::peers},
-                                    {"background", &NodePlace::background}}) {
+                                    {"background", &NodePlace::background},
+                                    {"http", &NodePlace::http}}) {
+            if (member == &NodePlace::http && !entry.contains(name)) continue;  // older files have no such port
             auto endpoint = parse_endpoints(text(entry, name), 0);
             if (!endpoint) return std::nullopt;
             node.*member = endpoint->front();
         }
         node.waits = entry.contains("waits");
         if (entry.contains("machine")) node.machine = text(entry, "machine");
-        node.http = {node.clients.host, 0};
-        if (!entry.contains("http")) {
-            out.nodes.push_back(std::move(node));
-            continue;
-        }
-        auto endpoint = parse_endpoints(text(entry, "http"), 0);
-        if (!endpoint) return std::nullopt;
-        node.http = endpoint->front();
+        if (!entry.contains("http")) node.http = {node.clients.host, 0};
         out.nodes.push_back(std::move(node));
     }
     return out.nodes.empty() ? std::nullopt : std::optional(out);

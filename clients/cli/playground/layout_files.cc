@@ -1,5 +1,4 @@
 // The layout on the disk.
-#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -8,7 +7,6 @@
 
 #include "keys/key_folder.h"
 #include "output/byte_text.h"
-#include "output/json_output.h"
 #include "playground/layout.h"
 
 namespace ashlar::cli::play {
@@ -46,10 +44,6 @@ bool write(const std::string& path, const std::string& text) {
     return static_cast<bool>(file << text << std::flush);
 }
 
-Failure unwritten(const std::string& path) {
-    return failed("cannot write " + path + ": " + std::strerror(errno));
-}
-
 /// Those that are there stay.
 Result<Done> make_keys(const Layout& layout) {
     constexpr int days = 365;
@@ -82,12 +76,12 @@ Result<Done> write_layout(const Layout& layout, const std::vector<std::pair<std:
     for (const NodePlace& node : layout.nodes) {
         files::create_directories(node.directory, bad);
         if (bad) return failed("cannot create " + node.directory + ": " + bad.message());
-        if (!write(node.config, config_of(layout, node, settings))) return unwritten(node.config);
+        if (!write(node.config, config_of(layout, node, settings))) return cannot("write", node.config);
     }
     files::path client = files::read_symlink("/proc/self/exe", bad);
     std::string env = layout.directory + "/env", all = layout.directory + layout_file;
-    if (!write(env, environment_of(layout, client.string()))) return unwritten(env);
-    if (!write(all, boost::json::serialize(json_layout(layout)) + "\n")) return unwritten(all);
+    if (!write(env, environment_of(layout, client.string()))) return cannot("write", env);
+    if (!write(all, boost::json::serialize(json_layout(layout)) + "\n")) return cannot("write", all);
     return Done{};
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "connection/endpoint.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {

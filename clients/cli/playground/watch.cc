@@ -7,7 +7,6 @@
 #include "common/signals.h"
 #include "output/byte_text.h"
 #include "output/columns.h"
-#include "output/json_output.h"
 #include "playground/console_controls.h"
 #include "playground/load.h"
 #include "playground/scaling.h"

@@ -1,6 +1,5 @@
 #include "settings/all_rights.h"
 
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 #include "setting_facts.h"
 #include "settings/json.h"
@@ -37,10 +36,9 @@ json::object table_rights_json(const kit::TableSettings& table) {
 
 Result<AllRights> ask_rights(Session& session) {
     using Admin = thrift::AshlarAdminClient;
-    const auto cluster =
-        ask_admin(session, Repeat::elsewhere, &Admin::describe_cluster, thrift::DescribeClusterRequest());
+    const auto cluster = session.admin.ask(Repeat::elsewhere, &Admin::describe_cluster);
     if (!cluster) return cluster.failure();
-    const auto tables = ask_admin(session, Repeat::elsewhere, &Admin::describe_tables, thrift::DescribeTablesRequest());
+    const auto tables = session.admin.ask(Repeat::elsewhere, &Admin::describe_tables);
     if (!tables) return tables.failure();
     AllRights out{settings_of(*cluster), {}};
     for (const thrift::TableDescription& table : tables->tables) out.tables[table.name] = settings_of(table);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "connection/admin_call.h"
 #include "kit/joined.h"
 #include "kit/setting_text.h"
 #include "output/byte_text.h"
@@ -91,7 +90,7 @@ Result<thrift::CreateTableResponse> set_table(Session& session, const TableChang
     using Admin = thrift::AshlarAdminClient;
     if (auto fields = with_fields(change)) {
         fields->__set_timeout_ms(agreement_time(session));
-        return ask_admin(session, Repeat::never, change.create ? &Admin::create_table : &Admin::alter_table, *fields);
+        return session.admin.ask(Repeat::never, change.create ? &Admin::create_table : &Admin::alter_table, *fields);
     }
     thrift::SetTableRequest request;
     request.name = change.name;
@@ -99,14 +98,14 @@ Result<thrift::CreateTableResponse> set_table(Session& session, const TableChang
     request.create = change.create;
     request.anyway = change.anyway;
     request.__set_timeout_ms(agreement_time(session));
-    auto answer = ask_admin(session, Repeat::never, &Admin::set_table, request);
+    auto answer = session.admin.ask(Repeat::never, &Admin::set_table, request);
     if (!answer) return older_node(answer.failure(), session);
     return answer;
 }
 
 Result<thrift::ClusterResponse> set_cluster(Session& session, thrift::SetClusterRequest request) {
     request.__set_timeout_ms(agreement_time(session));
-    auto answer = ask_admin(session, Repeat::never, &thrift::AshlarAdminClient::set_cluster, request);
+    auto answer = session.admin.ask(Repeat::never, &thrift::AshlarAdminClient::set_cluster, request);
     if (!answer) return older_node(answer.failure(), session);
     return answer;
 }

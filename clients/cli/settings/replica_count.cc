@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "connection/admin_call.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
@@ -18,12 +17,12 @@ bool is_apart(const thrift::PluginsResponse& found) {
 }  // namespace
 
 std::optional<RingNodes> nodes_of(Session& session) {
-    auto status = ask_admin(session, Repeat::elsewhere, &Client::status, thrift::StatusRequest());
+    auto status = session.admin.ask(Repeat::elsewhere, &Client::status);
     if (!status || status->members.empty()) return std::nullopt;
     RingNodes out;
     for (const auto& member : status->members) out.by_datacentre[member.datacentre] += member.capacity > 0 ? 1 : 0;
     if (out.by_datacentre.size() == 1) return out;
-    auto plugins = ask_admin(session, Repeat::elsewhere, &Client::plugins, thrift::PluginsRequest());
+    auto plugins = session.admin.ask(Repeat::elsewhere, &Client::plugins);
     if (!plugins) return std::nullopt;
     out.apart = is_apart(*plugins);
     return out;

@@ -4,7 +4,6 @@
 
 #include "ashlar/version.h"
 #include "ashlar_constants.h"
-#include "connection/admin_call.h"
 #include "settings/json.h"
 
 namespace ashlar::cli {
@@ -33,14 +32,14 @@ json::object unwritten() {
 Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std::string& table) {
     thrift::DescribeTablesRequest request;
     request.__set_name(table);
-    auto out = ask_admin(session, Repeat::elsewhere, &Admin::describe_tables, request);
+    auto out = session.admin.ask(Repeat::elsewhere, &Admin::describe_tables, request);
     if (!out && out.failure().error_code == thrift::g_ashlar_constants.ERROR_NOT_FOUND) {
-        out = ask_admin(session, Repeat::elsewhere, &Admin::describe_tables, thrift::DescribeTablesRequest());
+        out = session.admin.ask(Repeat::elsewhere, &Admin::describe_tables);
         if (out) out->tables.clear();
     }
     if (!out || out->__isset.node) return out;
     // Older nodes say that in their status alone, for which they ask no right.
-    const auto status = ask_admin(session, Repeat::elsewhere, &Admin::status, thrift::StatusRequest());
+    const auto status = session.admin.ask(Repeat::elsewhere, &Admin::status);
     if (!status) return status.failure();
     out->node = status->node;
     return out;
@@ -49,11 +48,7 @@ Result<thrift::DescribeTablesResponse> describe_one(Session& session, const std:
 }  // namespace
 
 std::vector<std::string> ring_nodes(Session& session) {
-    auto ring = session.data.ask(Repeat::elsewhere, [](auto& client) {
-        thrift::RingResponse out;
-        client.ring(out, thrift::RingRequest());
-        return out;
-    });
+    auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
     std::vector<std::string> out;
     if (!ring) return out;
     for (const auto& member : ring->members) out.push_back(member.node);

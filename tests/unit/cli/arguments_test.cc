@@ -40,12 +40,12 @@ TEST(Endpoints, RefusesWhatIsUnclear) {
 TEST(Durations, HaveUnitsAndBounds) {
     EXPECT_EQ(parse_milliseconds("250"), 250);
     EXPECT_EQ(parse_milliseconds("2s"), 2000);
-    EXPECT_EQ(parse_seconds("90"), 90);
-    EXPECT_EQ(parse_seconds("7d"), 7 * 86'400);
-    EXPECT_EQ(parse_seconds("2000ms"), 2);
-    EXPECT_FALSE(parse_seconds("1500ms")) << "a part of a second would be lost";
-    EXPECT_EQ(parse_seconds("1h30m"), 5400);
-    EXPECT_EQ(parse_seconds("1 h 30 min"), 5400) << "as the configuration writes it";
+    EXPECT_EQ(kit::read_seconds("90"), 90);
+    EXPECT_EQ(kit::read_seconds("7d"), 7 * 86'400);
+    EXPECT_EQ(kit::read_seconds("2000ms"), 2);
+    EXPECT_FALSE(kit::read_seconds("1500ms")) << "a part of a second would be lost";
+    EXPECT_EQ(kit::read_seconds("1h30m"), 5400);
+    EXPECT_EQ(kit::read_seconds("1 h 30 min"), 5400) << "as the configuration writes it";
     EXPECT_EQ(parse_milliseconds("010"), 10);
     for (const char* bad : {"", "s", "-1", "1.5s", "1y", "1h30", "30m1h", "1h1h", "1h-1m", "99999999999999999999",
                             "9223372036854775807d", "100000000000d9223372036854775807ms"}) {
@@ -54,9 +54,9 @@ TEST(Durations, HaveUnitsAndBounds) {
 }
 
 TEST(Durations, AreWrittenAsTheyAreRead) {
-    EXPECT_EQ(written_seconds(5400), "1h30m");
+    EXPECT_EQ(kit::written_seconds(5400), "1h30m");
     for (std::int64_t seconds : {0, 1, 59, 60, 3601, 86'400, 694'861}) {
-        EXPECT_EQ(parse_seconds(written_seconds(seconds)), seconds);
+        EXPECT_EQ(kit::read_seconds(kit::written_seconds(seconds)), seconds);
     }
 }
 

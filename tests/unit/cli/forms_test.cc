@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 namespace ashlar::cli {
 namespace {
 
@@ -13,9 +15,9 @@ std::string every_byte() {
 }
 
 TEST(Forms, HexGoesThereAndBack) {
-    EXPECT_EQ(to_hex(std::string_view("\x00\xff\x10", 3)), "00ff10");
+    EXPECT_EQ(kit::hex(std::string_view("\x00\xff\x10", 3)), "00ff10");
     EXPECT_EQ(from_hex("00FF1a"), std::string("\x00\xff\x1a", 3));
-    EXPECT_EQ(from_hex(to_hex(every_byte())), every_byte());
+    EXPECT_EQ(from_hex(kit::hex(every_byte())), every_byte());
     EXPECT_EQ(from_hex(""), "");
     for (const char* bad : {"0", "0g", " 00", "0x00", "-1"}) EXPECT_FALSE(from_hex(bad)) << bad;
 }
@@ -55,11 +57,11 @@ TEST(Forms, Utf8KnowsOverlongFormsSurrogatesAndEnds) {
     }
     for (const char* bad : {"\x80", "\xC3", "\xC0\xAF", "\xE0\x80\xAF", "\xED\xA0\x80", "\xF4\x90\x80\x80",
                             "\xF5\x80\x80\x80", "\xE2\x82"}) {
-        EXPECT_FALSE(is_utf8(bad)) << to_hex(bad);
+        EXPECT_FALSE(is_utf8(bad)) << kit::hex(bad);
     }
 }
 
-TEST(Forms, EscapedTextIsOneHarmlessLineAndComesBack) {
+TEST(Forms, EscapedTextIsOneHarmlessUnambiguousLine) {
     EXPECT_EQ(escape("a\nb\t\\c"), "a\\nb\\t\\\\c");
     EXPECT_EQ(escape("\x1b[31m"), "\\x1b[31m");
     EXPECT_EQ(escape("\xC2\x9B"
@@ -67,8 +69,10 @@ TEST(Forms, EscapedTextIsOneHarmlessLineAndComesBack) {
               "\\xc2\\x9b31m")
         << "C1 control signs steer terminals too";
     EXPECT_EQ(escape("h\xC3\xA9"), "h\xC3\xA9");
-    EXPECT_EQ(unescape(escape(every_byte())), every_byte());
-    for (const char* bad : {"\\", "\\q", "\\x1", "\\xzz", "end\\x"}) EXPECT_FALSE(unescape(bad)) << bad;
+    std::set<std::string> forms;
+    for (const char byte : every_byte()) forms.insert(escape({&byte, 1}));
+    EXPECT_EQ(forms.size(), 256u);
+    EXPECT_NE(escape("\\x1b"), escape("\x1b"));
 }
 
 TEST(Forms, PreviewCutsBetweenSigns) {

@@ -71,6 +71,14 @@ protected:
     std::string path_ = folder_ / "keys";
 };
 
+/// The first certificate in a text, if it belongs to the key.
+Result<Identity> identity_in(const std::string& key_text, const std::string& certificate_text) {
+    const auto key = Identity::read_key(key_text);
+    const auto all = Identity::read_certificates(certificate_text);
+    if (!key || !all || !all->front().is_of(*key)) return failed("no matching key and certificate");
+    return all->front();
+}
+
 TEST_F(Keys, ANodesFileIsGoodForBothSidesOfAConnectionAndForItsAddresses) {
     ASSERT_TRUE(KeyFolder::create(path_, "shop"));
     auto issued = issue(Role::node, "n1", {"10.0.0.1", "db.example", "::1"});
@@ -84,7 +92,7 @@ TEST_F(Keys, ANodesFileIsGoodForBothSidesOfAConnectionAndForItsAddresses) {
     EXPECT_EQ(X509_check_ip_asc(certificate.get(), "10.0.0.2", 0), 0);
     EXPECT_EQ(X509_check_host(certificate.get(), "db.example", 0, 0, nullptr), 1);
     EXPECT_EQ(X509_check_host(certificate.get(), "other.example", 0, 0, nullptr), 0);
-    auto read = Identity::read(text_in(issued->path), text_in(issued->path));
+    auto read = identity_in(text_in(issued->path), text_in(issued->path));
     ASSERT_TRUE(read) << read.failure().sentence;
     EXPECT_EQ(read->name(), "n1");
     EXPECT_EQ(read->cluster(), "shop");
@@ -151,7 +159,7 @@ TEST_F(Keys, ARenewalTakesThePlaceOfTheOldFileAndKeepsWhatItHad) {
     }
     ASSERT_TRUE(folder->renew({Role::client, {}, "web", {}, 0}));
     const std::string web = path_ + "/client-web";
-    EXPECT_TRUE(Identity::read(text_in(web + "/client.key"), text_in(web + "/client.crt")));
+    EXPECT_TRUE(identity_in(text_in(web + "/client.key"), text_in(web + "/client.crt")));
     EXPECT_EQ(mode_of(web + "/client.key"), 0600u);
     EXPECT_EQ(mode_of(web + "/client.crt"), 0644u);
     const auto never = folder->renew({Role::node, {}, "n2", {}, 0});

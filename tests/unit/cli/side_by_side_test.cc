@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "commands/siblings.h"
+#include "output/byte_text.h"
 #include "output/output.h"
 
 namespace ashlar::cli {
