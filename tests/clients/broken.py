@@ -222,8 +222,10 @@ FAULTS: dict[str, list[Patch]] = {
 }
 
 
-def found(name: str) -> str:
-    """Empty if the case fails as it should."""
+def missed(name: str) -> str:
+    """Runs the case once against its fault. The result is empty if the case fails as it should."""
+    if name not in FAULTS:
+        return "no fault is made for this case"
     patches = FAULTS[name]
     with tempfile.TemporaryDirectory() as folder:
         copy = pathlib.Path(folder, "python")
@@ -238,13 +240,6 @@ def found(name: str) -> str:
         # Where the fault is that a call never ends well, nobody need wait long for it.
         word, why, _ = run([sys.executable, "-B", str(copy / "tests" / program)], CASES[name], timeout_ms=2000)
         return "" if word == "failed" else f"the case {word}: it does not see the fault {patches[-1][2].strip()!r}"
-
-
-def missed(name: str) -> str:
-    """Empty if it is found. Some faults show for a moment only, which a busy machine may pass over: those get two more tries."""
-    if name not in FAULTS:
-        return "no fault is made for this case"
-    return found(name) and found(name) and found(name)
 
 
 def main() -> int:

@@ -1,0 +1,80 @@
+"""The runner of the process tests fails a run in which any case has failed, even if the case would pass on a second try."""
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+TESTS = pathlib.Path(__file__).resolve().parent.parent
+CASES = """
+import pathlib
+import unittest
+
+from harness import Workspace
+
+TRIES = pathlib.Path(__file__).with_name("tries")
+
+
+class Steady(unittest.TestCase):
+    def test_passes(self):
+        pass
+
+
+class Flaky(unittest.TestCase):
+    def test_fails_once(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        pathlib.Path(workspace.daemon("n1").log_file).write_text("what the node logged")
+        with TRIES.open("a") as tries:
+            tries.write("x")
+        with self.subTest("part"):
+            self.assertGreater(len(TRIES.read_text()), 1)
+"""
+
+
+class ProcessRunner(unittest.TestCase):
+    def setUp(self) -> None:
+        """A copy of the runner with the cases above, an empty build and the empty cache of a new machine."""
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder = self.root / "tests/process"
+        self.folder.mkdir(parents=True)
+        for name in ("passed.py", "process/run.py", "process/harness.py"):
+            shutil.copy(TESTS / name, self.root / "tests" / name)
+        (self.folder / "cases_tea.py").write_text(CASES)
+        (self.root / "build/plugins").mkdir(parents=True)
+        for name in ("kernel/main/ashlard", "clients/cli/ashlar"):
+            (self.root / "build" / name).parent.mkdir(parents=True)
+            (self.root / "build" / name).touch()
+
+    def run_cases(self, *options: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([sys.executable, self.folder / "run.py", "--build", self.root / "build", *options], capture_output=True,
+                              text=True, check=False, env={**os.environ, "ASHLAR_PASSED": str(self.root / "cache")})
+
+    def test_a_case_that_would_pass_on_its_second_try_fails_the_run(self) -> None:
+        for options, verdict in ((["--jobs", "2"], r"1 passed, 1 failed, 0 skipped\n$"), (["--jobs", "1"], r"1 passed, 1 failed, 0 skipped\n$"),
+                                 (["--jobs", "2", "--tap"], r"not ok \d - cases_tea.Flaky.test_fails_once")):
+            with self.subTest(options):
+                (self.folder / "tries").write_text("")
+                shutil.rmtree(self.root / "cache", ignore_errors=True)
+                done = self.run_cases(*options)
+                self.assertEqual(done.returncode, 1, done.stderr)
+                self.assertRegex(done.stdout, verdict)
+                self.assertEqual((self.folder / "tries").read_text(), "x", "the case must run exactly once")
+
+    def test_the_logs_of_a_failed_case_are_kept(self) -> None:
+        self.run_cases("--jobs", "2")
+        log = self.root / "build/meson-logs/failed/cases_tea.Flaky.test_fails_once/n1.log"
+        self.assertEqual(log.read_text(), "what the node logged")
+
+    def test_a_later_run_skips_only_the_class_that_passed(self) -> None:
+        self.run_cases("--jobs", "2")
+        done = self.run_cases("--jobs", "2", "--tap")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertRegex(done.stdout, r"Steady.test_passes # SKIP passed before")
+        self.assertRegex(done.stdout, r"Flaky.test_fails_once\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
