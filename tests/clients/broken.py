@@ -182,7 +182,7 @@ FAULTS: dict[str, list[Patch]] = {
     "repeat-is-answered-as-the-first-try": [("_calls.py", "elif request.landed and not self.serial:", "elif request.landed:")],
     "try-that-wrote-nothing-is-no-repeat": [("_rules.py", "if request.settle and not request.landed:", "if request.settle:")],
     "update-that-is-overtaken-reads-again": [("_calls.py", "if self.serial:  # a put", "if False:  # a put")],
-    "update-that-is-always-overtaken": [("_calls.py", "                yield pause\n", "")],
+    "update-that-is-always-overtaken": [("_calls.py", 'or use a longer timeout", CONFLICT)', 'or use a longer timeout")')],
     "updates-of-one-store-take-turns": [("_contention.py", "if len(queue.turns) == 1:", "if True:")],
     "stalled-update-holds-up-no-other": [("_contention.py", "STALL = 0.25", "STALL = 60")],
     "updates-count-once": [("_rules.py", "if request.settle and not request.landed:", "if request.settle:")],

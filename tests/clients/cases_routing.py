@@ -3,7 +3,7 @@ import pathlib
 import time
 
 import scripted_node
-from scripted_node import Node, answer, cut, echo, hang
+from scripted_node import Arrival, Node, answer, cut, echo, hang
 from trial import Trial, case, expect
 
 
@@ -77,7 +77,7 @@ def addresses_moved(t: Trial) -> None:
     expect(moved.calls("get"), "the node is not found under its new address")
 
 
-@case(nodes=2)
+@case(nodes=2, timeout_ms=30_000)
 def node_has_left(t: Trial) -> None:
     """A call is under way there when the others hear of it. No socket may stay once the node has closed its connections."""
     t.options["nodes"] = [t.nodes[1].address]
@@ -85,7 +85,15 @@ def node_has_left(t: Trial) -> None:
     t.ask("get", key="a")
     for node in t.nodes:
         node.epoch, node.ring = 9, scripted_node.ring([t.nodes[1].address])
-    t.nodes[0].does(get=[answer(after=0.6), answer()])
+    known = len(t.calls("ring"))
+
+    def after_the_new_ring(arrival: Arrival) -> None:
+        """A library that sends all calls over this connection cannot ask for the ring before it has this answer."""
+        end = time.monotonic() + 3
+        while len(t.calls("ring")) == known and time.monotonic() < end:
+            time.sleep(0.01)
+        answer(after=1)(arrival)
+    t.nodes[0].does(get=[after_the_new_ring, answer()])
     t.ask("many", calls=[{"do": "get", "key": "a"}] + [{"do": "get", "key": "a", "after_ms": 200}] * 3)
     t.ask("get", key="a")
     expect(t.calls("get")[-1].node is t.nodes[1], "the node that has left is still asked")

@@ -213,11 +213,8 @@ func main() {
 
 class Project(unittest.TestCase):
     def run_in(self, folder, *words, **environment):
-        for _ in range(10):
-            done = subprocess.run(words, cwd=folder, capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
-                                  env=clean_environment(ASHLAR_ENDPOINTS=self.daemon.endpoint, HOME=self.workspace.path, **environment))
-            if "timeout expired before the request could be sent" not in done.stderr:
-                break  # else a busy machine had used up the half second that some examples give a call
+        done = subprocess.run(words, cwd=folder, capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
+                              env=clean_environment(ASHLAR_ENDPOINTS=self.daemon.endpoint, HOME=self.workspace.path, **environment))
         self.assertEqual(done.returncode, 0, "%s\n%s%s" % (" ".join(words), done.stdout, done.stderr))
         return done.stdout
 

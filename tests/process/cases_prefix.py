@@ -32,7 +32,11 @@ class Prefix(unittest.TestCase):
         staged, prefix = self.workspace.file("staged"), self.workspace.file("elsewhere/ashlar")
         # tools/test begins when the programs are built, and builds the rest meanwhile.
         listed = json.loads(self.run_all(["meson", "introspect", "--installed", BUILD]))
-        wait_until("all that is installed to be built", lambda: all(map(os.path.exists, listed)), 15 * PATIENCE_S)
+        targets = json.loads(self.run_all(["meson", "introspect", "--targets", BUILD]))
+        linked = {one["filename"][0] for one in targets if one["type"] in ("executable", "shared module", "shared library")}
+        # The linker creates its output at once, but makes it executable only when it is complete.
+        wait_until("all that is installed to be built", lambda: all(os.access(path, os.X_OK if path in linked else os.F_OK) for path in listed),
+                   15 * PATIENCE_S)
         self.run_all(["meson", "install", "-C", BUILD, "--no-rebuild", "--quiet", "--destdir", staged])
         programs, = [path for path, folders, _ in os.walk(staged) if "sbin" in folders]
         os.makedirs(os.path.dirname(prefix))
