@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the cases that every client library passes: scripted nodes, and the library's test program.
 
-    tests/clients/run.py [--list] [--case NAME]... [--jobs N] [--tap] [--needs COMMAND] PROGRAM [ARGUMENT...]
+    tests/clients/run.py [--list] [--case NAME]... [--jobs N] [--tap] [--needs COMMAND] [--without FILE] PROGRAM [ARGUMENT...]
 
 PROGRAM reads commands and answers them, a line of JSON each: README.md beside this file says which. Prints a line for each
 case and "N passed, N failed, N skipped"; with --tap the same as the Test Anything Protocol, for meson.
@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
+import pathlib
 import shutil
 import sys
 
@@ -38,6 +39,17 @@ def all_cases() -> dict[str, Case]:
     return CASES
 
 
+def unsupported(path: str | None) -> dict[str, str]:
+    """Reads the cases that a library declares it does not pass. Each paragraph of the file is a reason, followed by indented names."""
+    out, reason = {}, ""
+    for line in pathlib.Path(path).read_text(encoding="utf-8").splitlines() if path else ():
+        if line.startswith(" "):
+            out.update(dict.fromkeys(line.split(), reason))
+        elif line and not line.startswith("#"):
+            reason = line
+    return out
+
+
 def main() -> int:
     words = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     words.add_argument("--list", action="store_true", help="print the names of the cases")
@@ -45,6 +57,7 @@ def main() -> int:
     words.add_argument("--jobs", type=int, default=4, help="cases at a time (4)")
     words.add_argument("--tap", action="store_true")
     words.add_argument("--needs", metavar="COMMAND", help="skip everything where this or PROGRAM is not there")
+    words.add_argument("--without", metavar="FILE", help="skip the cases that this file lists as unsupported")
     words.add_argument("program", nargs=argparse.REMAINDER)
     asked = words.parse_args()
     if asked.list:
@@ -54,7 +67,8 @@ def main() -> int:
     if missing:
         print(f"1..0 # SKIP there is no {missing[0]} here: tools/setup languages npm installs what is needed, before it builds")
         return 0
-    unknown = set(asked.case or ()) - set(CASES)
+    left_out = unsupported(asked.without)
+    unknown = {*(asked.case or ()), *left_out} - set(CASES)
     if unknown or not asked.program:
         words.error(f"no such case: {', '.join(sorted(unknown))}" if unknown else "which program?")
     chosen = [made for name, made in CASES.items() if not asked.case or name in asked.case]
@@ -62,9 +76,9 @@ def main() -> int:
         print(f"1..{len(chosen)}", flush=True)
     counts = {"passed": 0, "failed": 0, "skipped": 0}
     pool = concurrent.futures.ThreadPoolExecutor(asked.jobs)  # most of a case is waiting
-    running = [pool.submit(run, asked.program, made) for made in chosen]
+    running = [None if made.name in left_out else pool.submit(run, asked.program, made) for made in chosen]
     for at, (made, one) in enumerate(zip(chosen, running), 1):
-        word, why, took = one.result()
+        word, why, took = one.result() if one else ("skipped", left_out[made.name], 0.0)
         counts[word] += 1
         if asked.tap:
             print(f"{'not ok' if word == 'failed' else 'ok'} {at} {made.name}{' # SKIP ' + why if word == 'skipped' else ''}")

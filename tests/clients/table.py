@@ -29,7 +29,8 @@ def libraries(build: pathlib.Path) -> Iterator[tuple[str, list[str]]]:
             if not shutil.which(words[1]):
                 sys.exit(f"there is no {words[1]} here: tools/setup languages npm installs it")
             words = words[2:]
-        yield test["name"], words
+        # A library with a list of unsupported cases runs them too, so that the table shows what it lacks.
+        yield test["name"], words[2:] if words[0] == "--without" else words
 
 
 def main() -> None:

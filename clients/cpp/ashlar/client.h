@@ -1,0 +1,204 @@
+// The C++ client library of Ashlar. Link it with `pkg-config ashlar-client` or CMake's `ashlar::client`.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace ashlar::client {
+
+using Time = std::chrono::sys_time<std::chrono::microseconds>;
+/// A time to live. Zero means that the value never expires.
+using Ttl = std::optional<std::chrono::seconds>;
+
+/// One stored value of a key. Concurrent writes leave several, which are called siblings.
+struct Version {
+    std::string value;
+    Time written;  ///< in a serial table, this rises with every change and can serve as a fencing token
+    Time expires;  ///< Time::max() if the value never expires
+};
+
+/// The result of reading a key. Change `value`, and pass the entry to Table::save().
+struct Entry {
+    std::string key;
+    std::optional<std::string> value;  ///< empty if the key does not exist
+    std::optional<Time> expires;       ///< what save() preserves; empty for a new key, which gets the table's TTL
+    std::vector<Version> versions;     ///< what the read returned, oldest first
+    bool exists = false;
+    std::string context;  ///< the causal context, which determines what a save replaces
+    std::string origin;   ///< identifies the store and the table that the context belongs to
+};
+
+/// The base class of the library's exceptions. Their messages contain no keys or values.
+struct Error : std::runtime_error {
+    explicit Error(const std::string& message, int error_code = 0) : runtime_error(message), code(error_code) {}
+    int code;                              ///< the ERROR_* constant of ashlar.thrift, or 0 if no node answered
+    std::vector<std::string> failed_keys;  ///< set by calls that take several keys
+};
+/// The request cannot succeed as it is, and nothing was written.
+struct Rejected : Error {
+    using Error::Error;
+};
+/// Nothing was written, but the same call may succeed later.
+struct Unavailable : Error {
+    using Error::Error;
+};
+/// The write may have been applied, or may still be. Read the key, or in a serial table call Table::settle().
+struct OutcomeUnknown : Error {
+    using Error::Error;
+    std::string key, request_id;
+};
+/// The key has siblings, and the table has no way to merge them. Set the value of `entry`, and save it.
+struct Siblings : Error {
+    using Error::Error;
+    Entry entry;
+};
+
+/// A consistency level. The numbers are those of ashlar.thrift.
+enum class Level { table_default, one = 2, two, three, quorum, all, local_one, local_quorum, each_quorum, any };
+
+struct StoreOptions {
+    std::string tls = {};          ///< a directory from `ashlar cert client`; the default is $ASHLAR_TLS_DIR
+    std::size_t connections = 64;  ///< how many calls can be in progress; further calls wait
+};
+
+struct TableOptions {
+    std::chrono::milliseconds timeout{2000};  ///< for a whole call including its retries, or for one page or batch
+    Level consistency = Level::table_default;
+    /// Combines siblings into one value, which expires with the last of them.
+    std::function<std::string(const std::vector<Version>&)> merge = {};
+    bool take_latest = false;  ///< without `merge`: use the most recent sibling instead of throwing Siblings
+};
+
+/// A set of keys. An empty field does not restrict it.
+struct KeyRange {
+    std::string prefix = {};
+    std::string from = {}, to = {};  ///< the inclusive lower bound and the exclusive upper bound
+};
+
+struct ScanOptions {
+    std::uint64_t limit = 0;  ///< the maximum number of entries, or 0 for all
+    bool reverse = false;
+    bool keys_only = false;  ///< the entries have no value
+};
+
+struct IncrementOptions {
+    std::optional<std::int64_t> min = {}, max = {};  ///< inclusive bounds on the result
+    Ttl ttl = {};                                    ///< applies only if the increment creates the key
+};
+
+/// Changes to a counter, a set, a register or a map in a CRDT table, which are applied atomically.
+class CrdtOperation {
+public:
+    /// Directs the following steps to a field of a map, named by its path. An empty path means the value itself.
+    void at(std::vector<std::string> path) { path_ = std::move(path); }
+    void increment(std::int64_t amount);
+    void add(std::string_view element) { begin(2, element); }
+    void remove(std::string_view element) { begin(3, element); }
+    void assign(std::string_view value) { begin(4, value); }
+    void clear() { begin(5); }
+
+    bool is_at_field() const { return !path_.empty(); }
+    std::uint64_t steps() const { return count_; }
+    std::size_t size() const { return steps_.size(); }
+    std::string bytes() const;
+
+private:
+    void begin(char verb, std::optional<std::string_view> argument = {});
+
+    std::vector<std::string> path_;
+    std::string steps_;
+    std::uint64_t count_ = 0;
+};
+
+/// An input iterator over the entries of a scan, which is also its own range. It fetches pages as it advances.
+class Scan {
+public:
+    using value_type = Entry;
+    using difference_type = std::ptrdiff_t;
+
+    explicit Scan(std::function<std::optional<Entry>()> next) : next_(std::move(next)), entry_(next_()) {}
+    Scan begin() const { return *this; }
+    std::default_sentinel_t end() const { return {}; }
+    bool operator==(std::default_sentinel_t) const { return !entry_; }
+    Entry& operator*() const { return *entry_; }
+    void operator++(int) { entry_ = next_(); }
+    Scan& operator++() {
+        entry_ = next_();
+        return *this;
+    }
+
+private:
+    std::function<std::optional<Entry>()> next_;
+    mutable std::optional<Entry> entry_;
+};
+
+class Pool;
+
+/// A handle on one table. It is cheap to create and copy, and any number of threads can use it at once.
+class Table {
+public:
+    /// Returns an entry even for a missing key. `touch` extends a value's TTL to at least that duration.
+    Entry get(const std::string& key, Ttl touch = {}) const;
+    /// Replaces the current value.
+    void put(const std::string& key, const std::string& value, Ttl ttl = {}) const;
+    /// Replaces exactly the versions that were read. A serial table rejects this if the key has changed.
+    void save(Entry& entry, Ttl ttl = {}) const;
+    /// Saves only if the key has not changed since the read. This is atomic only in a serial table.
+    [[nodiscard]] bool save_if_unchanged(Entry& entry, Ttl ttl = {}) const;
+    /// Reads the key and saves what `change` returns. In a serial table, it starts again after a conflict.
+    Entry update(const std::string& key, const std::function<std::string(std::optional<std::string>)>& change,
+                 Ttl ttl = {}) const;
+    /// Removes the current value, or exactly the versions that were read. Returns whether there was one to remove.
+    bool remove(const std::string& key) const;
+    bool remove(Entry& entry) const;
+
+    /// Batches can have any size, and are not atomic: see Error::failed_keys.
+    std::vector<Entry> get_many(const std::vector<std::string>& keys) const;
+    void put_many(const std::map<std::string, std::string>& items, Ttl ttl = {}) const;
+    std::size_t remove_many(const std::vector<std::string>& keys) const;
+    Scan scan(const KeyRange& range = {}, const ScanOptions& options = {}) const;
+
+    /// Changes a CRDT, and returns a counter's new sum if the node reports it. A lost operation is not retried.
+    std::optional<std::int64_t> apply(const std::string& key, const CrdtOperation& operation) const;
+
+    /// Serial tables only. Stores the value unless the key exists, in which case it returns nothing.
+    [[nodiscard]] std::optional<Entry> create(const std::string& key, const std::string& value, Ttl ttl = {}) const;
+    /// Serial tables only. Returns the new value, or nothing if that would be out of bounds.
+    std::optional<std::int64_t> increment(const std::string& key, std::int64_t amount = 1,
+                                          const IncrementOptions& options = {}) const;
+    /// Serial tables only. Returns whether the write was applied; if it was not, it never will be.
+    [[nodiscard]] bool settle(const OutcomeUnknown& write) const;
+
+private:
+    friend class Store;
+    friend class Call;
+    Table() = default;
+
+    std::shared_ptr<Pool> pool_;
+    std::string name_;
+    TableOptions options_;
+};
+
+/// The connections to one cluster, which open on first use. Create one store, and share it between all threads.
+class Store {
+public:
+    /// `nodes` is a comma-separated list of host:port. The default is $ASHLAR_ENDPOINTS, or else 127.0.0.1:7311.
+    explicit Store(const std::string& nodes = {}, const StoreOptions& options = {});
+    Table table(std::string name, TableOptions options = {}) const;
+    /// Throws unless a node responds.
+    void ping(std::chrono::milliseconds timeout = TableOptions().timeout) const;
+
+private:
+    std::shared_ptr<Pool> pool_;
+};
+
+}  // namespace ashlar::client

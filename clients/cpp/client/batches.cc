@@ -1,0 +1,196 @@
+// The calls that take several keys. They split them into requests, and retry only the items that failed.
+#include <utility>
+
+#include "client/call.h"
+
+namespace ashlar::client {
+namespace {
+
+using Indexes = std::vector<std::size_t>;
+
+class Batch {
+public:
+    Batch(Call& call, const std::vector<std::string>& keys) : call_(call), keys_(keys), is_done_(keys.size()) {}
+
+    /// Calls `work` for each run of keys that fits into one request, and stops if a whole request fails. Unless all
+    /// keys are done then, it throws an Error that names the others.
+    void in_parts(const std::function<std::size_t(std::size_t)>& value_bytes,
+                  const std::function<void(Indexes)>& work) {
+        try {
+            thrift::RequestOptions unused;
+            Retries greeting{unused, Resend::always};
+            if (call_.pool.batch_max == 0 && !keys_.empty())
+                call_.run(greeting, [](thrift::AshlarClient&) { return api.STATUS_OK; });
+            for (std::size_t next = 0; next < keys_.size(); call_.restart()) work(next_part(next, value_bytes));
+            if (failure_) call_.raise(*failure_, is_in_doubt_);
+        } catch (const OutcomeUnknown& error) {
+            throw with_keys(error);
+        } catch (const Error& error) {
+            if (is_in_doubt_)
+                throw with_keys(OutcomeUnknown(
+                    std::string("some writes may or may not have been applied: ") + error.what(), error.code));
+            if (const auto* rejected = dynamic_cast<const Rejected*>(&error)) throw with_keys(*rejected);
+            throw with_keys(Unavailable(error.what(), error.code));
+        }
+    }
+
+    /// Requests the `open` items until each has succeeded or has failed for good. `ask` returns the response for some
+    /// of them, and `take` receives each item that succeeded.
+    template <class Ask, class Take>
+    void send(Indexes open, Resend resend, Ask ask, Take take) {
+        thrift::RequestOptions options;
+        Retries retries{options, resend};
+        call_.run(retries, [&](thrift::AshlarClient& client) {
+            auto answer = ask(client, open, options);
+            if (answer.items.size() != open.size()) return 0;
+            Indexes again;
+            thrift::StoreError summary;
+            for (std::size_t i = 0; i < open.size(); ++i) {
+                if (answer.items[i].status == api.STATUS_OK) {
+                    take(open[i], answer.items[i]);
+                    call_.restart();
+                    continue;
+                }
+                const Fault fault(error_of(answer.items[i]));
+                const bool has_landed = resend != Resend::always && fault.may_have_landed();
+                if (fault.is_transient() && (!has_landed || retries.may_resend())) {
+                    again.push_back(open[i]);
+                    const bool any_landed = summary.may_have_landed || has_landed;
+                    if (fault.refusal.retry_after_ms >= summary.retry_after_ms) summary = fault.refusal;
+                    summary.may_have_landed = any_landed;
+                } else {
+                    is_in_doubt_ = is_in_doubt_ || has_landed || retries.doubt;
+                    failure_ = fault;
+                }
+            }
+            open = std::move(again);
+            if (!open.empty()) throw summary;
+            return answer.status;
+        });
+    }
+
+    template <class Take>
+    void read(const Indexes& part, Take take) {
+        const auto ask = [this](thrift::AshlarClient& client, const Indexes& open,
+                                const thrift::RequestOptions& options) {
+            thrift::MultiGetRequest request;
+            request.__set_table(call_.table);
+            request.__set_options(options);
+            for (std::size_t i : open) request.keys.push_back(keys_[i]);
+            thrift::MultiGetResponse out;
+            client.multi_get(out, request);
+            return out;
+        };
+        send(part, Resend::always, ask, take);
+    }
+
+    void mark_done(std::size_t index) { is_done_[index] = true; }
+
+private:
+    Indexes next_part(std::size_t& next, const std::function<std::size_t(std::size_t)>& value_bytes) const {
+        constexpr std::size_t overhead = 1024;
+        Indexes out;
+        for (std::size_t bytes = overhead; next < keys_.size(); out.push_back(next++)) {
+            bytes += keys_[next].size() + value_bytes(next) + overhead;
+            const bool is_full =
+                std::ssize(out) >= call_.pool.batch_max || std::cmp_greater(bytes, call_.pool.frame_bytes_max.load());
+            if (is_full && !out.empty()) break;
+        }
+        return out;
+    }
+
+    template <class Item>
+    static thrift::StoreError error_of(const Item& item) {
+        thrift::StoreError out;
+        out.error_code = item.error_code;
+        out.detail = item.detail;
+        out.retry_safe = item.retry_safe;
+        out.retry_after_ms = item.retry_after_ms;
+        if constexpr (requires { item.may_have_landed; }) out.may_have_landed = item.may_have_landed;
+        return out;
+    }
+
+    template <class Kind>
+    Kind with_keys(Kind error) const {
+        for (std::size_t i = 0; i < keys_.size(); ++i)
+            if (!is_done_[i]) error.failed_keys.push_back(keys_[i]);
+        if constexpr (requires { error.key; }) error.key.clear();
+        return error;
+    }
+
+    Call& call_;
+    const std::vector<std::string>& keys_;
+    std::vector<bool> is_done_;
+    std::optional<Fault> failure_;  ///< of the last item that failed for good
+    bool is_in_doubt_ = false;      ///< such an item may have been written
+};
+
+}  // namespace
+
+std::vector<Entry> Table::get_many(const std::vector<std::string>& keys) const {
+    Call call(*this);
+    Batch batch(call, keys);
+    std::vector<Entry> out(keys.size());
+    const auto take = [&](std::size_t i, thrift::MultiGetItem& item) {
+        out[i] = call.entry(keys[i], item.values, std::move(item.context));
+        batch.mark_done(i);
+    };
+    batch.in_parts([](std::size_t) { return std::size_t{0}; }, [&](const Indexes& part) { batch.read(part, take); });
+    for (Entry& entry : out) merge_siblings(options_, entry);
+    return out;
+}
+
+void Table::put_many(const std::map<std::string, std::string>& items, Ttl ttl) const {
+    std::vector<std::string> keys;
+    for (const auto& item : items) keys.push_back(item.first);
+    Call call(*this);
+    Batch batch(call, keys);
+    const auto write_part = [&](Indexes part) {
+        // As in put(), the contexts of a read make the writes safe to retry.
+        std::map<std::size_t, std::string> contexts;
+        const auto keep = [&](std::size_t i, thrift::MultiGetItem& item) { contexts[i] = std::move(item.context); };
+        const bool has_contexts = call.read_if_allowed([&] {
+            if (call.kind(keys.front()) != TableKind::serial) batch.read(part, keep);
+        }) && call.facts.kind != TableKind::serial;
+        if (has_contexts) std::erase_if(part, [&](std::size_t i) { return !contexts.contains(i); });
+        const auto ask = [&](thrift::AshlarClient& client, const Indexes& open, const thrift::RequestOptions& options) {
+            thrift::MultiPutRequest request;
+            request.__set_table(name_);
+            request.__set_options(options);
+            for (std::size_t i : open) {
+                thrift::PutItem& item = request.items.emplace_back();
+                item.__set_key(keys[i]);
+                item.__set_value(items.at(keys[i]));
+                has_contexts ? item.__set_context(contexts[i]) : item.__set_overwrite(true);
+                if (ttl) item.__set_ttl_s(ttl->count());
+            }
+            thrift::MultiPutResponse out;
+            client.multi_put(out, request);
+            return out;
+        };
+        const Resend resend = has_contexts ? Resend::unless_latest_wins : Resend::if_serial;
+        if (!part.empty()) batch.send(part, resend, ask, [&](std::size_t i, const auto&) { batch.mark_done(i); });
+    };
+    batch.in_parts([&](std::size_t i) { return items.at(keys[i]).size(); }, write_part);
+}
+
+std::size_t Table::remove_many(const std::vector<std::string>& keys) const {
+    std::size_t removed = 0;
+    Rejected invalid("");
+    for (auto key = keys.begin(); key != keys.end(); ++key) {
+        try {
+            removed += remove(*key) ? 1 : 0;
+        } catch (Error& error) {
+            error.failed_keys = std::move(invalid.failed_keys);
+            // Only an invalid request concerns this key alone. After any other error, the rest would fail too.
+            const bool is_local = error.code == api.ERROR_INVALID_REQUEST && dynamic_cast<Rejected*>(&error) != nullptr;
+            error.failed_keys.insert(error.failed_keys.end(), key, is_local ? key + 1 : keys.end());
+            if (!is_local) throw;
+            static_cast<Error&>(invalid) = std::move(error);
+        }
+    }
+    if (!invalid.failed_keys.empty()) throw invalid;
+    return removed;
+}
+
+}  // namespace ashlar::client

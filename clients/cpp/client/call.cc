@@ -1,0 +1,177 @@
+#include "client/call.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <limits>
+
+namespace ashlar::client {
+
+using std::chrono::milliseconds;
+
+Pool::State& Pool::state() {
+    State* old = state_.load();
+    if (old != nullptr && old->process == ::getpid()) return *old;
+    auto fresh = std::make_unique<State>();
+    fresh->process = ::getpid();
+    if (!state_.compare_exchange_strong(old, fresh.get())) return *old;
+    // The parent's state is never destroyed, but its idle connections are closed if it is consistent.
+    if (old != nullptr && old->mutex.try_lock()) old->idle.clear();
+    return *fresh.release();
+}
+
+Call::Call(const Table& handle)
+    : pool(*handle.pool_), table(handle.name_), options_(handle.options_), state_(pool.state()) {
+    restart();
+    std::unique_lock lock(state_.mutex);
+    if (!state_.released.wait_until(lock, backoff.deadline, [this] { return state_.busy < pool.connections_max; }))
+        throw Unavailable("all " + std::to_string(pool.connections_max) + " connections stayed busy until the timeout");
+    if (state_.idle.empty()) state_.idle.push_back(pool.prototype);
+    facts = state_.tables[table];
+    channel_ = std::move(state_.idle.back());
+    state_.idle.pop_back();
+    channel_.turn_to(first_node_ = state_.node);
+    ++state_.busy;
+}
+
+Call::~Call() {
+    const std::lock_guard lock(state_.mutex);
+    if (moves_store_ && state_.node == first_node_) state_.node = channel_.at();
+    state_.idle.push_back(std::move(channel_));
+    --state_.busy;
+    state_.released.notify_one();
+}
+
+void Call::restart() {
+    backoff = {
+        .attempts = std::numeric_limits<int>::max(), .deadline = Clock::now() + options_.timeout, .pause_ms = 10};
+}
+
+void Call::run(Retries& retries, const std::function<std::int32_t(thrift::AshlarClient&)>& attempt) {
+    const bool is_read = retries.resend == Resend::always;
+    thrift::RequestOptions& options = retries.options = {};
+    retries.kind = facts.kind;
+    if (!is_read) options.__set_request_id(new_request_id());
+    const Level level = is_read && options_.consistency == Level::any ? Level::one : options_.consistency;
+    options.consistency.level = static_cast<std::int32_t>(level);
+    options.__isset.consistency = level != Level::table_default;
+    // One node gets a quarter of the timeout, and is told less so that its own timeout error can still arrive.
+    constexpr std::int64_t travel_ms = 100;
+    channel_.connect_ms = std::max<std::int64_t>(options_.timeout.count() / 4, 250) + travel_ms;
+    const auto once = [&](const std::shared_ptr<Wire>& wire) {
+        const auto left = std::chrono::duration_cast<milliseconds>(backoff.deadline - Clock::now());
+        const std::int64_t span_ms = std::min<std::int64_t>(channel_.connect_ms, left.count());
+        if (span_ms < 2) throw Fault(Fault::Kind::unreachable, "the timeout expired before the request could be sent");
+        options.__set_timeout_ms(static_cast<std::int32_t>(std::max(span_ms - travel_ms, span_ms * 4 / 5)));
+        wire->socket.timeout.deadline = backoff.deadline;
+        thrift::AshlarClient client(wire);
+        return attempt(client);
+    };
+    try {
+        channel_.timeout = {channel_.connect_ms, backoff.deadline};
+        channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
+                     [&](const Fault& fault) { return go_on(fault, retries); });
+    } catch (const Fault& fault) {
+        // A request that every node refuses says nothing against the first one.
+        if (!fault.is_unanswered()) moves_store_ = false;
+        // A user who may not write either can be granted both permissions at any moment.
+        if (!is_read && fault.refusal.error_code == api.ERROR_NOT_AUTHORIZED) publish({facts.kind, {}});
+        raise(fault, retries.doubt.has_value(), options.request_id);
+    }
+    was_resent = retries.doubt.has_value();
+    if (pool.budget < Pool::budget_max) ++pool.budget;
+}
+
+bool Call::go_on(const Fault& fault, Retries& retries) {
+    // A rate limit is the same on all nodes, so the call first waits where it is, and that uses up no budget.
+    const bool is_limited = fault.refusal.error_code == api.ERROR_OVERLOADED && fault.refusal.retry_after_ms > 0;
+    if (!is_limited && pool.budget < 10) backoff.attempts = 0;
+    if (!retries.go_on(fault, backoff)) return false;
+    channel_.timeout.deadline = backoff.deadline;
+    if (is_limited)
+        moves_store_ = false;
+    else
+        pool.budget -= 10;
+    const bool stays = is_limited && backoff.deadline - Clock::now() > options_.timeout * 3 / 4;
+    if (!fault.is_unanswered() && !stays) channel_.turn_to(channel_.at() + 1);
+    return true;
+}
+
+void Call::raise(const Fault& fault, bool may_have_landed, const std::string& request_id) const {
+    const int code = fault.kind == Fault::Kind::unknown_call ? api.ERROR_UNSUPPORTED : fault.refusal.error_code;
+    const std::string why = (fault.node.host.empty() ? "" : fault.node.text() + ": ") + fault.what();
+    if (may_have_landed) {
+        OutcomeUnknown unknown("the write may or may not have been applied: " + why, code);
+        unknown.key = key_;
+        unknown.request_id = request_id;
+        throw unknown;
+    }
+    const bool is_disk = code == api.ERROR_NO_SPACE || code == api.ERROR_IO || code == api.ERROR_CORRUPT;
+    if (code == 0 || is_transient(code) || is_disk) throw Unavailable(why, code);
+    throw Rejected(why, code);
+}
+
+Entry Call::read(const std::string& key, bool without_values, Ttl touch) {
+    thrift::GetRequest request;
+    request.__set_key(key);
+    if (without_values) request.__set_without_values(true);
+    if (touch) request.__set_touch_s(touch->count());
+    auto found = send(&thrift::AshlarClient::get, request, Resend::always);
+    const TableKind plain = found.latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
+    publish({found.serial ? TableKind::serial : plain, {}});
+    return entry(key, found.values, std::move(found.context));
+}
+
+bool Call::read_if_allowed(const std::function<void()>& work) {
+    if (Clock::now() < facts.unreadable_until) return false;
+    try {
+        work();
+        return true;
+    } catch (const Rejected& error) {
+        if (error.code != api.ERROR_NOT_AUTHORIZED) throw;
+    }
+    publish({facts.kind, Clock::now() + std::chrono::minutes(1)});
+    return false;
+}
+
+TableKind Call::kind(const std::string& key) {
+    if (facts.kind == TableKind::unknown) read(key, true);
+    return facts.kind;
+}
+
+void Call::publish(Pool::TableFacts learnt) {
+    const std::lock_guard lock(state_.mutex);
+    state_.tables[table] = facts = learnt;
+}
+
+Entry Call::entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const {
+    using std::chrono::microseconds;
+    Entry out{std::move(key), {}, {}, {}, !values.empty(), std::move(context), pool.id + table};
+    for (thrift::VersionValue& one : values) {
+        const Time expires = one.__isset.expires_us ? Time(microseconds(one.expires_us)) : Time::max();
+        out.versions.push_back({std::move(one.value), Time(microseconds(one.written_us)), expires});
+        out.expires = std::max(out.expires.value_or(expires), expires);
+    }
+    std::ranges::stable_sort(out.versions, {}, &Version::written);
+    return out;
+}
+
+void merge_siblings(const TableOptions& options, Entry& entry, bool or_take_latest) {
+    if (entry.versions.empty()) return;
+    const Version& latest = entry.versions.back();
+    if (std::ranges::all_of(entry.versions, [&](const Version& one) { return one.value == latest.value; })) {
+        entry.value = latest.value;
+    } else if (options.merge) {
+        entry.value = options.merge(entry.versions);
+    } else if (options.take_latest || or_take_latest) {
+        entry.value = latest.value;
+        entry.expires = latest.expires;
+    } else {
+        Siblings error("the key has " + std::to_string(entry.versions.size()) +
+                       " siblings: set `merge` or `take_latest` for the table");
+        error.entry = entry;
+        throw error;
+    }
+}
+
+}  // namespace ashlar::client

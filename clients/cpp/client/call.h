@@ -1,0 +1,104 @@
+// One call of the public interface: it borrows a connection from its store, and retries its requests until the
+// deadline.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <mutex>
+
+#include "Ashlar.h"
+#include "ashlar/client.h"
+#include "client/channel.h"
+#include "client/retries.h"
+
+namespace ashlar::client {
+
+/// What all calls of a store share.
+class Pool {
+public:
+    struct TableFacts {
+        TableKind kind = TableKind::unknown;
+        Clock::time_point unreadable_until;  ///< until then, writes do not try to read first
+    };
+    /// The part that a forked child replaces, because another thread of the parent may have been using it.
+    struct State {
+        int process = 0;
+        std::mutex mutex;
+        std::condition_variable released;
+        std::vector<Channel> idle;
+        std::size_t busy = 0;
+        std::size_t node = 0;  ///< the endpoint that calls try first
+        std::map<std::string, TableFacts> tables;
+    };
+
+    ~Pool() { delete state_.load(); }
+    State& state();
+
+    const std::string id = new_request_id();
+    Channel prototype;
+    std::size_t connections_max = 0;
+    std::atomic<int> batch_max = 0, frame_bytes_max = 0;  ///< 0 until a node has been greeted
+    /// Limits the retries when all calls fail. A retry costs ten units, and a success earns one.
+    static constexpr int budget_max = 10'000;
+    std::atomic<int> budget = budget_max;
+
+private:
+    std::atomic<State*> state_ = nullptr;
+};
+
+/// Sets the value of an entry from its versions, or throws Siblings.
+void merge_siblings(const TableOptions& options, Entry& entry, bool or_take_latest = false);
+
+class Call {
+public:
+    explicit Call(const Table& handle);
+    ~Call();
+
+    /// Runs `attempt` until it succeeds, or throws the Error that describes the outcome. It fills in the options.
+    void run(Retries& retries, const std::function<std::int32_t(thrift::AshlarClient&)>& attempt);
+    /// The same for a single request.
+    template <class Request, class Response>
+    Response send(void (thrift::AshlarClient::*method)(Response&, const Request&), Request& request, Resend resend) {
+        request.__set_table(table);
+        request.__isset.options = true;
+        Retries retries{request.options, resend};
+        if constexpr (requires { request.key; }) key_ = request.key;
+        Response out;
+        run(retries, [&](thrift::AshlarClient& client) {
+            (client.*method)(out = {}, request);
+            return out.status;
+        });
+        return out;
+    }
+    /// Throws the Error for a request that ended with this fault.
+    [[noreturn]] void raise(const Fault& fault, bool may_have_landed, const std::string& request_id = {}) const;
+    /// Gives the call its whole timeout again.
+    void restart();
+
+    Entry read(const std::string& key, bool without_values, Ttl touch = {});
+    /// Runs a read that makes a write safe to retry. Returns false if the user has no permission to read the table.
+    bool read_if_allowed(const std::function<void()>& work);
+    /// The table's kind, for which it reads this key unless the store already knows.
+    TableKind kind(const std::string& key);
+    /// Builds an entry without setting its value from siblings, which merge_siblings() does.
+    Entry entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const;
+
+    Pool& pool;
+    const std::string& table;
+    Pool::TableFacts facts;
+    Backoff backoff;
+    bool was_resent = false;  ///< an earlier attempt of the last request may have been applied
+
+private:
+    bool go_on(const Fault& fault, Retries& retries);
+    void publish(Pool::TableFacts learnt);
+
+    const TableOptions& options_;
+    Pool::State& state_;
+    Channel channel_;
+    std::size_t first_node_ = 0;
+    bool moves_store_ = true;  ///< whether other calls should follow this one to the node where it ends
+    std::string key_;
+};
+
+}  // namespace ashlar::client

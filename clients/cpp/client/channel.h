@@ -1,0 +1,55 @@
+// A connection to the first node of a list that answers, with fail-over to the others. It is for one thread at a time.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "client/wire.h"
+
+namespace ashlar::client {
+
+/// When a call moves on to the next node. It always does if it cannot connect.
+enum class Repeat : std::uint8_t {
+    never,      ///< only if this node refused the request without applying it
+    elsewhere,  ///< also if the connection broke, which is safe for reads
+    answer      ///< not at all, because the call only reads the response to a pipelined request
+};
+
+class Channel {
+public:
+    /// Makes calls with a generated client, and returns the status of the response.
+    using Attempt = std::function<std::int32_t(const std::shared_ptr<Wire>&)>;
+    /// Decides whether to try again after a failure, and pauses first if it says yes.
+    using GoOn = std::function<bool(const Fault&)>;
+
+    /// Runs `attempt` on one node after another, as far as `repeat` allows. If that fails, it begins another round
+    /// for as long as `go_on` agrees, and then throws the last Fault.
+    void ask(Repeat repeat, const Attempt& attempt, const GoOn& go_on = {});
+    /// Makes this endpoint the next to be tried, and closes a connection to any other.
+    void turn_to(std::size_t index);
+    void close() { wire_.reset(); }
+    std::size_t at() const { return at_; }
+    const Endpoint& where() const { return endpoints[at_]; }
+    /// The endpoints that the channel has left, each with the reason.
+    const std::map<std::string, std::string>& passed_over() const { return passed_over_; }
+
+    std::vector<Endpoint> endpoints;
+    std::shared_ptr<const TlsKeys> keys;  ///< null for plaintext
+    /// If set, this opens each connection, so that no write goes to a process that hangs. It returns false for a node
+    /// that has not joined a cluster, which is then used only if no other node has.
+    std::function<bool(const std::shared_ptr<Wire>&)> greet;
+    std::int64_t connect_ms = 0;  ///< the time for each step of connecting and greeting
+    Socket::Timeout timeout;
+
+private:
+    void connect(bool needs_cluster);
+    void try_nodes(Repeat repeat, const Attempt& attempt);
+    void pass_over(const std::string& why);
+
+    std::size_t at_ = 0;
+    int losses_ = 0;  ///< connections that have broken since the last complete response
+    std::shared_ptr<Wire> wire_;
+    std::map<std::string, std::string> passed_over_;
+};
+
+}  // namespace ashlar::client

@@ -1,0 +1,25 @@
+// The address of a node, written as "host:port" or "[IPv6 address]:port".
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ashlar/result.h"
+
+namespace ashlar::client {
+
+struct Endpoint {
+    std::string host;
+    std::uint16_t port = 0;
+    bool operator==(const Endpoint&) const = default;
+    std::string text() const;
+};
+
+/// Whether the host is an IP address rather than a name.
+bool is_address(const std::string& host);
+/// Parses a comma-separated list. A host without a port takes `default_port`.
+Result<std::vector<Endpoint>> parse_endpoints(std::string_view list, std::uint16_t default_port);
+
+}  // namespace ashlar::client

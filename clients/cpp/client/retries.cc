@@ -1,0 +1,65 @@
+#include "client/retries.h"
+
+#include <random>
+#include <thread>
+
+namespace ashlar::client {
+namespace {
+
+constexpr std::int64_t pause_max_ms = 2000;
+
+/// A seeded generator would repeat its numbers in a forked child, and with them its request IDs.
+std::uint64_t random_number() {
+    thread_local std::random_device device;
+    return std::uint64_t{device()} << 32 | device();
+}
+
+}  // namespace
+
+std::string new_request_id() {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+    std::string out;
+    for (int shift = 40; shift >= 0; shift -= 8) out += static_cast<char>(ms >> shift);
+    out += "ms";
+    for (std::uint64_t bits = random_number(); out.size() < 16; bits >>= 8) out += static_cast<char>(bits);
+    return out;
+}
+
+bool Backoff::wait(std::int64_t not_before_ms) {
+    using std::chrono::milliseconds;
+    // A long wait that a node asks for, as at a low rate limit, does not count as an attempt.
+    if (not_before_ms <= pause_max_ms && --attempts <= 0) return false;
+    const auto now = Clock::now();
+    const auto jittered = milliseconds(pause_ms * static_cast<std::int64_t>(50 + random_number() % 101) / 100);
+    // Near the deadline, the pause shrinks so that there is time for another attempt.
+    const auto end = now + std::max<Clock::duration>(milliseconds(not_before_ms),
+                                                     std::min<Clock::duration>(jittered, (deadline - now) / 2));
+    if (end + milliseconds(20) > deadline) return false;
+    pause_ms = std::min(pause_ms * 2, pause_max_ms);
+    while (!is_cancelled || !is_cancelled()) {
+        if (Clock::now() >= end) return true;
+        std::this_thread::sleep_until(std::min(end, Clock::now() + milliseconds(100)));
+    }
+    return false;
+}
+
+bool Retries::may_resend() const {
+    if (resend == Resend::never || resend == Resend::always) return resend == Resend::always;
+    return kind == TableKind::serial || (resend == Resend::unless_latest_wins && kind == TableKind::keeps_siblings);
+}
+
+bool Retries::go_on(const Fault& fault, Backoff& backoff) {
+    if (!doubt && resend != Resend::always && fault.may_have_landed()) doubt = fault;
+    if (!fault.is_transient() || (doubt && resend == Resend::never)) return false;
+    do {
+        if (!backoff.wait(fault.refusal.retry_after_ms)) return false;
+        if (doubt && !kind) kind = look_up();
+    } while (doubt && !kind);
+    if (doubt) options.__set_repeated(true);
+    // A busy key of a serial table rejects old IDs, so a write that cannot have arrived gets a new one.
+    if (!doubt && kind == TableKind::serial && options.__isset.request_id) options.request_id = new_request_id();
+    return !doubt || may_resend();
+}
+
+}  // namespace ashlar::client

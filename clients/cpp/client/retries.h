@@ -1,0 +1,50 @@
+// When a failed request is sent again, and after what pause. docs/client_author.md explains the rules.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "client/fault.h"
+#include "client/socket.h"
+
+namespace ashlar::client {
+
+/// 16 bytes by which nodes recognise a retry: the time in milliseconds, the letters "ms", and eight random bytes.
+std::string new_request_id();
+
+/// Exponential backoff with jitter.
+struct Backoff {
+    /// Pauses, for at least as long as a node has asked. Returns false when it is time to give up.
+    bool wait(std::int64_t not_before_ms = 0);
+
+    int attempts = 8;  ///< how many are left, including the one that has just failed
+    std::function<bool()> is_cancelled = {};
+    Clock::time_point deadline = Clock::time_point::max();
+    std::int64_t pause_ms = 50;
+};
+
+enum class TableKind : std::uint8_t { unknown, keeps_siblings, latest_wins, serial };
+
+/// In which tables a request that may have arrived can be sent again with the same request ID.
+enum class Resend : std::uint8_t {
+    never,               ///< a CRDT operation, which another node would apply a second time
+    if_serial,           ///< it replaces whatever it finds, so a second attempt could undo another client's write
+    unless_latest_wins,  ///< it replaces only what its causal context names
+    always,              ///< a read
+};
+
+/// The state of one request across its attempts.
+struct Retries {
+    /// Returns whether to send the request again. If so, it has paused and has updated `options`.
+    bool go_on(const Fault& fault, Backoff& backoff);
+    bool may_resend() const;
+
+    thrift::RequestOptions& options;
+    Resend resend;
+    std::optional<TableKind> kind = {};
+    /// Finds out `kind` if it is not set when it matters. It returns nothing if it should be asked again.
+    std::function<std::optional<TableKind>()> look_up = {};
+    std::optional<Fault> doubt = {};  ///< the first failure after which a write may have been applied
+};
+
+}  // namespace ashlar::client

@@ -1,0 +1,107 @@
+#include "client/socket.h"
+
+#include <netdb.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <cstring>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include "client/fault.h"
+
+namespace ashlar::client {
+
+// The constructor delegates so that the destructor closes the descriptor if it throws.
+Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, Timeout limit) : Socket() {
+    timeout = limit;
+    connect(to);
+    const int yes = 1;
+    ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+    if (keys)
+        tls_ = tls_handshake(descriptor_, to.host, *TlsKeys::newest(keys), [this](bool to_write) { wait(to_write); });
+}
+
+Socket::~Socket() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+void Socket::connect(const Endpoint& to) {
+    addrinfo wish{}, *found = nullptr;
+    wish.ai_socktype = SOCK_STREAM;
+    if (::getaddrinfo(to.host.c_str(), std::to_string(to.port).c_str(), &wish, &found) != 0)
+        throw Fault(Fault::Kind::unreachable, "Could not resolve host");
+    const std::shared_ptr<addrinfo> owner(found, ::freeaddrinfo);
+    int error = 0;
+    for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
+        if (descriptor_ >= 0) ::close(descriptor_);
+        descriptor_ = ::socket(one->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        error = descriptor_ >= 0 && ::connect(descriptor_, one->ai_addr, one->ai_addrlen) == 0 ? 0 : errno;
+        socklen_t size = sizeof error;
+        if (error == EINPROGRESS && is_ready(true)) ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &error, &size);
+        if (error == 0) return;
+    }
+    throw Fault(Fault::Kind::unreachable, error == EINPROGRESS ? "no answer" : std::strerror(error));
+}
+
+bool Socket::is_ready(bool to_write) const {
+    const auto end = std::min(timeout.deadline, Clock::now() + std::chrono::milliseconds(timeout.silence_ms));
+    pollfd watched{descriptor_, static_cast<short>(to_write ? POLLOUT : POLLIN), 0};
+    while (true) {
+        const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(end - Clock::now()).count();
+        const int ready = ::poll(&watched, 1, static_cast<int>(std::max<std::int64_t>(left_ms, 0)));
+        if (ready >= 0 || errno != EINTR) return ready > 0;
+    }
+}
+
+void Socket::wait(bool to_write) const {
+    if (!is_ready(to_write)) throw Fault(Fault::Kind::timed_out, "no answer");
+}
+
+bool Socket::is_closed_by_peer() const {
+    pollfd watched{descriptor_, POLLRDHUP, 0};
+    return ::poll(&watched, 1, 0) > 0;
+}
+
+long Socket::tls_result(int result) const {
+    if (result > 0) return result;
+    const int error = SSL_get_error(tls_.get(), result);
+    ERR_clear_error();
+    return error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE ? 0 : -1;
+}
+
+long Socket::read_some(std::span<char> bytes) {
+    if (tls_) ERR_clear_error();
+    if (tls_) return tls_result(SSL_read(tls_.get(), bytes.data(), static_cast<int>(bytes.size())));
+    const long got = ::recv(descriptor_, bytes.data(), bytes.size(), 0);
+    return got > 0 ? got : got < 0 && errno == EAGAIN ? 0 : -1;
+}
+
+long Socket::write_some(std::string_view bytes) {
+    if (tls_) ERR_clear_error();
+    if (tls_) return tls_result(SSL_write(tls_.get(), bytes.data(), static_cast<int>(bytes.size())));
+    const long sent = ::send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    return sent < 0 && errno == EAGAIN ? 0 : sent;
+}
+
+void Socket::read(std::span<char> bytes) {
+    while (!bytes.empty()) {
+        const long got = read_some(bytes);
+        if (got < 0) throw Fault(Fault::Kind::lost, "the connection was lost while reading");
+        if (got == 0) wait(false);
+        bytes = bytes.subspan(static_cast<std::size_t>(got));
+    }
+}
+
+void Socket::write(std::string_view bytes) {
+    while (!bytes.empty()) {
+        const long sent = write_some(bytes);
+        if (sent < 0) throw Fault(Fault::Kind::lost, "the connection was lost while writing");
+        if (sent == 0) wait(true);
+        bytes.remove_prefix(static_cast<std::size_t>(sent));
+    }
+}
+
+}  // namespace ashlar::client

@@ -1,0 +1,52 @@
+// A TCP connection with optional TLS. Thrift's sockets are of no use in a library: they print diagnostics, raise
+// SIGPIPE with TLS, wait for ever in a handshake, and shut down the parent's connection when a forked child destroys
+// them.
+#pragma once
+
+#include <chrono>
+#include <span>
+
+#include "client/endpoint.h"
+#include "client/tls_handshake.h"
+
+namespace ashlar::client {
+
+using Clock = std::chrono::steady_clock;
+
+class Socket {
+public:
+    /// An operation times out when the node has been silent for `silence_ms`, or at the deadline.
+    struct Timeout {
+        std::int64_t silence_ms = 0;
+        Clock::time_point deadline = Clock::time_point::max();
+    };
+
+    /// Connects to the first address of the host that accepts. This, read() and write() throw a Fault if they fail.
+    Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, Timeout limit);
+    Socket(const Socket&) = delete;
+    ~Socket();
+
+    void read(std::span<char> bytes);
+    void write(std::string_view bytes);
+    /// These never block. They return the number of bytes, which may be 0, or -1 if the connection has ended.
+    long read_some(std::span<char> bytes);
+    long write_some(std::string_view bytes);
+
+    bool is_closed_by_peer() const;
+    int descriptor() const { return descriptor_; }
+    SSL* tls() const { return tls_.get(); }
+
+    Timeout timeout;
+
+private:
+    Socket() = default;
+    void connect(const Endpoint& to);
+    bool is_ready(bool to_write) const;
+    void wait(bool to_write) const;
+    long tls_result(int result) const;
+
+    int descriptor_ = -1;
+    std::shared_ptr<SSL> tls_;
+};
+
+}  // namespace ashlar::client

@@ -1,0 +1,57 @@
+#include <cstdlib>
+
+#include "client/call.h"
+
+namespace ashlar::client {
+namespace {
+
+std::string or_environment(const std::string& given, const char* variable, const char* otherwise) {
+    const char* found = given.empty() ? std::getenv(variable) : given.c_str();
+    return found != nullptr && *found != '\0' ? found : otherwise;
+}
+
+template <class T>
+T or_rejected(const Result<T>& result) {
+    if (!result) throw Rejected(result.error().detail);
+    return *result;
+}
+
+}  // namespace
+
+Store::Store(const std::string& nodes, const StoreOptions& options) : pool_(std::make_shared<Pool>()) {
+    if (options.connections == 0) throw Rejected("a store needs at least one connection");
+    pool_->connections_max = options.connections;
+    Channel& channel = pool_->prototype;
+    channel.endpoints = or_rejected(parse_endpoints(or_environment(nodes, "ASHLAR_ENDPOINTS", "127.0.0.1"), 7311));
+    if (const std::string path = or_environment(options.tls, "ASHLAR_TLS_DIR", ""); !path.empty())
+        channel.keys = or_rejected(TlsKeys::read(path, options.tls.empty() ? "ASHLAR_TLS_DIR" : "StoreOptions::tls"));
+    channel.greet = [&pool = *pool_](const std::shared_ptr<Wire>& wire) {
+        thrift::HelloResponse hello;
+        thrift::AshlarClient(wire).hello(hello, {});
+        pool.frame_bytes_max = hello.__isset.frame_bytes_max ? hello.frame_bytes_max : 1 << 20;
+        pool.batch_max = hello.batch_max;
+        return hello.epoch != 0;
+    };
+}
+
+Table Store::table(std::string name, TableOptions options) const {
+    if (options.timeout.count() <= 0 || options.timeout > std::chrono::days(1))
+        throw Rejected("the timeout must be between 1 ms and one day");
+    Table out;
+    out.pool_ = pool_;
+    out.name_ = std::move(name);
+    out.options_ = std::move(options);
+    return out;
+}
+
+void Store::ping(std::chrono::milliseconds timeout) const {
+    thrift::RequestOptions unused;
+    Retries retries{unused, Resend::always};
+    Call(table("", {.timeout = timeout})).run(retries, [](thrift::AshlarClient& client) {
+        thrift::HelloResponse hello;
+        client.hello(hello, {});
+        return hello.status;
+    });
+}
+
+}  // namespace ashlar::client

@@ -1,0 +1,246 @@
+// The calls of a table that concern one key, and scans.
+#include "client/call.h"
+#include "client/pages.h"
+
+namespace ashlar::client {
+namespace {
+
+using Client = thrift::AshlarClient;
+
+void check_origin(const Call& call, const Entry& entry) {
+    if (entry.origin != call.pool.id + call.table)
+        throw Rejected("the entry was not read from table '" + call.table +
+                       "' of this store: use put() to copy a value");
+}
+
+/// An older node would ignore the request's own check, and let two clients win.
+void require_serial(Call& call, const std::string& key) {
+    if (call.facts.kind != TableKind::serial) call.read(key, true);
+    if (call.facts.kind != TableKind::serial)
+        throw Rejected(
+            "'" + call.table + "' is not a serial table: create one with `ashlar table create NAME --resolver serial`",
+            api.ERROR_UNSUPPORTED);
+}
+
+/// Sends the entry's value with `ttl`, or else with the expiry that was read.
+template <class Request, class Response>
+Response send_entry(Call& call, void (Client::*method)(Response&, const Request&), Request& request, const Entry& entry,
+                    Ttl ttl) {
+    check_origin(call, entry);
+    if (!entry.value) throw Rejected("the entry has no value to save: set one, or use remove()");
+    request.__set_key(entry.key);
+    request.__set_value(*entry.value);
+    if (ttl || entry.expires == Time::max()) {
+        request.__set_ttl_s(ttl ? ttl->count() : 0);
+    } else if (entry.expires) {
+        const auto left = std::chrono::ceil<std::chrono::seconds>(
+            *entry.expires - std::chrono::time_point_cast<Time::duration>(Time::clock::now()));
+        request.__set_ttl_s(std::max<std::int64_t>(left.count(), 1));
+        request.__set_expires_us(entry.expires->time_since_epoch().count());
+        try {
+            return call.send(method, request, Resend::unless_latest_wins);
+        } catch (const Rejected& error) {
+            // A node rejects an expiry that has passed by its own clock. The value then gets the remaining TTL.
+            if (error.code != api.ERROR_INVALID_REQUEST) throw;
+            request.__isset.expires_us = false;
+        }
+    }
+    return call.send(method, request, Resend::unless_latest_wins);
+}
+
+void mark_saved(Entry& entry, std::string context, Ttl ttl) {
+    entry.exists = true;
+    entry.context = std::move(context);
+    if (ttl)
+        entry.expires =
+            ttl->count() == 0 ? Time::max() : std::chrono::time_point_cast<Time::duration>(Time::clock::now()) + *ttl;
+}
+
+bool put_if_unchanged(Call& call, Entry& entry, Ttl ttl) {
+    const bool is_serial = call.kind(entry.key) == TableKind::serial;
+    thrift::PutIfRequest request;
+    if (entry.exists || !is_serial) request.__set_expected(entry.context);
+    if (is_serial) request.__set_only_serial(true);
+    const auto answer = send_entry(call, &Client::put_if, request, entry, ttl);
+    if (answer.stored) mark_saved(entry, answer.context, ttl);
+    // Only a serial table answers a retry with the result of the first attempt.
+    if (!answer.stored && call.was_resent && !is_serial)
+        call.raise(Fault(Fault::Kind::lost, "the first response was lost, and the key has changed since"), true);
+    return answer.stored;
+}
+
+/// Returns false if a serial table found the key changed.
+bool put_entry(Call& call, Entry& entry, Ttl ttl) {
+    if (call.kind(entry.key) == TableKind::serial) return put_if_unchanged(call, entry, ttl);
+    thrift::PutRequest request;
+    request.__set_context(entry.context);
+    mark_saved(entry, send_entry(call, &Client::put, request, entry, ttl).context, ttl);
+    return true;
+}
+
+/// Reads what a put or a remove has to replace, which makes the write safe to retry. Returns nothing if the node has to
+/// do that: the user may not read, or the table is serial and would treat a context as a condition.
+std::optional<Entry> read_to_replace(Call& call, const std::string& key) {
+    std::optional<Entry> out;
+    if (call.facts.kind != TableKind::serial) call.read_if_allowed([&] { out = call.read(key, true); });
+    return call.facts.kind == TableKind::serial ? std::nullopt : out;
+}
+
+bool settle_write(Call& call, const OutcomeUnknown& write) {
+    thrift::SettleRequest request;
+    request.__set_key(write.key);
+    request.__set_request_id(write.request_id);
+    try {
+        return call.send(&Client::settle, request, Resend::always).stored;
+    } catch (const Error& error) {
+        call.raise(Fault(Fault::Kind::failed, std::string("settling it failed: ") + error.what()), true,
+                   write.request_id);
+    }
+}
+
+bool remove_entry(Call& call, Entry& entry) {
+    if (!entry.exists) return false;
+    const bool is_serial = call.kind(entry.key) == TableKind::serial;
+    thrift::RemoveRequest request;
+    request.__set_key(entry.key);
+    request.__set_context(entry.context);
+    thrift::RemoveResponse answer;
+    try {
+        answer = call.send(&Client::remove, request, Resend::unless_latest_wins);
+    } catch (const Error& error) {
+        if (!is_serial || error.code != api.ERROR_CONFLICT) throw;
+        // The conflict may be with an earlier attempt of this very remove.
+        const auto* unknown = dynamic_cast<const OutcomeUnknown*>(&error);
+        answer.found = unknown != nullptr && settle_write(call, *unknown);
+        if (!answer.found) return false;
+    }
+    entry = {entry.key, {}, {}, {}, false, answer.context, entry.origin};
+    return answer.found || (call.was_resent && !is_serial);
+}
+
+}  // namespace
+
+Entry Table::get(const std::string& key, Ttl touch) const {
+    if (touch && touch->count() <= 0) throw Rejected("a touch needs a positive duration");
+    Entry entry = Call(*this).read(key, false, touch);
+    merge_siblings(options_, entry);
+    return entry;
+}
+
+void Table::put(const std::string& key, const std::string& value, Ttl ttl) const {
+    Call call(*this);
+    const auto old = read_to_replace(call, key);
+    thrift::PutRequest request;
+    request.__set_key(key);
+    request.__set_value(value);
+    if (ttl) request.__set_ttl_s(ttl->count());
+    old ? request.__set_context(old->context) : request.__set_overwrite(true);
+    call.send(&Client::put, request, old ? Resend::unless_latest_wins : Resend::if_serial);
+}
+
+void Table::save(Entry& entry, Ttl ttl) const {
+    Call call(*this);
+    if (!put_entry(call, entry, ttl))
+        throw Rejected("the key has changed since the entry was read: read it again, or use update()",
+                       api.ERROR_CONFLICT);
+}
+
+bool Table::save_if_unchanged(Entry& entry, Ttl ttl) const {
+    Call call(*this);
+    return put_if_unchanged(call, entry, ttl);
+}
+
+Entry Table::update(const std::string& key, const std::function<std::string(std::optional<std::string>)>& change,
+                    Ttl ttl) const {
+    Call call(*this);
+    do {
+        Entry entry = call.read(key, false);
+        merge_siblings(options_, entry, true);
+        entry.value = change(std::move(entry.value));
+        if (put_entry(call, entry, ttl)) return entry;
+    } while (call.backoff.wait());
+    throw Unavailable("the update conflicted with other writes until its timeout", api.ERROR_CONFLICT);
+}
+
+bool Table::remove(const std::string& key) const {
+    Call call(*this);
+    if (auto old = read_to_replace(call, key)) return remove_entry(call, *old);
+    thrift::RemoveRequest request;
+    request.__set_key(key);
+    return call.send(&Client::remove, request, Resend::if_serial).found;
+}
+
+bool Table::remove(Entry& entry) const {
+    Call call(*this);
+    check_origin(call, entry);
+    return remove_entry(call, entry);
+}
+
+Scan Table::scan(const KeyRange& range, const ScanOptions& options) const {
+    struct Position {
+        Pages pages;
+        std::vector<Entry> entries;  ///< the rest of the current page, in reverse order
+    };
+    auto at = std::make_shared<Position>(Position{{name_, range, options}, {}});
+    return Scan([table = *this, at, keys_only = options.keys_only]() -> std::optional<Entry> {
+        while (at->entries.empty() && at->pages.has_more()) {
+            Call call(table);
+            auto page = call.send(&Client::scan, at->pages.request, Resend::always);
+            at->pages.advance(page);
+            for (auto one = page.entries.rbegin(); one != page.entries.rend(); ++one) {
+                if (keys_only) one->values.clear();
+                at->entries.push_back(call.entry(std::move(one->key), one->values, std::move(one->context)));
+                at->entries.back().exists = true;
+            }
+        }
+        if (at->entries.empty()) return std::nullopt;
+        Entry entry = std::move(at->entries.back());
+        at->entries.pop_back();
+        merge_siblings(table.options_, entry);
+        return entry;
+    });
+}
+
+std::optional<std::int64_t> Table::apply(const std::string& key, const CrdtOperation& operation) const {
+    thrift::PutRequest request;
+    request.__set_key(key);
+    request.__set_value(operation.bytes());
+    request.__set_operation(true);
+    request.__set_ttl_s(0);
+    const auto answer = Call(*this).send(&Client::put, request, Resend::never);
+    return answer.__isset.sum ? std::optional(answer.sum) : std::nullopt;
+}
+
+std::optional<Entry> Table::create(const std::string& key, const std::string& value, Ttl ttl) const {
+    Call call(*this);
+    require_serial(call, key);
+    Entry entry{key, value, {}, {}, false, {}, pool_->id + name_};
+    return put_if_unchanged(call, entry, ttl) ? std::optional(entry) : std::nullopt;
+}
+
+std::optional<std::int64_t> Table::increment(const std::string& key, std::int64_t amount,
+                                             const IncrementOptions& options) const {
+    Call call(*this);
+    require_serial(call, key);
+    thrift::IncrementRequest request;
+    request.__set_key(key);
+    request.__set_amount(amount);
+    if (options.min) request.__set_min(*options.min);
+    if (options.max) request.__set_max(*options.max);
+    if (options.ttl) request.__set_ttl_s(options.ttl->count());
+    const auto answer = call.send(&Client::increment, request, Resend::if_serial);
+    if (answer.outcome == api.INCREMENT_APPLIED) return answer.value;
+    if (answer.outcome == api.INCREMENT_OUT_OF_BOUNDS) return std::nullopt;
+    throw Rejected(answer.outcome == api.INCREMENT_OVERFLOW
+                       ? "the result would overflow a signed 64-bit integer"
+                       : "the value is not a signed 64-bit integer in decimal form");
+}
+
+bool Table::settle(const OutcomeUnknown& write) const {
+    if (write.key.empty()) throw Rejected("only the write of a single key can be settled");
+    Call call(*this);
+    if (call.facts.kind != TableKind::unknown) require_serial(call, write.key);
+    return settle_write(call, write);
+}
+
+}  // namespace ashlar::client

@@ -1,0 +1,44 @@
+// A client's certificate and the CAs that it trusts.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "ashlar/result.h"
+#include "host/security/certificate.h"
+
+using SSL_CTX = struct ssl_ctx_st;
+
+namespace ashlar::client {
+
+/// All three may be the same file.
+struct KeyPaths {
+    std::string key, certificate, authority;
+};
+
+class TlsKeys {
+public:
+    /// Reads a directory from `ashlar cert client`, a directory with tls.key, tls.crt and ca.crt, or a node's bundle.
+    /// `option` is how messages refer to the setting that named the path.
+    static Result<std::shared_ptr<const TlsKeys>> read(const std::string& path, const std::string& option);
+    /// With `is_for_own_node`, the files are those of a node, and only that node is accepted as the peer. It is then
+    /// recognised by the names in its certificate, at any address and even after the certificate has expired.
+    static Result<std::shared_ptr<const TlsKeys>> make(const KeyPaths& paths, const std::string& option,
+                                                       bool is_for_own_node);
+    /// Reads the files again, because certificates get renewed. Returns `keys` while the files are unusable.
+    static std::shared_ptr<const TlsKeys> newest(const std::shared_ptr<const TlsKeys>& keys);
+
+    SSL_CTX* context() const { return context_.get(); }
+    const std::string& option() const { return option_; }
+    bool is_for_own_node() const { return own_node_.has_value(); }
+    bool is_own_node(const host::Certificate& shown) const;
+
+private:
+    KeyPaths paths_;
+    std::string option_;
+    std::shared_ptr<SSL_CTX> context_;
+    std::optional<host::Certificate> own_node_;
+};
+
+}  // namespace ashlar::client

@@ -1,0 +1,294 @@
+// The library's test program for the shared suite. tests/clients/README.md says what it reads and answers.
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <iostream>
+#include <mutex>
+#include <thread>
+
+#include <boost/json.hpp>
+
+#include "ashlar/client.h"
+
+namespace {
+
+namespace json = boost::json;
+using namespace ashlar::client;
+using std::chrono::milliseconds;
+
+static_assert(std::ranges::input_range<Scan>);
+
+/// An outcome that the library reports by its return value, or an error of the program's own.
+struct Reply {
+    json::object fields;
+};
+
+std::optional<Store> store;
+json::object connected;
+std::mutex mutex;  // guards the two below
+std::map<std::string, Entry> entries;
+std::optional<std::pair<std::string, OutcomeUnknown>> unknown;  // with its table
+
+/// In the suite's strings, each character stands for one byte.
+std::string bytes_of(const json::value& value) {
+    const json::string& text = value.as_string();
+    std::string out;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const char first = text[i];
+        out += (first & 0x80) == 0 ? first : static_cast<char>(first << 6 | (text[++i] & 0x3f));
+    }
+    return out;
+}
+
+json::value text_of(std::string_view bytes) {
+    json::string out;
+    for (const unsigned char byte : bytes) {
+        if (byte >= 0x80) out += static_cast<char>(0xc0 | byte >> 6);
+        out += static_cast<char>(byte < 0x80 ? byte : 0x80 | (byte & 0x3f));
+    }
+    return out;
+}
+
+bool has(const json::object& command, const char* name) {
+    return command.contains(name) && !command.at(name).is_null();
+}
+
+std::string string_in(const json::object& command, const char* name, const std::string& otherwise = "") {
+    return has(command, name) ? bytes_of(command.at(name)) : otherwise;
+}
+
+std::optional<std::int64_t> number_in(const json::object& command, const char* name) {
+    if (!has(command, name)) return std::nullopt;
+    const json::value& value = command.at(name);
+    return value.is_string() ? std::stoll(bytes_of(value)) : value.to_number<std::int64_t>();
+}
+
+Ttl seconds_in(const json::object& command, const char* name) {
+    return has(command, name) ? Ttl(*number_in(command, name)) : std::nullopt;
+}
+
+TableOptions table_options(const json::object& command) {
+    TableOptions out;
+    out.timeout = milliseconds(number_in(command, "timeout_ms").value_or(*number_in(connected, "timeout_ms")));
+    const std::map<std::string, Level> levels{{"", Level::table_default},
+                                              {"one", Level::one},
+                                              {"quorum", Level::quorum},
+                                              {"all", Level::all},
+                                              {"any", Level::any}};
+    out.consistency = levels.at(string_in(command, "consistency", string_in(connected, "consistency")));
+    const std::string merge = string_in(connected, "merge");
+    out.take_latest = merge == "latest";
+    if (merge == "fail") out.merge = [](const auto&) -> std::string { throw Reply{{{"error", "own"}}}; };
+    if (merge == "join") {
+        out.merge = [](std::vector<Version> versions) {
+            std::ranges::sort(versions, {}, &Version::value);
+            std::string joined;
+            for (const Version& one : versions) joined += "+" + one.value;
+            return joined.substr(1);
+        };
+    }
+    return out;
+}
+
+json::value shown(const Entry& entry) {
+    json::object out{{"exists", entry.exists}, {"value", entry.value ? text_of(*entry.value) : json::value()}};
+    if (entry.exists) out["written_ms"] = entry.versions.back().written.time_since_epoch() / milliseconds(1);
+    if (entry.expires && entry.expires != Time::max())
+        out["expires_ms"] = entry.expires->time_since_epoch() / milliseconds(1);
+    return out;
+}
+
+void remember(const Entry& entry) {
+    const std::lock_guard lock(mutex);
+    entries[entry.key] = entry;
+}
+
+/// Entries are plain values, so each command works on a copy.
+Entry recall(const json::object& command) {
+    const std::lock_guard lock(mutex);
+    Entry& entry = entries.at(string_in(command, "key"));
+    if (has(command, "value")) entry.value = string_in(command, "value");
+    return entry;
+}
+
+CrdtOperation operation_of(const json::array& steps) {
+    CrdtOperation out;
+    for (const json::value& one : steps) {
+        const json::array& step = one.as_array();
+        std::vector<std::string> path;
+        std::transform(step.begin() + 2, step.end(), std::back_inserter(path), bytes_of);
+        out.at(path);
+        if (step[0] == "increment") out.increment(step[1].to_number<std::int64_t>());
+        if (step[0] == "add") out.add(bytes_of(step[1]));
+        if (step[0] == "remove") out.remove(bytes_of(step[1]));
+        if (step[0] == "assign") out.assign(bytes_of(step[1]));
+        if (step[0] == "clear") out.clear();
+    }
+    return out;
+}
+
+json::value scanned(const Table& table, const json::object& command, const std::string& what) {
+    const KeyRange range{string_in(command, "prefix"), string_in(command, "from_key"), string_in(command, "to_key")};
+    const ScanOptions options{static_cast<std::uint64_t>(number_in(command, "limit").value_or(0)),
+                              has(command, "reverse") && command.at("reverse").as_bool(), what != "scan"};
+    json::array out;
+    for (const Entry& entry : table.scan(range, options))
+        out.push_back(options.keys_only ? text_of(entry.key) : json::array{text_of(entry.key), text_of(*entry.value)});
+    return what == "count" ? json::value(out.size()) : out;
+}
+
+json::object reply_to(const json::object& command);
+
+json::value run_many(const json::array& calls) {
+    json::array out(calls.size());
+    std::atomic<std::size_t> next = 0;
+    std::vector<std::jthread> threads(std::min<std::size_t>(calls.size(), 64));
+    for (std::jthread& thread : threads) {
+        thread = std::jthread([&] {
+            for (std::size_t i = next++; i < calls.size(); i = next++) out[i] = reply_to(calls[i].as_object());
+        });
+    }
+    threads.clear();
+    return out;
+}
+
+json::value run_forked(const std::string& key) {
+    const json::object get{{"do", "get"}, {"key", text_of(key)}};
+    int ends[2] = {};
+    if (::pipe(ends) != 0) std::abort();
+    const pid_t child = ::fork();
+    if (child == 0) {
+        const std::string line = json::serialize(reply_to(get));
+        store.reset();  // which must leave the parent's connections intact
+        ::_exit(::write(ends[1], line.data(), line.size()) < 0 ? 1 : 0);
+    }
+    ::close(ends[1]);
+    ::waitpid(child, nullptr, 0);
+    std::string line(4096, '\0');
+    line.resize(static_cast<std::size_t>(::read(ends[0], line.data(), line.size())));
+    ::close(ends[0]);
+    return json::array{json::parse(line), reply_to(get)};
+}
+
+json::value run(const json::object& command) {
+    const std::string what = string_in(command, "do"), key = string_in(command, "key");
+    if (what == "connect") {
+        std::string nodes;
+        for (const json::value& node : command.at("nodes").as_array()) nodes += "," + bytes_of(node);
+        connected = command;
+        store.emplace(nodes.substr(1),
+                      StoreOptions{string_in(command, "tls"),
+                                   static_cast<std::size_t>(number_in(command, "connections").value_or(64))});
+        return nullptr;
+    }
+    for (const char* field : {"cancel_ms", "given_up", "busy_ms", "then"})
+        if (has(command, field)) throw Reply{{{"skipped", std::string("calls block, and have no ") + field}}};
+    if (has(command, "value") && !command.at("value").is_string())
+        throw Reply{{{"skipped", "values are always strings"}}};
+    std::this_thread::sleep_for(milliseconds(number_in(command, "after_ms").value_or(0)));
+    if (what == "many") return run_many(command.at("calls").as_array());
+    if (what == "fork") return run_forked(key);
+    if (what == "log") return json::array();  // the library never logs
+    const TableOptions options = table_options(command);
+    const Table table = store->table(string_in(command, "table", "t"), options);
+    const Ttl ttl = seconds_in(command, "ttl_s");
+    if (what == "scan" || what == "keys" || what == "count") return scanned(table, command, what);
+    if (what == "ping") {
+        store->ping(options.timeout);
+    } else if (what == "get") {
+        const Entry entry = table.get(key, seconds_in(command, "touch_s"));
+        remember(entry);
+        json::value out = shown(entry);
+        if (has(command, "default"))
+            out.as_object()["or"] = text_of(entry.value.value_or(string_in(command, "default")));
+        return out;
+    } else if (what == "put") {
+        table.put(key, string_in(command, "value"), ttl);
+    } else if (what == "save") {
+        Entry entry = recall(command);
+        table.save(entry, ttl);
+        remember(entry);
+    } else if (what == "save_if_unchanged" || (what == "remove" && has(command, "entry"))) {
+        Entry entry = recall(command);
+        const bool is_done = what == "remove" ? table.remove(entry) : table.save_if_unchanged(entry, ttl);
+        remember(entry);
+        return is_done;
+    } else if (what == "remove") {
+        return table.remove(key);
+    } else if (what == "update") {
+        const auto append = [&](std::optional<std::string> value) {
+            if (has(command, "raise")) throw Reply{{{"error", "own"}}};
+            return value.value_or("") + string_in(command, "add");
+        };
+        table.update(key, append, ttl);
+    } else if (what == "create") {
+        const auto entry = table.create(key, string_in(command, "value"), ttl);
+        if (!entry) throw Reply{{{"error", "key_taken"}, {"code", 9}}};
+        remember(*entry);
+    } else if (what == "increment") {
+        const auto sum = table.increment(key, number_in(command, "by").value_or(1),
+                                         {number_in(command, "min"), number_in(command, "max"), ttl});
+        if (!sum) throw Reply{{{"error", "out_of_bounds"}}};
+        return text_of(std::to_string(*sum));
+    } else if (what == "settle") {
+        return store->table(unknown->first, options).settle(unknown->second);
+    } else if (what == "get_many" || what == "remove_many") {
+        std::vector<std::string> keys;
+        std::ranges::transform(command.at("keys").as_array(), std::back_inserter(keys), bytes_of);
+        if (what == "remove_many") return table.remove_many(keys);
+        json::array out;
+        std::ranges::transform(table.get_many(keys), std::back_inserter(out), shown);
+        return out;
+    } else if (what == "put_many") {
+        std::map<std::string, std::string> items;
+        for (const json::value& item : command.at("items").as_array())
+            items[bytes_of(item.at(0))] = bytes_of(item.at(1));
+        table.put_many(items, ttl);
+    } else if (what == "operate") {
+        if (const auto sum = table.apply(key, operation_of(command.at("steps").as_array()))) return *sum;
+    } else if (what == "merged" && command.at("type") == "counter") {
+        return std::stoll(table.get(key).value.value_or("0"));
+    } else {
+        throw Reply{{{"skipped", "the library has no " + what}}};
+    }
+    return nullptr;
+}
+
+json::object error_reply(const char* name, const Error& error) {
+    json::array failed;
+    std::ranges::transform(error.failed_keys, std::back_inserter(failed), text_of);
+    return {{"error", name}, {"detail", text_of(error.what())}, {"code", error.code}, {"failed", failed}};
+}
+
+json::object reply_to(const json::object& command) {
+    try {
+        return {{"ok", run(command)}};
+    } catch (const Reply& reply) {
+        return reply.fields;
+    } catch (const Siblings& error) {
+        remember(error.entry);
+        json::object out = error_reply("siblings", error);
+        json::array& values = out["values"].emplace_array();
+        for (const Version& one : error.entry.versions) values.push_back(text_of(one.value));
+        return out;
+    } catch (const OutcomeUnknown& error) {
+        const std::lock_guard lock(mutex);
+        if (command.at("do") != "settle") unknown.emplace(string_in(command, "table", "t"), error);
+        return error_reply("outcome_unknown", error);
+    } catch (const Unavailable& error) {
+        return error_reply("unavailable", error);
+    } catch (const Rejected& error) {
+        json::object out = error_reply("rejected", error);
+        out["not_authorized"] = error.code == 5;
+        return out;
+    }
+}
+
+}  // namespace
+
+int main() {
+    for (std::string line; std::getline(std::cin, line);)
+        std::cout << json::serialize(reply_to(json::parse(line).as_object())) << std::endl;
+}
