@@ -1,4 +1,5 @@
 subdir('autoscale')
+subdir('client')
 subdir('completion')
 subdir('man')
 subdir('monitoring')

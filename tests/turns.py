@@ -23,13 +23,13 @@ DAEMON = ["kernel", "interfaces", "plugins", "tests/process"]
 SHARES = {
     "asan-plugins": (4, PURE + ["tests/unit/plugins"]),
     "asan-kernel": (5, [*KERNEL, "tests/unit"]),
-    "asan-host": (6, ["kernel", "interfaces", "clients/cli", "tests/unit/host", "tests/unit/cli"]),
+    "asan-host": (6, ["kernel", "interfaces", "clients/cli", "clients/cpp", "tests/unit/host", "tests/unit/cli"]),
     "twin": (3, [*KERNEL, "tests/sim"]),
-    "mixed": (10, [*DAEMON, "clients/cli", "tests/released"]),
+    "mixed": (10, [*DAEMON, "clients/cli", "clients/cpp", "tests/released"]),
     "fuzz": (3, ["kernel", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),
     "tsan": (12, DAEMON),
-    "packages": (6, ["packaging", "kernel/main", "tools/package", "tests/process/cases_packages.py"]),
+    "packages": (6, ["packaging", "clients/cpp", "kernel/main", "tools/package", "tests/process/cases_packages.py"]),
     "lint": (4, ["kernel", "clients", "plugins", "interfaces"]),
 }
 # Their outcome does not depend on the sources alone, so they are always due, and CI never takes them in turn.

@@ -62,6 +62,17 @@ conflicts and detects failures. This package contains the plugin headers, a
 working template, the contract test runner ashlar-plugin-test, and the cluster
 simulator ashlar-sim.
 
+%package client-devel
+Summary: C++ client library for the Ashlar distributed key-value store
+Group: Development/Libraries/C and C++
+Provides: ashlar-client-static = %{version}-%{release}
+Requires: /usr/bin/pkg-config, pkgconfig(libssl) >= 3, pkgconfig(libcrypto)
+
+%description client-devel
+This package contains the header, the static library, and the pkg-config and
+CMake files with which a C++20 program reads and writes keys in an Ashlar
+cluster. The library handles TLS, safe retries and fail-over between nodes.
+
 %if 0%{?ashlar_build:1}
 %package libs
 Summary: Private libraries for Ashlar
@@ -87,6 +98,12 @@ distributions. They are installed in a directory that only Ashlar uses.
 %if 0%{?ashlar_build:1}
 packaging/stage %{ashlar_build} %{buildroot}
 packaging/rpm/own_libraries %{buildroot} %{own_libraries}
+# Compilers, pkg-config and CMake do not search Debian's library directory on other distributions.
+debian_lib=%{buildroot}/usr/lib/%{ashlar_triplet}
+mkdir -p %{buildroot}%{_libdir}/pkgconfig
+mv $debian_lib/cmake $debian_lib/libashlar-client.a %{buildroot}%{_libdir}
+sed 's,^prefix=.*,prefix=%{_prefix},; s,^libdir=.*,libdir=%{_libdir},' $debian_lib/pkgconfig/ashlar-client.pc >%{buildroot}%{_libdir}/pkgconfig/ashlar-client.pc
+rm $debian_lib/pkgconfig/ashlar-client.pc
 gzip -9n %{buildroot}%{_mandir}/man*/*
 %else
 packaging/stage %{_vpath_builddir} %{buildroot}
@@ -160,6 +177,7 @@ fi
 %{_bindir}/ashlar-plugin-test
 %{_bindir}/ashlar-sim
 %{_includedir}/ashlar
+%exclude %{_includedir}/ashlar/client.h
 %{_includedir}/kit
 %{_libexecdir}/ashlar
 %dir %{_datadir}/ashlar
@@ -169,6 +187,15 @@ fi
 %{_mandir}/man1/ashlar-plugin-test.1*
 %{_mandir}/man1/ashlar-sim.1*
 /usr/lib*/%{?ashlar_triplet:%{ashlar_triplet}/}pkgconfig/ashlar-plugin.pc
+
+%files client-devel
+%license LICENSE
+%doc docs/examples/cpp/*
+%dir %{_includedir}/ashlar
+%{_includedir}/ashlar/client.h
+%{_libdir}/cmake/ashlar-client
+%{_libdir}/libashlar-client.a
+%{_libdir}/pkgconfig/ashlar-client.pc
 
 %if 0%{?ashlar_build:1}
 %files libs

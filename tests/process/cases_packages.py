@@ -260,6 +260,20 @@ class Author(Packages):
         self.assertEqual(root.stop(), 0)
 
 
+class Application(Packages):
+    def test_the_cpp_example_builds_with_its_package_alone(self):
+        """Except in a short run, the root has neither Thrift nor Boost headers."""
+        root = Root(self.workspace, over=None if WANTED == "short" else "application")
+        root.install(debs(PACKAGES, "libashlar-client-dev", "ashlar", "ashlar-server"))
+        shutil.copytree(os.path.join(ROOT, "docs", "examples", "cpp"), root.file("/root/cart"))
+        root.run("sh", "-ec", "cd /root/cart; g++ -std=c++20 cart.cc $(pkg-config --cflags --libs ashlar-client) -o cart; "
+                              "cmake -B build -G Ninja; cmake --build build")
+        root.start()
+        for program in ("/root/cart/cart", "/root/cart/build/cart"):
+            self.assertEqual(root.run(program), "ann/cart: tea and milk\n")
+        self.assertEqual(root.stop(), 0)
+
+
 @unittest.skipIf(WANTED == "short", "tools/package --test runs it")
 class Systemd(Packages):
     def test_an_upgrade_restarts_the_node_once_and_cleanly(self):

@@ -108,13 +108,13 @@ def pack_released():
         return
     source = os.path.join(RELEASED + ".part", "source")
     run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0")
-    # The tests of plugins are not built, so there is no ashlar-dev, and nothing takes the headers.
+    # The tests of plugins are not built, and there was no C++ library, so there are no development packages.
     with open(source + "/debian/control") as control:
         stanzas = control.read().split("\n\n")
     with open(source + "/debian/control", "w") as control:
-        control.write("\n\n".join(text for text in stanzas if "Package: ashlar-dev\n" not in text) + "\n")
-    os.remove(source + "/debian/ashlar-dev.install")
-    os.remove(source + "/debian/ashlar-dev.lintian-overrides")
+        control.write("\n\n".join(text for text in stanzas if "Section: libdevel\n" not in text) + "\n")
+    for path in glob.glob(source + "/debian/*-dev.*"):
+        os.remove(path)
     for package in ("ashlar", "ashlar-server"):
         with open(source + "/debian/%s.install" % package, "r+") as files:
             kept = [line for line in files if os.path.basename(line.strip()) not in UNITS_SINCE_RELEASE]
@@ -136,6 +136,7 @@ def main():
     make_layer("systemd", "systemd", "dbus", *needed(debs(RELEASED)))
     make_layer("curl", "curl")
     make_layer("author", "build-essential", "meson", "debhelper", *needed(debs(PACKAGES, "ashlar-dev")))
+    make_layer("application", "g++", "cmake", "ninja-build", *needed(debs(PACKAGES, "libashlar-client-dev")))
 
 
 def enter_own_mounts():

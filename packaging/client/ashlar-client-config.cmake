@@ -1,0 +1,12 @@
+# find_package(ashlar-client) defines the target ashlar::client, from the pkg-config file of the same installation.
+if(NOT TARGET ashlar::client)
+  include(CMakeFindDependencyMacro)
+  find_dependency(PkgConfig)
+  set(_ashlar_search_path "$ENV{PKG_CONFIG_PATH}")
+  set(ENV{PKG_CONFIG_PATH} "${CMAKE_CURRENT_LIST_DIR}/../../pkgconfig:${_ashlar_search_path}")
+  pkg_check_modules(ASHLAR_CLIENT REQUIRED QUIET IMPORTED_TARGET ashlar-client)
+  set(ENV{PKG_CONFIG_PATH} "${_ashlar_search_path}")
+  add_library(ashlar::client INTERFACE IMPORTED)
+  target_link_libraries(ashlar::client INTERFACE PkgConfig::ASHLAR_CLIENT)
+  target_compile_features(ashlar::client INTERFACE cxx_std_20)
+endif()
