@@ -9,7 +9,6 @@
 #include "host/cluster_health.h"
 #include "host/machine_health.h"
 #include "host/plugins/plugin_module.h"
-#include "kit/serial_entry.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -348,8 +347,7 @@ ClientInfo client_info(const NodeInfo& at) {
     out.tables = [at](const port::User& user) {
         std::vector<const port::Table*> visible;
         for (const port::Table& table : at.ledger.state().agreed.tables)
-            if ((!table.group_by.empty() || table.resolver == kit::serial_name) &&
-                at.node->guard().may_see(user, table))
+            if ((!table.group_by.empty() || table.is_serial()) && at.node->guard().may_see(user, table))
                 visible.push_back(&table);
         return visible;
     };

@@ -43,6 +43,7 @@ PLUGIN_LIBRARIES = {"storage_engine/lsm": r"<lz4\w*\.h>"}
 ALLOWED_WORLD = {
     "plugins/storage_engine/lsm/block_cache.h": {"<mutex>"},
     "plugins/storage_engine/lsm/block_cache.cc": {"<mutex>"},
+    "interfaces/kit/invariant.h": {"<cstdio>"},  # prints the name of a failed check before the process stops
 }
 FORBIDDEN_SYMBOLS = re.compile(
     r"std::chrono::|std::thread|std::random_device|std::filesystem|std::basic_[io]?fstream|std::condition_variable"
@@ -110,7 +111,7 @@ def check_interfaces(root):
                 violation(relative, f"includes {name}: the contracts include nothing else")
             if include[0] == '"' and relative.parts[1] == "ashlar" and name.startswith("kit/"):
                 violation(relative, f"includes {name}: the kit is for plugin authors, the contracts do not need it")
-            if WORLD.match(include):
+            if WORLD.match(include) and include not in ALLOWED_WORLD.get(str(relative), ()):
                 violation(relative, f"includes {include}: the contracts touch neither the world nor libraries")
 
 

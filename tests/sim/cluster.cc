@@ -7,7 +7,6 @@
 #include "merging.h"
 #include "port/machine.h"
 #include "scaling.h"
-#include "world.h"
 
 namespace ashlar::sim {
 namespace {
@@ -17,14 +16,6 @@ std::string datacentre(std::size_t site) {
 }
 
 }  // namespace
-
-Verdict run(const Plan& plan) {
-    Plan drawn = plan;
-    std::vector<std::string> partitioners = plugin_names(PluginKind::partitioner);
-    if (plan.recipe.partitioner == "any")
-        drawn.recipe.partitioner = partitioners[SeededRandom(plan.seed).below(partitioners.size())];
-    return drawn.cluster ? Cluster(drawn).run() : World(drawn).run();
-}
 
 Cluster::~Cluster() = default;
 

@@ -30,6 +30,7 @@ public:
     explicit Cluster(const Plan& plan);
     ~Cluster();
     Verdict run();
+    const Verdict& verdict() const { return verdict_; }
 
 private:
     /// One machine, with what is its own.

@@ -18,19 +18,22 @@ struct Planted {
 
 class PlantedBug : public testing::TestWithParam<Planted> {};
 
-Verdict run(std::uint64_t seed, Sabotage sabotage) {
+/// A planted bug is let past the kernel's invariants, because it is meant to prove the simulator's own checkers.
+Plan plan_with(std::uint64_t seed, Sabotage sabotage) {
     Plan plan;
     plan.seed = seed;
     plan.recipe.engine = "lsm";
     plan.recipe.sabotage = sabotage;
-    return run(plan);
+    plan.ignores_invariants = sabotage != Sabotage::none;
+    return plan;
+}
+
+Verdict run(std::uint64_t seed, Sabotage sabotage) {
+    return run(plan_with(seed, sabotage));
 }
 
 Verdict run_cluster(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     if (sabotage == Sabotage::forget_past_sums) plan.recipe.resolver = "crdt";
     plan.cluster = true;
     return run(plan);
@@ -121,10 +124,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
 class PlantedWhereSizeFollowsLoad : public testing::TestWithParam<Planted> {};
 
 Verdict run_scaling(std::uint64_t seed, Sabotage sabotage, bool in_days) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.scales = true;
     // A cluster must have grown before it can shrink, and a node be down just then.
     if (in_days) plan.days = 2;
@@ -151,10 +151,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedWhereSizeFollowsLoad,
 class PlantedInRights : public testing::TestWithParam<Planted> {};
 
 Verdict run_with_rights(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.rights = true;
     return run(plan);
 }
@@ -174,10 +171,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInRights,
 class PlantedInMachines : public testing::TestWithParam<Planted> {};
 
 Verdict run_with_machines(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.machines = true;
     return run(plan);
 }
@@ -197,10 +191,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInMachines,
 class PlantedInGroups : public testing::TestWithParam<Planted> {};
 
 Verdict run_with_groups(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.groups = true;
     plan.nodes = 3;
     plan.length = seconds(12);
@@ -228,10 +219,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
 class PlantedInSerial : public testing::TestWithParam<Planted> {};
 
 Verdict run_with_serial(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.serial = true;
     plan.without = {"wrong_clock"};
     return run(plan);
@@ -271,10 +259,7 @@ TEST(Simulator, AnIncrementThatIsAppliedTwiceIsNoticed) {
 class PlantedWithWrongClocks : public testing::TestWithParam<Planted> {};
 
 Verdict run_with_wrong_clocks(std::uint64_t seed, Sabotage sabotage) {
-    Plan plan;
-    plan.seed = seed;
-    plan.recipe.engine = "lsm";
-    plan.recipe.sabotage = sabotage;
+    Plan plan = plan_with(seed, sabotage);
     plan.cluster = plan.serial = true;
     return run(plan);
 }

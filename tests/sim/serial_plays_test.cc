@@ -7,6 +7,7 @@
 
 #include <cstdlib>
 
+#include "kit/invariant.h"
 #include "request/serial/key_changes.h"
 #include "serial_model/protocol.h"
 #include "serial_stage.h"
@@ -286,6 +287,9 @@ constexpr Staged staged[] = {
 #undef STAGED
 
 SerialStage::Outcome perform(void (*play)(SerialStage&), Sabotage planted, SerialStage::Cast cast = {}) {
+    // A planted bug must get past the invariants to show that the play exposes it.
+    kit::on_broken_invariant = kit::stop_at_invariant;
+    if (planted != Sabotage::none) kit::on_broken_invariant = [](const char*, kit::SourceLine) {};
     SerialStage stage(cast, planted, std::getenv("ASHLAR_SIM_VERBOSE") != nullptr);
     play(stage);
     return stage.end();

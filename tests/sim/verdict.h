@@ -23,6 +23,7 @@ struct Plan {
     bool counters = false;              ///< with `serial`: crowds of clients also increment counters
     bool machines = false;              ///< two nodes share each machine, and fail together
     bool groups = false;                ///< keys are in groups, which are listed, and values are touched
+    bool ignores_invariants = false;    ///< a failed check does not end the run, so a planted bug reaches the checkers
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`
     std::vector<std::string> without;   ///< kinds of faults that are switched off
     std::string plugin;                 ///< the file of somebody else's plugin; empty: none
@@ -42,7 +43,7 @@ struct Verdict {
     std::string swarm;
 };
 
-/// One seed, as planned.
+/// Runs one seed. A failed check of an invariant ends the run and becomes its complaint.
 Verdict run(const Plan& plan);
 
 }  // namespace ashlar::sim

@@ -19,6 +19,7 @@ class World {
 public:
     explicit World(const Plan& plan);
     Verdict run();
+    const Verdict& verdict() const { return verdict_; }
 
 private:
     void complain(const std::string& what);

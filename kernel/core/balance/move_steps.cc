@@ -23,7 +23,7 @@ public:
         catalogue_.replace(state);
         std::set<ring::Placement*> known;
         for (const port::Table& table : state.tables) {
-            ring::Placement* placement = catalogue_.find(table.id)->placement.get();
+            ring::Placement* placement = catalogue_.at(table.id).placement.get();
             if (known.insert(placement).second) placements_.push_back(placement);
         }
     }

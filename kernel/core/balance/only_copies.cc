@@ -5,7 +5,6 @@
 #include <span>
 
 #include "balance/plan_figures.h"
-#include "kit/serial_entry.h"
 #include "tables/catalogue.h"
 
 namespace ashlar::balance {
@@ -52,8 +51,8 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
     // Tables with the same replication share their placement.
     std::map<const ring::Placement*, std::uint32_t> shares;
     for (const port::Table& table : state.tables) {
-        if (what == AtStake::last_writes && table.resolver != kit::serial_name) continue;
-        ring::Placement& placement = *catalogue.find(table.id)->placement;
+        if (what == AtStake::last_writes && !table.is_serial()) continue;
+        ring::Placement& placement = *catalogue.at(table.id).placement;
         const auto [known, is_new] = shares.try_emplace(&placement, 0);
         if (is_new) known->second = lost_share(placement, spread, dead, without, what);
         if (known->second != 0) out.push_back(LostKeys{table.name, known->second});

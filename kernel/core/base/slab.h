@@ -1,8 +1,7 @@
-// Slots for things that wait, named by ids that cannot be mistaken for a later tenant's.
+// A pool of reusable slots, named by IDs that cannot be mistaken for those of a slot's later tenants.
 //
-// A slot keeps its memory between tenants, so a busy node allocates nothing per order once it is warm. An id
-// carries the slot's generation: after give_back() it finds nothing. References stay valid until give_back().
-// One thread. T has clear(), called when a slot is given back.
+// A slot keeps its memory between tenants, so a warm node allocates nothing per request. An ID includes the slot's
+// generation, so it finds nothing after give_back(), which also calls T::clear(). The pool is not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -10,9 +9,11 @@
 #include <memory>
 #include <vector>
 
+#include "kit/invariant.h"
+
 namespace ashlar::base {
 
-/// Names a tenant of a slab. A default one names nobody.
+/// Names a tenant of a slab. A default ID names no tenant.
 struct SlotId {
     std::uint32_t index = ~std::uint32_t{0};
     std::uint32_t generation = 0;
@@ -30,24 +31,28 @@ public:
         }
         std::uint32_t index = free_.back();
         free_.pop_back();
-        Slot& slot = at(index);
+        Slot& slot = slot_at(index);
         slot.used = true;
         ++used_;
         return SlotId{index, slot.generation};
     }
-    /// The tenant, or nullptr when it has left.
+    /// Returns the tenant, or nullptr if it has left.
     T* find(SlotId id) {
         if (id.index >= size_) return nullptr;
-        Slot& slot = at(id.index);
+        Slot& slot = slot_at(id.index);
         return slot.used && slot.generation == id.generation ? &slot.value : nullptr;
     }
-    /// Who lives in a slot now; a default id when nobody does.
+    /// Returns a tenant that cannot have left.
+    [[gnu::always_inline]] T& at(SlotId id, kit::SourceLine where = kit::SourceLine::here()) {
+        return kit::existing(find(id), "a slot is not used after it was freed", where);
+    }
+    /// Returns the ID of the slot's current tenant, or a default ID if the slot is free.
     SlotId tenant(std::uint32_t index) const {
-        return index < size_ && at(index).used ? SlotId{index, at(index).generation} : SlotId{};
+        return index < size_ && slot_at(index).used ? SlotId{index, slot_at(index).generation} : SlotId{};
     }
     void give_back(SlotId id) {
         if (find(id) == nullptr) return;
-        Slot& slot = at(id.index);
+        Slot& slot = slot_at(id.index);
         slot.value.clear();
         slot.used = false;
         // 0 is kept for "nobody".
@@ -64,7 +69,7 @@ private:
         std::uint32_t generation = 1;
         bool used = false;
     };
-    Slot& at(std::uint32_t index) const { return pieces_[index / piece][index % piece]; }
+    Slot& slot_at(std::uint32_t index) const { return pieces_[index / piece][index % piece]; }
 
     static constexpr std::uint32_t piece = 16;
     // A piece never moves. A deque would divide by the size of a slot to find one, many times in a request.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/acceptor.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 
 namespace ashlar::consensus {
@@ -196,6 +197,7 @@ Result<void> Proposer::refused(const port::Turn& turn, const wire::Ballot& by) {
 }
 
 void Proposer::put_to_vote(const port::Turn& turn) {
+    kit::invariant(at_.round.open(), "a value is put to the vote only after a quorum of promises");
     // The promises may have waited in the sockets while this node was paused.
     if (turn.now.steady >= at_.proposal.deadline) return end(turn, too_late());
     at_.value = at_.round.has_earlier() ? at_.round.earlier() : at_.own;
@@ -260,6 +262,7 @@ void Proposer::counted(const port::Turn& turn) {
 }
 
 void Proposer::see_decided(const port::Turn& turn) {
+    kit::invariant(at_.round.decided(), "a value is learned only after a quorum of votes");
     at_.again = turn.now.steady + say_again;
     auto decided = ledger::decode_agreed(at_.value);
     if (!decided) return end(turn, decided.error());

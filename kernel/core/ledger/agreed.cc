@@ -256,7 +256,7 @@ void follow(const Agreed& before, Epoch epoch, Agreed& next) {
 }
 
 bool Agreed::has_serial_table() const {
-    return std::ranges::any_of(tables, [](const port::Table& table) { return table.resolver == kit::serial_name; });
+    return std::ranges::any_of(tables, [](const port::Table& table) { return table.is_serial(); });
 }
 
 const Member* Agreed::member(NodeId node) const {

@@ -239,7 +239,8 @@ Result<State> decode(View bytes) {
         state.keeps_request_records = in.u8() == 1;
         state.round_lease = in.varint();
     }
-    if (!in.done()) return fail(Code::corrupt, "the node metadata file has a valid checksum but malformed contents");
+    if (!in.done() || state.incarnation > incarnation_max)
+        return fail(Code::corrupt, "the node metadata file has a valid checksum but malformed contents");
     state.agreed = std::move(*agreed);
     return state;
 }

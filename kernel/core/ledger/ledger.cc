@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "kit/invariant.h"
 #include "kit/text.h"
 
 namespace ashlar::ledger {
@@ -71,11 +72,25 @@ Error with_advice(const Error& error) {
     return error.code == Code::corrupt ? fail(error.code, kit::text(error.detail, damage_advice)) : error;
 }
 
+/// A node relies on what it has stored when it votes and numbers versions, so no update may take any of it back. The
+/// file that was found at startup is the baseline, however old it is.
+void check_progress(const State& before, const State& next) {
+    kit::invariant(before.agreed.epoch() < next.agreed.epoch() || before.agreed == next.agreed,
+                   "the cluster metadata changes only with a higher epoch");
+    kit::invariant(before.vote.epoch != next.vote.epoch || before.vote.promised <= next.vote.promised,
+                   "the ballot promised for an epoch never falls");
+    kit::invariant(before.round_lease <= next.round_lease, "the lease on serial ballots never falls");
+    kit::invariant(before.incarnation <= next.incarnation && before.counter_used <= next.counter_used,
+                   "a node's incarnation and version counter never fall");
+}
+
 }  // namespace
 
 class Ledger::Store final : public Work {
 public:
-    Store(Ledger& ledger, State state) : ledger_(ledger), state_(std::move(state)), bytes_(encode(state_)) {}
+    Store(Ledger& ledger, State state) : ledger_(ledger), state_(std::move(state)), bytes_(encode(state_)) {
+        if (ledger.has_state_ && ledger.state_.node == state_.node) check_progress(ledger.state_, state_);
+    }
     void run() noexcept override { outcome_ = write_file(ledger_.disk_, bytes_, renamed_); }
     Result<void> finish() noexcept override {
         // A failure before the rename leaves what is on the disk as it was, in doubt or not.

@@ -50,7 +50,9 @@ std::vector<port::Peer> choose_targets(const Roster& roster, const std::vector<s
         if (std::find(chosen.begin(), chosen.end(), node) == chosen.end()) chosen.push_back(node);
 
     std::vector<port::Peer> out;
-    for (NodeId node : chosen) out.push_back(peer_of(roster.self, roster.find(node)->entry, port::Channel::background));
+    for (NodeId node : chosen)
+        out.push_back(
+            peer_of(roster.self, kit::existing(roster.find(node), in_roster).entry, port::Channel::background));
     const std::vector<View> islands = unmet(roster, seeds);
     const std::size_t told = std::min(islands.size(), roster.peers.empty() ? seeds_max : 1);
     const std::uint64_t first = told > 0 ? random.next() % islands.size() : 0;

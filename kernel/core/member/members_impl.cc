@@ -182,8 +182,8 @@ void Members::Impl::keep_to(const Ring& ring, Instant now) {
         if (known.state == PeerState::down && now - known.heard >= absent && ring.member(node) == nullptr)
             gone.push_back(node);
     for (NodeId node : gone) {
-        tell("state", roster.find(node)->entry, "is down and not in the ring; removed it from the membership list",
-             now);
+        tell("state", kit::existing(roster.find(node), in_roster).entry,
+             "is down and not in the ring; removed it from the membership list", now);
         roster.forget(node);
         detector.forget(node);
         ++changes;

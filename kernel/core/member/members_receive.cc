@@ -65,7 +65,7 @@ void Members::Impl::is_outdated(const port::Turn& turn, const wire::Sender& from
     for (const wire::RosterEntry& entry : delta.entries) {
         if (entry.node != from.node || !well_formed(entry)) continue;
         turn.effects.send(port::Peer{from.node, entry.background_at}, port::Channel::background,
-                          wire::GossipDelta{{roster.find(from.node)->entry}, {}});
+                          wire::GossipDelta{{kit::existing(roster.find(from.node), in_roster).entry}, {}});
         return;
     }
 }
@@ -125,13 +125,13 @@ void Members::Impl::take(const port::Turn& turn, const wire::Sender& from, const
         return;
     }
     entered(taken, from, entry, now);
-    apply_accusations(*roster.find(entry.node), before, now);
+    apply_accusations(kit::existing(roster.find(entry.node), in_roster), before, now);
 }
 
 /// The node's heartbeat is lower than the known one, and its address has changed. Send the known entry to the new
 /// address: nobody else writes there, so the node would never learn its heartbeat.
 void Members::Impl::direct(const port::Turn& turn, const wire::RosterEntry& said) {
-    const wire::RosterEntry& known = roster.find(said.node)->entry;
+    const wire::RosterEntry& known = kit::existing(roster.find(said.node), in_roster).entry;
     if (said.background_at != known.background_at)
         turn.effects.send(port::Peer{said.node, said.background_at}, port::Channel::background,
                           wire::GossipDelta{{known}, {}});
@@ -141,7 +141,7 @@ void Members::Impl::direct(const port::Turn& turn, const wire::RosterEntry& said
 /// known address and at the reported one.
 void Members::Impl::request_confirmation(const port::Turn& turn, const wire::RosterEntry& said) {
     counters.unconfirmed.add();
-    PeerRecord& known = *roster.find(said.node);
+    PeerRecord& known = kit::existing(roster.find(said.node), in_roster);
     if (known.questioned.us != 0 && turn.now.steady - known.questioned < rules.gossip_interval) return;
     known.questioned = turn.now.steady;
     const wire::Message request_confirmation = wire::GossipDelta{{roster.self}, {wire::RosterMark{said.node, 0, 0}}};
@@ -153,7 +153,7 @@ void Members::Impl::request_confirmation(const port::Turn& turn, const wire::Ros
 
 void Members::Impl::entered(Roster::UpdateResult taken, const wire::Sender& from, const wire::RosterEntry& entry,
                             Instant now) {
-    PeerRecord& known = *roster.find(entry.node);
+    PeerRecord& known = kit::existing(roster.find(entry.node), in_roster);
     if (taken.gone != NodeId{}) detector.forget(taken.gone);
     if (taken.what == Roster::UpdateKind::corrected) detector.forget(entry.node);
     if (taken.what != Roster::UpdateKind::newer) detector.watch(entry.node, entry.incarnation, now);

@@ -20,11 +20,15 @@
 
 #include "ashlar/failure_detector.h"
 #include "ashlar/host.h"
+#include "kit/invariant.h"
 #include "member/clock_lead.h"
 #include "wire/codec.h"
 #include "wire/message.h"
 
 namespace ashlar::member {
+
+/// Names the invariant behind lookups of a node that the caller has just found or added.
+inline constexpr const char* in_roster = "the node is in the roster";
 
 /// Limits of one message. A mark takes 23 bytes at most: 2048 of them, or entries_bytes_max and wanted_max together,
 /// are less than 64 KiB.

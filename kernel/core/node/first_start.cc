@@ -176,7 +176,7 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
     const bool others = members > 1;
     const bool forgetful = keeps == EngineKeeps::nothing;
     // Any counter of the last lease may be in use as a dot.
-    if (!state.clean) state.counter_used = state.counter_lease;
+    if (!state.clean) state.counter_used = std::max(state.counter_used, state.counter_lease);
     // An actor claims that all of its versions are held here (Change::complete_through). That would be false if other
     // members hold writes that this node lost with its unsynced log, or never had on an older copy of its disk. A new
     // actor has lost nothing.

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "kit/serial_entry.h"
+#include "kit/entry.h"
 #include "member/compatibility.h"
 #include "node/address_book.h"
 
@@ -28,7 +28,7 @@ std::map<std::string, tables::LoadedResolver> loaded_resolvers(const Parts& part
         auto capabilities = parts.resolver_capabilities.find(name);
         out[name] = tables::LoadedResolver{std::make_shared<tables::DeduplicatingResolver>(*resolver),
                                            capabilities == parts.resolver_capabilities.end() ? 0 : capabilities->second,
-                                           kit::resolver_tag(name), name == kit::serial_name};
+                                           kit::resolver_tag(name)};
     }
     return out;
 }

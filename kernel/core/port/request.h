@@ -13,6 +13,7 @@
 #include "ashlar/result.h"
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
+#include "kit/serial_entry.h"
 #include "kit/table_settings.h"
 #include "wire/increment.h"
 
@@ -128,10 +129,16 @@ struct Reply {
     wire::IncrementResult increment = {};  ///< increment, and settle of one
 };
 
+/// Whether tables with this conflict resolver are serial, so that a leader orders the writes of each key.
+inline bool is_serial_resolver(View name) {
+    return name == kit::serial_name;
+}
+
 /// A table as everyone knows it; part of the agreed state.
 struct Table : kit::TableSettings {
     TableId id;
     std::string name;
+    bool is_serial() const { return is_serial_resolver(resolver); }
     bool operator==(const Table&) const = default;
 };
 

@@ -25,7 +25,7 @@ public:
     /// For somebody who waits until then: it is not run after it.
     void start(const Turn& turn, WorkQueue lane, Instant until, std::unique_ptr<Work> work, Then then) {
         base::SlotId slot = running_.take();
-        Running& running = *running_.find(slot);
+        Running& running = running_.at(slot);
         running.work = std::move(work);
         running.then = std::move(then);
         running.lane = lane;

@@ -11,7 +11,7 @@ kernel_sources += files(
   'scan/scan_plan.cc', 'scan/scan_work.cc', 'scan/key_window.cc', 'scan/scanned_entries.cc',
   'coordinator/touch.cc', 'versions/common_protocol.cc',
   'serial/key_changes.cc', 'serial/promises.cc', 'serial/serial_leader.cc', 'serial/serial_owner.cc',
-  'serial/serial_round.cc', 'serial/serial_router.cc',
+  'serial/serial_round.cc', 'coordinator/serial_router.cc',
   'versions/client_context.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
   'serial/forgotten_ids.cc', 'serial/counter.cc', 'serial/record_history.cc',
 )

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/invariant.h"
 #include "ring/machines.h"
 
 namespace ashlar::ring {
@@ -16,6 +17,13 @@ bool owns(const Walk& walk, NodeId node) {
 
 void add_once(std::vector<NodeId>& nodes, NodeId node) {
     if (std::ranges::find(nodes, node) == nodes.end()) nodes.push_back(node);
+}
+
+/// A node that was listed twice would count twice towards a quorum.
+bool has_distinct_owners(const Walk& walk) {
+    if (walk.owners > walk.nodes.size()) return false;
+    const auto first = walk.nodes.begin(), end = first + walk.owners;
+    return std::all_of(first, end, [&](NodeId node) { return std::count(first, end, node) == 1; });
 }
 
 }  // namespace
@@ -57,6 +65,7 @@ const Walk& Placement::walk_in(std::size_t at, Token token) {
         Walk walk;
         place_replicas(*layout.replicator, *layout.ring, layout.ring->claims[partition].first, layout.replication,
                        walk);
+        kit::invariant(has_distinct_owners(walk), "the replicas of a key are distinct nodes");
         known = &*layout.distinct.insert(std::move(walk)).first;
     }
     return *known;

@@ -2,7 +2,6 @@
 // changed it. Until then it is the one that the node was set up with. Plain value, any thread.
 #pragma once
 
-#include <cassert>
 #include <map>
 #include <string>
 #include <string_view>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "ashlar/replicator.h"
+#include "kit/invariant.h"
 
 namespace ashlar::ring {
 
@@ -37,9 +37,7 @@ public:
     }
     /// The same of one that is known to be loaded: no state is served that names another one.
     const Replicator& of(const std::string& name) const {
-        const Replicator* found = find(name);
-        assert(found != nullptr);
-        return *found;
+        return kit::existing(find(name), "the ring's replicator is loaded");
     }
     /// The plugin's name where the agreed state has this; empty: nobody has told it.
     const std::string& name_of(const std::string& agreed) const { return agreed.empty() ? usual_name_ : agreed; }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "kit/serial_entry.h"
 #include "kit/text.h"
 #include "ring/key_groups.h"
 
@@ -23,7 +22,7 @@ Result<void> check_table(const port::Table& table) {
     if (table.replication.per_datacentre.empty() && table.replication.replicas == 0) {
         return fail(Code::invalid_request, "a table needs at least 1 replica");
     }
-    if (table.resolver == kit::serial_name && (table.read.level != Level::quorum || table.write.level != Level::quorum))
+    if (table.is_serial() && (table.read.level != Level::quorum || table.write.level != Level::quorum))
         return fail(Code::invalid_request,
                     "a serial table supports only consistency level quorum, because every request needs a majority of "
                     "the replicas");

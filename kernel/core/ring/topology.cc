@@ -1,7 +1,10 @@
 #include "ring/topology.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
+
+#include "kit/invariant.h"
 
 namespace ashlar::ring {
 namespace {
@@ -17,10 +20,21 @@ std::vector<Token> cuts_of(const std::vector<std::shared_ptr<const Ring>>& layou
     return out;
 }
 
+/// Whether every token belongs to exactly one of these claims or spans.
+template <class Part>
+bool covers_all_tokens(const std::vector<Part>& parts) {
+    return !parts.empty() && parts.front().first == 0 &&
+           std::ranges::adjacent_find(parts, std::greater_equal<>(), &Part::first) == parts.end();
+}
+
+constexpr const char* ring_is_covered = "the partitions of a ring cover every token exactly once";
+
 }  // namespace
 
 Topology::Topology(std::shared_ptr<const Ring> ring, std::string replicator)
     : ring_(std::move(ring)), layouts_{ring_}, replicator_(std::move(replicator)) {
+    // A node has no partitions until its cluster has formed.
+    kit::invariant(ring_->claims.empty() || covers_all_tokens(ring_->claims), ring_is_covered);
     move_.spans.push_back(port::RingSpan{0, 0, port::MoveStage::settled, ring_->epoch});
 }
 
@@ -28,6 +42,8 @@ Topology::Topology(const Ring& wanted, std::vector<Member> members, port::RingMo
     : move_(std::move(move)), replicator_(std::move(replicator)) {
     for (const port::FormerRing& former : move_.former) layouts_.push_back(std::make_shared<const Ring>(former.ring));
     layouts_.push_back(std::make_shared<const Ring>(wanted));
+    for (const auto& layout : layouts_) kit::invariant(covers_all_tokens(layout->claims), ring_is_covered);
+    kit::invariant(covers_all_tokens(move_.spans), "the spans of a rebalancing cover every token exactly once");
     auto ring = std::make_shared<Ring>();
     ring->epoch = wanted.epoch;
     ring->members = std::move(members);

@@ -128,7 +128,7 @@ std::vector<NodeId> Catalogue::owners(TableId table, Token token) {
 
 WallTime Catalogue::purge_limit(TableId table, WallTime proven) const {
     const auto at = by_id_.find(table);
-    const bool is_serial = at != by_id_.end() && served_[at->second].resolver.is_serial;
+    const bool is_serial = at != by_id_.end() && served_[at->second].is_serial();
     return is_serial ? std::min(proven, serial_.purged_before) : proven;
 }
 

@@ -13,6 +13,7 @@
 #include "ashlar/replicator.h"
 #include "ashlar/storage_engine.h"
 #include "base/token_ranges.h"
+#include "kit/invariant.h"
 #include "ledger/agreed.h"
 #include "port/request.h"
 #include "ring/key_groups.h"
@@ -28,7 +29,6 @@ struct LoadedResolver {
     std::shared_ptr<const DeduplicatingResolver> resolver;
     std::uint64_t capabilities = 0;
     std::uint32_t tag = 0;
-    bool is_serial = false;  ///< a leader makes its entries (request/serial)
     bool stamps_decide() const { return (capabilities & merges_blind_writes) != 0; }
     bool has_operations() const { return (capabilities & applies_operations) != 0; }
     bool takes_touches() const { return (capabilities & prefers_later_expiry) != 0; }
@@ -42,6 +42,7 @@ struct ServedTable {
     // Shared by all tables with the same replication.
     std::shared_ptr<ring::Placement> placement;
     std::shared_ptr<ReplicaOrders> orders;
+    bool is_serial() const { return table->is_serial(); }
 };
 
 /// What serial tables need of the agreed state (ledger/agreed.h).
@@ -68,6 +69,10 @@ public:
     /// nullptr: no such table. Valid until replace().
     ServedTable* find(View name);
     ServedTable* find(TableId id);
+    /// Returns a table that the caller has already found in this turn, or that it took from tables().
+    [[gnu::always_inline]] ServedTable& at(TableId id, kit::SourceLine where = kit::SourceLine::here()) {
+        return kit::existing(find(id), "a table is not used after it was dropped", where);
+    }
     /// Whether reads are asked of this node. Then it holds every version that its present actor has named there: it
     /// begins another actor whenever more reads are asked of it (tables/ownership_change.h).
     bool is_read_here(const ServedTable& table, Token token) const;

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "kit/invariant.h"
+
 namespace ashlar::tables {
 namespace {
 
@@ -98,7 +100,8 @@ void GroupCommit::finished(const port::Turn& turn, SyncDepth depth, const Result
         return;
     }
     if (depth != SyncDepth::synced) return;
-    synced_ = engine_.synced();
+    const Sequence before = std::exchange(synced_, engine_.synced());
+    kit::invariant(before <= synced_, "the engine's synced sequence number never falls");
     group_ = waiting_.size();
     gathers_until_ = turn.now.steady + gather_time(turn.now.steady - began_);
     release(turn, synced_, outcome);

@@ -29,7 +29,7 @@ OwnershipChange ownership_change(const ring::Replicators& replicators, const rin
         ServedTable* old_table = was.find(table.id);
         if (old_table == nullptr) continue;  // a new table has no data yet
         ring::Placement& old_placement = *old_table->placement;
-        ring::Placement& new_placement = *is.find(table.id)->placement;
+        ring::Placement& new_placement = *is.at(table.id).placement;
         const auto [known, is_new] = compared.emplace(std::pair{&old_placement, &new_placement}, out.to_fill.size());
         if (is_new) out.to_fill.emplace_back();
         ledger::Gap& gap = out.to_fill[known->second];

@@ -7,8 +7,8 @@
 #include "host/net/own_address.h"
 #include "host/plugins/plugin_module.h"
 #include "host/startup/cores.h"
-#include "kit/serial_entry.h"
 #include "kit/text.h"
+#include "port/request.h"
 
 namespace ashlar::host {
 namespace {
@@ -149,8 +149,9 @@ void judge_plugins(Setup& setup, SetupCheck& judge) {
     judge.need(is_loaded, "conflict_resolver.load",
                kit::text("does not include '", resolver.text("use"), "', the value of conflict_resolver.use"));
     const auto engine = setup.registry.find(PluginKind::storage_engine, config.section("storage_engine").text("use"));
-    judge.need(resolver.text("use") != kit::serial_name || !engine || ((*engine)->capabilities & persistent) != 0,
-               "conflict_resolver.use", "is serial, which requires a persistent storage engine such as lsm");
+    judge.need(
+        !port::is_serial_resolver(resolver.text("use")) || !engine || ((*engine)->capabilities & persistent) != 0,
+        "conflict_resolver.use", "is serial, which requires a persistent storage engine such as lsm");
     if (setup.resolvers.empty()) setup.resolvers = setup.registry.names(PluginKind::conflict_resolver);
 }
 

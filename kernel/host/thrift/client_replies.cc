@@ -4,7 +4,6 @@
 #include "host/thrift/error_code.h"
 #include "host/thrift/struct_codec.h"
 #include "kit/hash.h"
-#include "kit/serial_entry.h"
 #include "kit/text.h"
 #include "ring/key_groups.h"
 
@@ -237,7 +236,7 @@ void encode_ring(const ReplyTo& to, const Ring& ring, const std::vector<std::str
         thrift::RingTable& described = answer.tables.emplace_back();
         described.name = table->name;
         if (separator) described.__set_group_by(std::string(1, *separator));
-        if (table->resolver == kit::serial_name) described.__set_serial(true);
+        if (table->is_serial()) described.__set_serial(true);
     }
     write_message(to, message_reply, outcome, out);
 }

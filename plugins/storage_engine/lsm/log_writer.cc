@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kit/invariant.h"
 #include "log_record.h"
 #include "names.h"
 #include "transient_error.h"
@@ -25,6 +26,8 @@ LogBuffer::LogBuffer(Random& random, std::uint64_t directory, std::uint64_t next
 }
 
 Chunk& LogBuffer::room(std::size_t bytes, Sequence first) {
+    kit::invariant(chunks_.empty() || chunks_.back().last + 1 == first,
+                   "the commit log's sequence numbers are consecutive");
     if (in_segment_ >= segment_bytes_) cut();
     bool fits = !chunks_.empty() && chunks_.back().segment.number == segment_.number &&
                 chunks_.back().bytes.size() + bytes <= chunk_bytes;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "kit/invariant.h"
 #include "transient_error.h"
 
 namespace ashlar::lsm {
@@ -50,6 +51,8 @@ public:
         if (state_.gone) return fail(Code::no_space, state_.gone->detail);
         if (!result_) return fail(Code::no_space, state_.log_waits->detail);
         state_.synced = std::max(state_.synced, state_.log->synced());
+        kit::invariant(state_.synced <= state_.written && state_.written <= state_.applied,
+                       "a write is applied before it is logged, and logged before it is synced");
         return {};
     }
 

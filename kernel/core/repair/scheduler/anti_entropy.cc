@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "kit/invariant.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -200,7 +201,8 @@ void AntiEntropy::prioritise_joint(const port::Turn& turn) {
         if (!age.prioritised && (waits_long || is_first(age, {}))) PartitionSchedule::prioritise(age, turn.now.steady);
     };
     for (const std::uint32_t group : unproven_joint_groups_) compare(partitions_.groups()[group]);
-    for (const PartitionSchedule::Place& place : unproven_joint_) compare(*partitions_.find(place));
+    for (const PartitionSchedule::Place& place : unproven_joint_)
+        compare(kit::existing(partitions_.find(place), "the partition is scheduled"));
     partitions_.changed();
 }
 
@@ -261,7 +263,8 @@ void AntiEntropy::prioritise_missing(const port::Turn& turn) {
     }
     for (const auto& [place, age] : partitions_.apart())
         if (!missing_.complete(place.first, age.tokens))
-            PartitionSchedule::prioritise(*partitions_.find(place), turn.now.steady);
+            PartitionSchedule::prioritise(kit::existing(partitions_.find(place), "the partition is scheduled"),
+                                          turn.now.steady);
     partitions_.changed();
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kit/invariant.h"
 #include "repair/scheduler/anti_entropy.h"
 
 namespace ashlar::repair {
@@ -77,7 +78,8 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.whole = (job == nullptr || job->tokens.size() > 1 || job->tokens.front() == age->tokens) &&
                     request.others.size() + 1 == age->owners.size() && !request.dry_run;
     if (job == nullptr)
-        for (const TokenRange& tokens : running.partitions) partitions_.find(place.first, tokens)->running = true;
+        for (const TokenRange& tokens : running.partitions)
+            kit::existing(partitions_.find(place.first, tokens), "the partition is scheduled").running = true;
     auto round = std::make_shared<SyncRound>(
         tools_, request,
         [this, name](const port::Turn& later, const RoundResult& outcome) { ended(later, name, outcome); });

@@ -24,7 +24,7 @@ PartitionGroups partition_groups(tables::Catalogue& catalogue, const std::vector
     for (std::size_t replication = 0; replication < out.replications.size(); ++replication) {
         PartitionGroups::TablesAlike& alike = out.replications[replication];
         alike.at.assign(out.ring->claims.size(), PartitionGroups::none);
-        ring::Placement& placement = *catalogue.find(alike.tables.front())->placement;
+        ring::Placement& placement = *catalogue.at(alike.tables.front()).placement;
         std::map<std::pair<std::vector<NodeId>, bool>, std::uint32_t> last;  // of the groups with these owners
         for (std::uint32_t partition = 0; partition < alike.at.size(); ++partition) {
             const Token first = out.ring->claims[partition].first;

@@ -20,8 +20,8 @@
 
 #include "port/turn.h"
 #include "repair/repair_request.h"
-#include "repair/scheduler/group_cells.h"
 #include "repair/scheduler/partition_groups.h"
+#include "repair/session/group_cells.h"
 
 namespace ashlar::repair {
 

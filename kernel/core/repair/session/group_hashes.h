@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "repair/scheduler/group_cells.h"
+#include "repair/session/group_cells.h"
 #include "repair/session/round_state.h"
 #include "repair/tombstones/purge_permits.h"
 

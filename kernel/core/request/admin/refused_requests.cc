@@ -99,8 +99,8 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
         return at->second;
     };
     for (const port::Table& table : catalogue.tables()) {
-        ring::Placement& placement = *catalogue.find(table.id)->placement;
-        const bool is_served = catalogue.find(table.id)->resolver.is_serial
+        ring::Placement& placement = *catalogue.at(table.id).placement;
+        const bool is_served = catalogue.at(table.id).is_serial()
                                    ? has_majorities(placement, health, moves)
                                    : look(placement, table.read).first && look(placement, table.write).second;
         if (!is_served) out.tables.push_back(table.name);
@@ -109,7 +109,7 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
         bool read = true;
         bool written = true;
         for (const port::Table& table : catalogue.tables()) {
-            const auto [reads_reach, writes_reach] = look(*catalogue.find(table.id)->placement, {level, 0});
+            const auto [reads_reach, writes_reach] = look(*catalogue.at(table.id).placement, {level, 0});
             read = read && reads_reach;
             written = written && writes_reach;
         }

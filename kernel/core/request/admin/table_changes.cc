@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "kit/serial_entry.h"
 #include "kit/setting_text.h"
 #include "ring/table_rules.h"
 
@@ -26,8 +25,7 @@ Result<void> add_table(ledger::Agreed& state, port::Table& table) {
     }
     table.id = TableId{++state.last_table};
     // Already here, so that members who could not read that are named.
-    if (table.resolver == kit::serial_name && !state.has_serial_table())
-        state.owned_since = Epoch{state.epoch().value + 1};
+    if (table.is_serial() && !state.has_serial_table()) state.owned_since = Epoch{state.epoch().value + 1};
     state.tables.insert(at, table);
     return {};
 }
@@ -90,7 +88,7 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
     if (table.engine.empty()) table.engine = defaults_.engine;
-    if (table.resolver == kit::serial_name) {
+    if (table.is_serial()) {
         for (Consistency* level : {&table.read, &table.write})
             if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
         if (!engine_is_persistent_)
@@ -157,7 +155,7 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
             known.notes.push_back(kit::text("no user has access to '", table->name,
                                             "' yet. To grant it: ashlar table grant ", table->name,
                                             " USER read,write"));
-        if (table->resolver == kit::serial_name) note_what_stops(*table, *catalogue_.ring(), known.notes);
+        if (table->is_serial()) note_what_stops(*table, *catalogue_.ring(), known.notes);
         later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
     };
     // Groups are no matter of rights. A member that could not read them is named when the change is put to the vote.

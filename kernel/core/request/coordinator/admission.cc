@@ -3,7 +3,7 @@
 #include "ashlar/plugin.h"
 #include "kit/context.h"
 #include "kit/text.h"
-#include "request/serial/serial_router.h"
+#include "request/coordinator/serial_router.h"
 
 namespace ashlar::request {
 namespace {
@@ -25,7 +25,7 @@ Result<void> admit_expiry(WallTime expires, WallTime now) {
 /// value gets the earliest one: it fills a gap, and replaces nothing.
 Result<WallTime> admit_written(const AdmissionContext& gate, const tables::ServedTable& table, WallTime written,
                                WallTime now) {
-    const bool has_order = table.resolver.stamps_decide() || table.resolver.is_serial;
+    const bool has_order = table.resolver.stamps_decide() || table.is_serial();
     if (written.us <= 0 || (has_order && written > now + tables::clock_error_max))
         return fail(Code::invalid_request, kit::text("written_us is ", written.us,
                                                      ", in microseconds since 1970; it must be a time in the past: "
@@ -39,7 +39,7 @@ Result<WallTime> admit_written(const AdmissionContext& gate, const tables::Serve
 Result<void> admit_touch(const tables::ServedTable& table, Duration touch) {
     if (touch.us < 0 || touch > ttl_max)
         return fail(Code::invalid_request, "the touch duration must be between 0 (no touch) and 1,000 years");
-    if (table.resolver.is_serial)
+    if (table.is_serial())
         return fail(
             Code::unsupported,
             kit::text(
@@ -124,7 +124,7 @@ Result<tables::ServedTable*> admit_request(const AdmissionContext& gate, const p
         return fail(Code::not_found, kit::text("there is no table '", request.table.substr(0, 64),
                                                "'; create it with `ashlar table create`"));
     }
-    if (table->resolver.is_serial || request.only_serial || request.call == port::Call::increment)
+    if (table->is_serial() || request.only_serial || request.call == port::Call::increment)
         if (auto fits = admit_serial(*table, request); !fits) return fits.error();
     if (request.consistency.level == Level::any && !writes(call_of_item(request.call))) {
         return fail(
@@ -196,7 +196,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     op.began = turn.now.steady;
     op.deadline = request.deadline;
     op.request = request.request;
-    op.serial.is = table.resolver.is_serial;
+    op.serial.is = table.is_serial();
     op.overwrite = item.overwrite;
     op.without_values = item.without_values;
     op.strict = request.strict.value_or(table.table->owners_only);

@@ -120,7 +120,7 @@ void Coordinator::begin_scan(const port::Turn& turn, tables::ServedTable& table,
 
 void Coordinator::begin_single(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
     base::SlotId id = ops_.take();
-    auto admitted = admit_item(context_, turn, table, request, request.item, *ops_.find(id));
+    auto admitted = admit_item(context_, turn, table, request, request.item, ops_.at(id));
     if (!admitted) {
         ops_.end(id);
         return replies_.refuse(turn, request.ticket, admitted.error());
@@ -134,7 +134,7 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
     std::set<View> named;  // by the batch's request id, which names one write of each key
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
         base::SlotId id = ops_.take();
-        Operation& op = *ops_.find(id);
+        Operation& op = ops_.at(id);
         auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
         if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
             admitted = fail(Code::invalid_request,
@@ -154,7 +154,7 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
 }
 
 void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     if (too_early(turn)) {
         op.stage = Stage::queued;
         return early_.push_back(id);
@@ -171,12 +171,12 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
 }
 
 void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) {
-    replies_.send(turn, *ops_.find(id), reply);
+    replies_.send(turn, ops_.at(id), reply);
     answered(turn, id);
 }
 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
-    const Operation& op = *ops_.find(id);
+    const Operation& op = ops_.at(id);
     if (op.scanning.segment.given()) return scans_.end_segment(turn, id, error);
     if (op.is_touching()) return end_touch(turn, id, false);
     replies_.refuse(turn, op, error);
@@ -185,7 +185,7 @@ void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& e
 
 /// Its deadline has passed, or a moment before it at which it may have to ask other replicas.
 void Coordinator::look_at(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = *ops_.find(id);
+    const Operation& op = ops_.at(id);
     if (op.deadline <= turn.now.steady) {
         if (!op.answered && op.stage != Stage::awaiting_start) {
             counters_.timeouts.add();
@@ -204,7 +204,7 @@ void Coordinator::look_at(const port::Turn& turn, base::SlotId id) {
 }
 
 void Coordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.reading.count_returned_at = port::never;
     if (op.stage == Stage::reading && !op.reading.done && ops_.count_returned(op))
         advance_read(turn, id);

@@ -37,7 +37,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
         return;
     }
     const base::SlotId id = ops_.take();
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     from_message(ask, op);
     op.doubted = admitted->doubted;
     op.read_needs = std::move(admitted->read);
@@ -45,7 +45,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     op.began = turn.now.steady;
     op.deadline = turn.now.steady + std::min(ask.left, left_most);
     op.forwarding.state = states_.take();
-    State& state = *states_.find(op.forwarding.state);
+    State& state = states_.at(op.forwarding.state);
     state.origin = from;
     state.ref = ask.ref;
     if (ask.waits) {
@@ -86,7 +86,7 @@ void Forwarder::drop_unstarted(NodeId from) {
 }
 
 NodeId Forwarder::origin_of(const Operation& op) {
-    return op.forwarding.state.given() ? states_.find(op.forwarding.state)->origin : NodeId{};
+    return op.forwarding.state.given() ? states_.at(op.forwarding.state).origin : NodeId{};
 }
 
 Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
@@ -97,8 +97,7 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
         context_.fence.admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});
     if (!admitted) return admitted.error().code == Code::not_found ? table_dropped() : admitted.error();
     tables::ServedTable* const table = *admitted;
-    if (table->resolver.is_serial)
-        return fail(Code::invalid_request, "only the leader can write a key in a serial table");
+    if (table->is_serial()) return fail(Code::invalid_request, "only the leader can write a key in a serial table");
     if (!single_key(ask.call) || ask.key.key.empty())
         return fail(Code::invalid_request, "only single-key requests can be forwarded");
     auto doubted = doubts_counters(context_, ask.seen);
@@ -116,14 +115,14 @@ Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from
 }
 
 void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::Reply& reply) {
-    const State& state = *states_.find(op.forwarding.state);
+    const State& state = states_.at(op.forwarding.state);
     wire::ForwardResponse answer = to_message(reply);
     answer.ref = state.ref;
     (void)ops_.send(turn, state.origin, answer);
 }
 
 void Forwarder::refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure) {
-    const State& state = *states_.find(op.forwarding.state);
+    const State& state = states_.at(op.forwarding.state);
     wire::ForwardResponse answer = to_message(failure);
     answer.ref = state.ref;
     (void)ops_.send(turn, state.origin, answer);

@@ -51,7 +51,7 @@ bool may_be_done_elsewhere(Code code) {
 }  // namespace
 
 bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (!op.writes() || came_from_peer(op) || table == nullptr) return false;
     const Walk& walk = table->placement->walk(op.token);
@@ -71,7 +71,7 @@ bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
 }
 
 bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (came_from_peer(op) || op.writing.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
     const Walk& walk = table->placement->walk(op.token);
@@ -88,7 +88,7 @@ bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why
 }
 
 bool Forwarder::begin(const port::Turn& turn, base::SlotId id, const tables::ServedTable& table) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.stage = Stage::forwarded;
     if (!op.forwarding.state.given()) op.forwarding.state = states_.take();
     draw_request_id(table, op);
@@ -114,7 +114,7 @@ void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op)
 /// Asks the next candidate: whether it is ready to make the write or, once another was chosen for that, whether it can
 /// finish what it holds of it. False: no candidate is left that can be asked.
 bool Forwarder::ask_next(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     wire::ForwardRequest ask = to_message(op);
     ask.ref = ops_.ref_of(id);
     ask.epoch = op.term;
@@ -178,14 +178,14 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
 
 /// Only an owner: a stand-in would have to wait for the same owners, and would add load to a cluster that is slow.
 void Forwarder::ask_next_owner(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = *ops_.find(id);
+    const Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
     if (tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) (void)ask_next(turn, id);
 }
 
 void Forwarder::lost(const port::Turn& turn, base::SlotId id, NodeId node) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.awaited(node)->state = ReplicaRequest::State::no;
     if (op.awaits_replicas() || ask_next(turn, id)) return ops_.park(id);
     lifecycle_.refuse(turn, id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));

@@ -68,7 +68,7 @@ private:
     };
 
     // forwarder.cc
-    NodeId& coordinator_of(const Operation& op) { return states_.find(op.forwarding.state)->coordinator; }
+    NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding.state).coordinator; }
     bool begin(const port::Turn& turn, base::SlotId id, const tables::ServedTable& table);
     void draw_request_id(const tables::ServedTable& table, Operation& op);
     bool ask_next(const port::Turn& turn, base::SlotId id);

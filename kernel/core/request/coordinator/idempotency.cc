@@ -42,7 +42,7 @@ void remember(RecentRequests& recent, const Operation& op, Sequence sequence, In
 }
 
 bool Coordinator::known_retry(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const RecentRequests::Outcome* outcome = recent_.find(name_of(op));
     const bool made_here = outcome != nullptr;
     if (!made_here) outcome = context_.taken.find(name_of(op));
@@ -70,9 +70,9 @@ bool Coordinator::known_retry(const port::Turn& turn, base::SlotId id) {
 }
 
 bool Coordinator::same_write(const port::Turn& turn, base::SlotId id, const Reading& reading, View held) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     if (!op.request.given()) return false;
-    const tables::ServedTable& table = *context_.catalogue.find(op.table);
+    const tables::ServedTable& table = context_.catalogue.at(op.table);
     const auto version = std::ranges::find(reading.versions, op.request, &Version::request);
     if (version != reading.versions.end()) {
         if (is_another(op, table, *version)) {
@@ -116,7 +116,7 @@ tables::Recording Coordinator::recording_of(const port::Turn& turn, const Operat
 }
 
 void Coordinator::send_again(const port::Turn& turn, base::SlotId id, View held) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     if (still_held(turn, op, held)) {
         note_sum(turn, op, held);
         return ask_writes(turn, id, held);
@@ -135,7 +135,7 @@ void Coordinator::send_again(const port::Turn& turn, base::SlotId id, View held)
 /// Another node was told to make the write, and may have failed. If a copy has reached this node, sends it to the other
 /// owners; makes no new version.
 void Coordinator::finish_held(const port::Turn& turn, base::SlotId id, View held) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return refuse(turn, id, table_dropped());
     if (!held.empty()) {

@@ -31,7 +31,7 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
 
 base::SlotId Operations::take() {
     const base::SlotId id = slots_.take();
-    slots_.find(id)->id = id;
+    slots_.at(id).id = id;
     return id;
 }
 
@@ -45,8 +45,8 @@ void Operations::end(base::SlotId id) {
 
 base::SlotId Operations::rename(base::SlotId id) {
     const base::SlotId fresh = take();
-    Operation& op = *slots_.find(fresh);
-    std::swap(op, *slots_.find(id));
+    Operation& op = slots_.at(fresh);
+    std::swap(op, slots_.at(id));
     op.id = fresh;
     if (op.holds_lock) key_locks_.rename(op.table, op.key, id, fresh);
     end(id);
@@ -92,7 +92,7 @@ std::optional<base::SlotId> Operations::take_due(Instant now) {
 }
 
 bool Operations::wait_for_key(base::SlotId id) {
-    Operation& op = *slots_.find(id);
+    Operation& op = slots_.at(id);
     if (!op.writes() || op.holds_lock || !key_locks_.busy(op.table, op.key)) return false;
     key_locks_.join(op.table, op.key, id);
     op.stage = Stage::queued;
@@ -100,12 +100,12 @@ bool Operations::wait_for_key(base::SlotId id) {
 }
 
 void Operations::release_key(base::SlotId id) {
-    Operation& op = *slots_.find(id);
+    Operation& op = slots_.at(id);
     if (!op.writes() || (!op.holds_lock && op.stage != Stage::queued)) return;
     op.holds_lock = false;
     const base::SlotId next = key_locks_.leave(op.table, op.key, id);
     if (!next.given()) return;
-    slots_.find(next)->holds_lock = true;
+    slots_.at(next).holds_lock = true;
     ready_.push_back(next);
 }
 
@@ -152,13 +152,13 @@ std::optional<tables::Target> Operations::next_candidate(Operation& op, const ta
 
 std::vector<View> Operations::candidate_datacentres(const Operation& op) const {
     std::vector<View> out;
-    const tables::ServedTable& table = *context_.catalogue.find(op.table);
+    const tables::ServedTable& table = context_.catalogue.at(op.table);
     for (const tables::Target& target : op.candidates) out.push_back(table.placement->datacentre_of(target.node));
     return out;
 }
 
 void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::State state) {
-    const tables::ServedTable& table = *context_.catalogue.find(op.table);
+    const tables::ServedTable& table = context_.catalogue.at(op.table);
     const bool counts = state == ReplicaRequest::State::yes;
     ask.state = state;
     // The replica that failed may have covered a slow one, which may be covered once more.
@@ -208,7 +208,7 @@ Error Operations::told_by(NodeId node, Error error) const {
 }
 
 bool Operations::wait_for_epoch(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *slots_.find(id);
+    Operation& op = slots_.at(id);
     if (op.answered) return false;
     if (op.epoch_wait.until == port::never) {
         op.epoch_wait.pause =

@@ -28,6 +28,9 @@ public:
     // ---- slots ----
     base::SlotId take();
     Operation* find(base::SlotId id) { return slots_.find(id); }
+    [[gnu::always_inline]] Operation& at(base::SlotId id, kit::SourceLine where = kit::SourceLine::here()) {
+        return kit::existing(find(id), "an operation is not used after it has ended", where);
+    }
     /// The request in this slot, of slots(); not given: there is none.
     base::SlotId tenant(std::uint32_t index) const { return slots_.tenant(index); }
     std::size_t slots() const { return slots_.slots(); }

@@ -72,7 +72,7 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
 }
 
 std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {
-    tables::ServedTable& table = *context_.catalogue.find(op.table);
+    tables::ServedTable& table = context_.catalogue.at(op.table);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
     op.quorum.ask(table.placement->datacentre_of(target.node), false);
     EntryKey key{op.token, op.table, op.key};
@@ -118,7 +118,7 @@ bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
     };
     for (const ReplicaRequest& ask : op.asks) note(ask.target);
     for (const tables::Target& candidate : op.candidates) note(candidate);
-    const Walk& walk = context_.catalogue.find(op.table)->placement->walk(op.token);
+    const Walk& walk = context_.catalogue.at(op.table).placement->walk(op.token);
     if (stand_ins >= walk.owners) return false;
     const tables::Target next =
         tables::next_stand_in(walk, absent.owner() ? absent.node : absent.absent, context_.health, asked);

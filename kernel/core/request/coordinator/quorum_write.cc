@@ -155,7 +155,7 @@ void QuorumWrite::keep_hints(const port::Turn& turn, const Operation& op) {
     const NodeId self = context_.catalogue.self();
     for (NodeId owner : without_write(op, true)) {
         // Once others own the key, the copy that it made here may have been dropped (repair/leftovers.h).
-        const Walk& walk = context_.catalogue.find(op.table)->placement->writers(op.token);
+        const Walk& walk = context_.catalogue.at(op.table).placement->writers(op.token);
         const bool here = tables::is_owner(walk, self) &&
                           std::any_of(op.asks.begin(), op.asks.end(), [self](const ReplicaRequest& ask) {
                               return ask.target.node == self && ask.state != ReplicaRequest::State::no;

@@ -8,7 +8,7 @@
 namespace ashlar::request {
 
 void Coordinator::ask_reads(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return refuse(turn, id, table_dropped());
     if (const auto own = reads_.read_alone(turn, op, *table)) return read_complete(turn, id, *own, true);
@@ -17,13 +17,13 @@ void Coordinator::ask_reads(const port::Turn& turn, base::SlotId id) {
 }
 
 void Coordinator::advance_read(const port::Turn& turn, base::SlotId id) {
-    auto entry = reads_.advance(turn, *ops_.find(id));
+    auto entry = reads_.advance(turn, ops_.at(id));
     if (!entry) return refuse(turn, id, entry.error());
     if (*entry) read_complete(turn, id, **entry, false);
 }
 
 void Coordinator::take_read(const port::Turn& turn, base::SlotId id, NodeId from, const LocalReadResult& answer) {
-    auto counted = reads_.take(turn, *ops_.find(id), from, answer);
+    auto counted = reads_.take(turn, ops_.at(id), from, answer);
     if (!counted) return refuse(turn, id, counted.error());
     if (*counted) advance_read(turn, id);
 }
@@ -36,8 +36,8 @@ void Coordinator::observe_stamps(const port::Turn& turn, Operation& op, const ta
 }
 
 void Coordinator::read_complete(const port::Turn& turn, base::SlotId id, View entry, bool is_own) {
-    Operation& op = *ops_.find(id);
-    tables::ServedTable& table = *context_.catalogue.find(op.table);
+    Operation& op = ops_.at(id);
+    tables::ServedTable& table = context_.catalogue.at(op.table);
     op.reading.done = true;
     op.epoch_wait.until = port::never;
     if (!entry.empty()) {
@@ -69,10 +69,10 @@ void Coordinator::read_complete(const port::Turn& turn, base::SlotId id, View en
 /// again; else it is refused.
 void Coordinator::check_doubted_context(const port::Turn& turn, base::SlotId was, const Reading* reading) {
     const View held = reading == nullptr ? View{} : View(reading->context);
-    if (auto proven = admit_counters(context_, ops_.find(was)->seen, held); !proven)
+    if (auto proven = admit_counters(context_, ops_.at(was).seen, held); !proven)
         return refuse(turn, was, proven.error());
     const base::SlotId id = ops_.rename(was);
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.doubted = op.reading.done = false;
     proceed(turn, id);
     ops_.park(id);
@@ -91,7 +91,7 @@ bool all_seen(const Reading& reading, View expected) {
 }  // namespace
 
 void Coordinator::check_condition(const port::Turn& turn, base::SlotId id, View entry, bool is_own) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const Reading* reading = entry.empty() ? nullptr : &reading_;
     if (reading != nullptr && same_write(turn, id, *reading, entry)) return;
     bool holds = false;

@@ -53,7 +53,7 @@ void Coordinator::lost(const port::Turn& turn, NodeId peer) {
 
 /// A replica is slow to answer a read: asks another, too. The slow one's answer still counts when it comes.
 void Coordinator::speculate(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     // Refuse it now: pump() would look at it again at once, for ever.
     if (context_.catalogue.find(op.table) == nullptr) return refuse(turn, id, table_dropped());
     for (ReplicaRequest& ask : op.asks) {
@@ -78,7 +78,7 @@ void Coordinator::speculate(const port::Turn& turn, base::SlotId id) {
 
 /// A replica has not answered for `silent_after`: goes on without it, if there is a way.
 void Coordinator::pass_by_silent(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     ReplicaRequest* ask = ops_.next_silent(op);
     if (ask == nullptr || turn.now.steady < ask->sent + silent_after) return;
     if (op.stage == Stage::writing) {
@@ -101,12 +101,12 @@ void Coordinator::pass_by_silent(const port::Turn& turn, base::SlotId id) {
 
 /// A replica knew another epoch: repeats the present stage on the present ring.
 void Coordinator::ask_again(const port::Turn& turn, base::SlotId was) {
-    if (auto renewed = ops_.renew_needs(*ops_.find(was)); !renewed) {
+    if (auto renewed = ops_.renew_needs(ops_.at(was)); !renewed) {
         refuse(turn, was, renewed.error());
         return ops_.park(was);  // a refused write may still wait for its last replicas
     }
     const base::SlotId id = ops_.rename(was);
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.epoch_wait.until = port::never;
     ask_anew(turn, id);
     ops_.park(id);
@@ -126,7 +126,7 @@ void Coordinator::ring_changed(const port::Turn& turn) {
 }
 
 void Coordinator::ask_anew(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     if (op.is_touching()) return ask_writes(turn, id, op.value);
     if (op.stage == Stage::writing && op.entry.empty()) {
         // While this node was alone it kept no second copy of the entry.
@@ -144,7 +144,7 @@ void Coordinator::ask_anew(const port::Turn& turn, base::SlotId id) {
 
 /// A write stays until its last replica has answered, or its deadline.
 void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     ops_.release_key(id);
     ops_.mark_answered(op);
     op.epoch_wait.until = port::never;  // replicas that know another epoch get a hint
@@ -168,7 +168,7 @@ void Coordinator::await_last_replicas(const port::Turn& turn, base::SlotId id) {
 }
 
 void Coordinator::finish(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     scans_.release(turn, op);
     forwarder_.release(op);
     writes_.keep_hints(turn, op);

@@ -55,7 +55,7 @@ port::Achieved Replies::achieved(const Operation& op) const {
 
 /// The context of a read.
 void Replies::write_context(const Operation& op, const Reading* reading) {
-    const tables::LoadedResolver& resolver = context_.catalogue.find(op.table)->resolver;
+    const tables::LoadedResolver& resolver = context_.catalogue.at(op.table).resolver;
     Given seen;
     if (reading != nullptr) seen.causal = reading->context;
     if (reading != nullptr && resolver.stamps_decide()) seen.stamp = tables::latest_of(*reading);
@@ -117,7 +117,7 @@ void Replies::refuse(const port::Turn& turn, const Operation& op, const Error& e
     port::Failure failure = failure_of(op, error);
     refusals_.add();
     if (op.batch.given()) {
-        OwnedAnswer& kept = batches_.find(op.batch)->answers[op.place];
+        OwnedAnswer& kept = batches_.at(op.batch).answers[op.place];
         kept.achieved = failure.achieved;
         kept.failure = std::move(failure);
         count_answer(turn, op.batch);
@@ -137,7 +137,7 @@ void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const Error& e
 
 base::SlotId Replies::begin_batch(const port::Request& request) {
     const base::SlotId id = batches_.take();
-    Batch& batch = *batches_.find(id);
+    Batch& batch = batches_.at(id);
     batch.call = request.call;
     batch.ticket = request.ticket;
     batch.answers.resize(request.items.size());
@@ -148,13 +148,13 @@ base::SlotId Replies::begin_batch(const port::Request& request) {
 }
 
 void Replies::refuse_item(base::SlotId batch, std::uint32_t place, const Error& error) {
-    Batch& whole = *batches_.find(batch);
+    Batch& whole = batches_.at(batch);
     whole.answers[place].failure = plain_failure(error);
     --whole.left;
 }
 
 void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
-    Batch& batch = *batches_.find(op.batch);
+    Batch& batch = batches_.at(op.batch);
     OwnedAnswer& kept = batch.answers[op.place];
     kept.achieved = item.achieved;
     std::size_t bytes = item.context.size();
@@ -170,7 +170,7 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
 
 /// The last one sends the reply.
 void Replies::count_answer(const port::Turn& turn, base::SlotId id) {
-    Batch& batch = *batches_.find(id);
+    Batch& batch = batches_.at(id);
     if (--batch.left != 0) return;
     std::vector<port::ReplyItem> items;
     items.reserve(batch.answers.size());

@@ -40,7 +40,7 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
     if (!needs) return needs.error();
 
     const base::SlotId id = ops_.take();
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.call = port::Call::scan;
     op.ticket = request.ticket;
     op.table = from.table;
@@ -55,21 +55,21 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
     const std::uint64_t bytes = std::max(page_bytes_least, std::uint64_t{entries} * limits.entry_bytes);
     const Duration half{(request.deadline - turn.now.steady).us / 2};
     op.scanning.page = pages_.take();
-    pages_.find(op.scanning.page)
-        ->plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
-                       ScanFilter{std::move(keys), request.keys_only}, turn.now.steady + half);
+    pages_.at(op.scanning.page)
+        .plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
+                      ScanFilter{std::move(keys), request.keys_only}, turn.now.steady + half);
     return id;
 }
 
 void ScanCoordinator::advance_page(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     ScanPlan& plan = plan_of(op);
     if (!plan.room.given() && !reserve_memory(turn, id)) return;
     if (auto renewed = ops_.renew_needs(op); !renewed) return lifecycle_.refuse(turn, id, renewed.error());
     op.stage = Stage::filling_page;
     plan.take_over();
     if (!plan.ended(turn.now.steady)) {
-        ring::Placement& placement = *context_.catalogue.find(op.table)->placement;
+        ring::Placement& placement = *context_.catalogue.at(op.table).placement;
         while (ScanPlan::Segment* next = plan.next_segment(placement)) begin_segment(turn, id, *next);
         return;
     }
@@ -79,7 +79,7 @@ void ScanCoordinator::advance_page(const port::Turn& turn, base::SlotId id) {
 
 /// False: the page waits until others are done, or is refused because too many wait.
 bool ScanCoordinator::reserve_memory(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     if (waiting_.empty() && reserve(memory_, plan_of(op))) return true;
     if (waiting_.size() >= waiting_max) {
         lifecycle_.refuse(
@@ -105,8 +105,8 @@ void ScanCoordinator::admit_waiting() {
 
 void ScanCoordinator::begin_segment(const port::Turn& turn, base::SlotId page, ScanPlan::Segment& segment) {
     const base::SlotId id = ops_.take();
-    Operation& op = *ops_.find(id);
-    const Operation& whole = *ops_.find(page);
+    Operation& op = ops_.at(id);
+    const Operation& whole = ops_.at(page);
     const ScanPlan& plan = plan_of(whole);
     op.call = port::Call::scan;
     op.table = whole.table;
@@ -128,7 +128,7 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, base::SlotId page, S
 }
 
 void ScanCoordinator::end_segment(const port::Turn& turn, base::SlotId id, Result<ScannedRange> result) {
-    const SegmentState& state = segment_of(*ops_.find(id));
+    const SegmentState& state = segment_of(ops_.at(id));
     ScanPlan::Segment& segment = plan_of(state).at(state.place);
     segment.request = {};
     segment.result = std::move(result);
@@ -149,9 +149,9 @@ void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
 }
 
 void ScanCoordinator::send_page(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = *ops_.find(id);
+    const Operation& op = ops_.at(id);
     ScanPlan& plan = plan_of(op);
-    const tables::LoadedResolver& resolver = context_.catalogue.find(op.table)->resolver;
+    const tables::LoadedResolver& resolver = context_.catalogue.at(op.table).resolver;
     ScannedEntries& entries = plan.entries();
     std::vector<port::ReplyItem> items;
     items.reserve(entries.size());

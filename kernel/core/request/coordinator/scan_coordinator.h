@@ -76,9 +76,9 @@ private:
         std::vector<std::pair<NodeId, LocalReadResult>> digests;
         void clear() { *this = SegmentState{}; }
     };
-    ScanPlan& plan_of(const Operation& page) { return *pages_.find(page.scanning.page)->plan; }
-    ScanPlan& plan_of(const SegmentState& segment) { return plan_of(*ops_.find(segment.page)); }
-    SegmentState& segment_of(const Operation& op) { return *segments_.find(op.scanning.segment); }
+    ScanPlan& plan_of(const Operation& page) { return *pages_.at(page.scanning.page).plan; }
+    ScanPlan& plan_of(const SegmentState& segment) { return plan_of(ops_.at(segment.page)); }
+    SegmentState& segment_of(const Operation& op) { return segments_.at(op.scanning.segment); }
 
     // scan_coordinator.cc
     bool reserve_memory(const port::Turn& turn, base::SlotId id);

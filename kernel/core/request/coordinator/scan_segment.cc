@@ -19,7 +19,7 @@ bool awaits_entries(const Operation& op) {
 
 /// The part of the segment that the same nodes still own.
 void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
     SegmentState& state = segment_of(op);
@@ -48,7 +48,7 @@ void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
 /// Asks owners until there are enough, then joins what they hold. If there cannot be enough, refuses with what the
 /// `last` one said.
 void ScanCoordinator::advance_segment(const port::Turn& turn, base::SlotId id, const Error& last) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
     for (compare_digests(turn, op); !op.quorum.enough(); compare_digests(turn, op)) {
@@ -57,7 +57,7 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, base::SlotId id, c
         (void)ask_replica(turn, id, *target, !segment_of(op).parts.empty() || awaits_entries(op));
     }
     // A refusal of the page says how many replicas answered. While it has nothing to show, it reads this segment only.
-    ops_.find(segment_of(op).page)->quorum = op.quorum;
+    ops_.at(segment_of(op).page).quorum = op.quorum;
     if (op.quorum.enough()) return join_parts(turn, id);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return;
     if (ops_.count_returned(op)) return advance_segment(turn, id, last);
@@ -65,7 +65,7 @@ void ScanCoordinator::advance_segment(const port::Turn& turn, base::SlotId id, c
 }
 
 void ScanCoordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     if (!segment_of(op).joining && context_.catalogue.find(op.table) != nullptr && ops_.count_returned(op))
         advance_segment(turn, id, {});
 }
@@ -77,16 +77,16 @@ bool ScanCoordinator::is_outdated(const Operation& op) {
 
 void ScanCoordinator::speculate(const port::Turn& turn, base::SlotId id, const tables::Target& target) {
     // The slow one may be that whose entries the others are compared with.
-    if (!ask_replica(turn, id, target, !segment_of(*ops_.find(id)).parts.empty())) advance_segment(turn, id, {});
+    if (!ask_replica(turn, id, target, !segment_of(ops_.at(id)).parts.empty())) advance_segment(turn, id, {});
 }
 
 /// False: the replica has answered already, or cannot be reached, which is counted. `can_compare`: the entries of
 /// another one are here, or on their way.
 bool ScanCoordinator::ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target,
                                   bool can_compare) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
-    op.quorum.ask(context_.catalogue.find(op.table)->placement->datacentre_of(target.node), false);
+    op.quorum.ask(context_.catalogue.at(op.table).placement->datacentre_of(target.node), false);
     if (target.node == context_.catalogue.self()) return read_here(turn, id);
     op.asks.back().digest = can_compare && plan_of(segment_of(op)).filter.keys.is_list;
     if (send_request(turn, op, op.asks.back())) return true;
@@ -123,9 +123,9 @@ RangeQuery ScanCoordinator::query_of(const Operation& op) {
 
 /// False: it is read and counted already.
 bool ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const SegmentState& state = segment_of(op);
-    const bool complete = context_.catalogue.answers_for(*context_.catalogue.find(op.table), state.range.tokens);
+    const bool complete = context_.catalogue.answers_for(context_.catalogue.at(op.table), state.range.tokens);
     const bool returned = context_.catalogue.stands_aside();
     RangeQuery query = query_of(op);
     // A page that needs many reads, as over tombstones, lets other requests in between.
@@ -191,7 +191,7 @@ void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
 /// Takes what a replica holds of the segment, or its hash.
 void ScanCoordinator::take_part(const port::Turn& turn, base::SlotId id, NodeId from, RangePart part,
                                 const LocalReadResult& answer) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     ReplicaRequest* ask = op.awaited(from);
     if (ask == nullptr || context_.catalogue.find(op.table) == nullptr) return;
     SegmentState& state = segment_of(op);
@@ -215,14 +215,14 @@ bool ScanCoordinator::is_short(const SegmentState& state) {
 }
 
 void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     SegmentState& state = segment_of(op);
     state.joining = true;
     op.candidates.clear();
     op.epoch_wait.until = port::never;
     const ScanFilter& filter = plan_of(state).filter;
     const bool at_once = filter.keys.is_list && is_short(state);
-    const ConflictResolver& resolver = *context_.catalogue.find(op.table)->resolver.resolver;
+    const ConflictResolver& resolver = *context_.catalogue.at(op.table).resolver.resolver;
     auto merged = std::make_unique<MergedCursor>(std::move(state.parts), op.table, state.range.reverse, resolver);
     auto work =
         std::make_unique<ScanWork>(std::move(merged), state.range, resolver, turn.now.wall, state.bounds, filter);

@@ -31,8 +31,8 @@ bool is_held_by_all(const Operation& op) {
 }  // namespace
 
 bool Coordinator::begin_touch(const port::Turn& turn, base::SlotId id, View entry) {
-    Operation& op = *ops_.find(id);
-    tables::ServedTable& table = *context_.catalogue.find(op.table);
+    Operation& op = ops_.at(id);
+    tables::ServedTable& table = context_.catalogue.at(op.table);
     const WallTime least = turn.now.wall + op.touch;
     const bool is_due = expires_before(reading_, least);
     // An expiry that only one replica has is that of a touch that failed, or is under way: nobody may rely on it yet.
@@ -61,7 +61,7 @@ bool Coordinator::begin_touch(const port::Turn& turn, base::SlotId id, View entr
 }
 
 void Coordinator::end_touch(const port::Turn& turn, base::SlotId id, bool is_stored) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     (is_stored ? counters_.touches : counters_.touches_missed).add();
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     const Result<void> opened =

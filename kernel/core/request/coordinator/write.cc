@@ -82,7 +82,7 @@ Dot newest_of(const Actor& actor, const Reading& reading) {
 }  // namespace
 
 bool Coordinator::alone(const Operation& op) const {
-    return context_.catalogue.find(op.table)->placement->writers(op.token).nodes.size() == 1;
+    return context_.catalogue.at(op.table).placement->writers(op.token).nodes.size() == 1;
 }
 
 /// Whether this node holds every version of the key that its present actor has made. An owner does, since it stores its
@@ -93,7 +93,7 @@ bool Coordinator::holds_own(const Operation& op) const {
 }
 
 void Coordinator::find_held(const port::Turn& turn, base::SlotId id, const View* own) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return refuse(turn, id, table_dropped());
     op.lookup.seen_at = 0;
@@ -133,15 +133,15 @@ void Coordinator::find_held(const port::Turn& turn, base::SlotId id, const View*
 
 void Coordinator::take_held(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) {
     if (!answer.ok) return refuse(turn, id, answer.error);
-    if (ops_.find(id)->writing.again) return send_again(turn, id, answer.entry);
-    if (ops_.find(id)->forwarding.only_finishes) return finish_held(turn, id, answer.entry);
+    if (ops_.at(id).writing.again) return send_again(turn, id, answer.entry);
+    if (ops_.at(id).forwarding.only_finishes) return finish_held(turn, id, answer.entry);
     make_version(turn, id, &answer.entry);
 }
 
 /// reading_ shows what is held.
 bool Coordinator::admit_held(const port::Turn& turn, base::SlotId id, View held) {
-    Operation& op = *ops_.find(id);
-    const tables::ServedTable& table = *context_.catalogue.find(op.table);
+    Operation& op = ops_.at(id);
+    const tables::ServedTable& table = context_.catalogue.at(op.table);
     const tables::LoadedResolver& resolver = table.resolver;
     if (same_write(turn, id, reading_, held)) return false;
     observe_stamps(turn, op, table);
@@ -172,14 +172,14 @@ bool Coordinator::admit_held(const port::Turn& turn, base::SlotId id, View held)
 
 /// Only who incremented a counter wants to know more than the context, and counters are small.
 void Coordinator::note_sum(const port::Turn& turn, Operation& op, View entry) {
-    const tables::ServedTable& table = *context_.catalogue.find(op.table);
+    const tables::ServedTable& table = context_.catalogue.at(op.table);
     if (is_operation(table, op) && entry.size() <= counter_bytes_max &&
         table.resolver.resolver->read(entry, turn.now.wall, reading_))
         op.writing.sum = sum_of(reading_);
 }
 
 void Coordinator::make_version(const port::Turn& turn, base::SlotId id, const View* held, bool is_open) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return refuse(turn, id, table_dropped());
     const tables::DeduplicatingResolver& resolver = *table->resolver.resolver;
@@ -243,7 +243,7 @@ void Coordinator::make_version(const port::Turn& turn, base::SlotId id, const Vi
 }
 
 void Coordinator::ask_writes(const port::Turn& turn, base::SlotId id, View entry) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return refuse(turn, id, table_dropped());
     if (auto chosen = writes_.begin(turn, op, *table, entry); !chosen) return refuse(turn, id, chosen.error());
@@ -261,18 +261,18 @@ void Coordinator::ask_writes(const port::Turn& turn, base::SlotId id, View entry
 
 /// The write is stored already, and this node is the only one to store it.
 void Coordinator::confirm(const port::Turn& turn, base::SlotId id, Sequence sequence) {
-    Operation& op = *ops_.find(id);
-    auto answer = writes_.confirm(turn, op, *context_.catalogue.find(op.table), sequence);
+    Operation& op = ops_.at(id);
+    auto answer = writes_.confirm(turn, op, context_.catalogue.at(op.table), sequence);
     if (answer) take_write(turn, id, context_.catalogue.self(), *answer);
 }
 
 void Coordinator::take_write(const port::Turn& turn, base::SlotId id, NodeId from, const LocalWriteResult& answer) {
-    if (writes_.take(turn, *ops_.find(id), from, answer)) conclude_write(turn, id);
+    if (writes_.take(turn, ops_.at(id), from, answer)) conclude_write(turn, id);
 }
 
 /// Replies when enough replicas have answered, refuses when there cannot be enough, and ends when all have answered.
 void Coordinator::conclude_write(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = *ops_.find(id);
+    const Operation& op = ops_.at(id);
     if (!op.answered && op.quorum.enough()) {
         if (op.is_touching()) return end_touch(turn, id, true);
         replies_.send_written(turn, op);

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "kit/invariant.h"
 #include "tables/hint_record.h"
 
 namespace ashlar::request {
@@ -90,6 +91,7 @@ Result<Sequence> LocalReplica::apply_hinted(const LocalWrite& ask) {
 std::optional<LocalWriteResult> LocalReplica::write(const port::Turn& turn, const LocalWrite& ask) {
     auto applied = ask.absent.value == 0 ? apply(ask) : apply_hinted(ask);
     if (!applied) return LocalWriteResult{false, applied.error(), false};
+    kit::invariant(applied_ < *applied, "the engine gives each write a higher sequence number");
     applied_ = *applied;
     return confirm(turn, ask.name, *applied, ask.sync);
 }

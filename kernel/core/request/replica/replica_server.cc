@@ -70,7 +70,7 @@ Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn& turn, NodeId
 
 base::SlotId ReplicaServer::remember(const port::Turn& turn, Kind kind, NodeId from, wire::Ref ref, Duration left) {
     base::SlotId id = asked_.take();
-    Asked& asked = *asked_.find(id);
+    Asked& asked = asked_.at(id);
     asked = Asked{from, ref, kind, false, turn.now.steady + left, {}};
     return id;
 }
@@ -85,11 +85,11 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ReadRe
         return say(turn, from, port::Channel::link, answer);
     }
     base::SlotId id = remember(turn, Kind::read, from, ask.ref, ask.left);
-    asked_.find(id)->digest = ask.digest;
+    asked_.at(id).digest = ask.digest;
     const bool complete = catalogue_.answers_for(**table, TokenRange{ask.key.token, ask.key.token});
     catalogue_.loads().read(ask.key);
-    if (auto answer = replica_.read(
-            turn, LocalRead{id, ask.key, true, complete, asked_.find(id)->until, catalogue_.stands_aside()}))
+    if (auto answer =
+            replica_.read(turn, LocalRead{id, ask.key, true, complete, asked_.at(id).until, catalogue_.stands_aside()}))
         read_done(turn, id, *answer);
 }
 
@@ -179,10 +179,10 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
     auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* walked = work.get();
     base::SlotId id = remember(turn, Kind::scan, from, ask.ref, ask.left);
-    asked_.find(id)->room = std::move(room);
-    works_.start(turn, port::WorkQueue::read, asked_.find(id)->until, std::move(work),
+    asked_.at(id).room = std::move(room);
+    works_.start(turn, port::WorkQueue::read, asked_.at(id).until, std::move(work),
                  [this, id, scan, walked](const port::Turn& later, const Result<void>& outcome) {
-                     const Asked asked = std::move(*asked_.find(id));
+                     const Asked asked = std::move(asked_.at(id));
                      asked_.give_back(id);
                      if (later.now.steady <= asked.until) scan_done(later, scan, walked->part, outcome);
                  });

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/clock_skew.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 
 namespace ashlar::request {
@@ -27,6 +28,7 @@ SerialPromises::SerialPromises(ledger::Changes& changes, tables::Catalogue& cata
       may_have_lost_(missing.any()) {}
 
 SerialPromises::Promised& SerialPromises::of(TableId table, Token token) {
+    kit::invariant(term_ <= catalogue_.serial().term, "the term of serial tables never falls");
     if (std::exchange(term_, catalogue_.serial().term) != catalogue_.serial().term) promised_.clear();
     return promised_[std::uint64_t{table.value} << 32 | catalogue_.ring()->partition_of(token)];
 }
@@ -45,6 +47,8 @@ std::optional<SerialPromises::Refusal> SerialPromises::promise(const port::Turn&
     if (auto refusal = lease(turn, ballot.round)) return refusal;
     const bool leads = ballot.node == catalogue_.self();
     if (leads && promised.ballot.round != 0 && promised.ballot.node != ballot.node) takeovers_.add();
+    kit::invariant(promised.ballot < ballot && ballot.round <= changes_.state().round_lease,
+                   "promised serial ballots rise and stay within the stored lease");
     promised = Promised{ballot, leads};
     return {};
 }

@@ -52,9 +52,9 @@ Result<void> SerialLeader::admit(const port::Turn& turn, NodeId from, const wire
 }
 
 SerialLeader::Round& SerialLeader::round_of(const EntryKey& key) {
-    if (const auto at = by_key_.find({key.table, key.key}); at != by_key_.end()) return *rounds_.find(at->second);
+    if (const auto at = by_key_.find({key.table, key.key}); at != by_key_.end()) return rounds_.at(at->second);
     const base::SlotId id = rounds_.take();
-    Round& round = *rounds_.find(id);
+    Round& round = rounds_.at(id);
     round.id = id;
     round.table = key.table;
     round.token = key.token;
@@ -118,7 +118,7 @@ void SerialLeader::begin_step(const port::Turn& turn, Round& round, Step step) {
 }
 
 void SerialLeader::pump(const port::Turn& turn) {
-    while (const auto index = looks_.take_due(turn.now.steady)) look_at(turn, *rounds_.find(rounds_.tenant(*index)));
+    while (const auto index = looks_.take_due(turn.now.steady)) look_at(turn, rounds_.at(rounds_.tenant(*index)));
 }
 
 void SerialLeader::look_at(const port::Turn& turn, Round& round) {
@@ -149,7 +149,7 @@ void SerialLeader::lost(const port::Turn& turn, NodeId peer) {
     if (parts_.catalogue.serial().any) parts_.silent.note(peer, turn.now.steady);
     // Rounds that begin meanwhile have asked over the next connection.
     std::vector<base::SlotId> names;
-    for (const auto& [key, id] : by_key_) names.push_back(name_of(*rounds_.find(id)));
+    for (const auto& [key, id] : by_key_) names.push_back(name_of(rounds_.at(id)));
     for (const base::SlotId name : names) {
         Round* round = find(name);
         Voter* voter = round == nullptr ? nullptr : round->votes.find(peer);
@@ -175,6 +175,7 @@ void SerialLeader::turn_down(const port::Turn& turn, NodeId to, wire::Ref ref, O
 }
 
 void SerialLeader::answer(const port::Turn& turn, Round& round) {
+    kit::invariant(round.votes.is_won(round.majority()), "a leader answers only after a majority has voted");
     const std::uint32_t answered = round.votes.count(Voter::State::yes);
     const auto replicas = static_cast<std::uint32_t>(std::ranges::count(round.votes.voters, true, &Voter::is_read));
     for (Asked& asked : round.served) {

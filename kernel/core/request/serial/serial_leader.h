@@ -5,7 +5,7 @@
 //   3. It applies the requests (key_changes.h), and has a majority store the outcome. If nothing has changed and the
 //      latest entry is stored for good, a majority need only say that it still follows.
 //
-// It repeats nothing: the node that the client asked does (serial_router.h).
+// It repeats nothing: the node that the client asked does (coordinator/serial_router.h).
 //
 //   serial_leader.cc   queues, time, answers       serial_round.cc   the steps of a round
 //
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/deadlines.h"
+#include "kit/invariant.h"
 #include "request/replica/local_replica.h"
 #include "request/serial/serial_parts.h"
 #include "request/serial/steady_expiry.h"
@@ -111,6 +112,9 @@ private:
     void ask(const port::Turn& turn, Round& round, Voter& voter, const wire::Message& message);
     static void note_failure(Round& round, Voter& voter, const Error& error);
     wire::SerialRead read_of(const port::Turn& turn, const Round& round, wire::SerialRead::Wants wants) const;
+    Voter& own_vote(Round& round) const {
+        return kit::existing(round.votes.find(parts_.catalogue.self()), "a leader is a replica of its key");
+    }
     static base::SlotId name_of(const Round& round) { return {round.id.index, round.number}; }
     static wire::Ref ref_of(const Round& round) { return {std::uint64_t{round.number} << 32 | round.id.index}; }
     /// Of the key and what this node holds of it, under the ballot.

@@ -35,7 +35,7 @@ tables::ServedTable* SerialOwner::admit(const port::Turn& turn, wire::Ref ref, c
 
 base::SlotId SerialOwner::remember(NodeId from, wire::Ref ref) {
     const base::SlotId id = asked_.take();
-    Asked& asked = *asked_.find(id);
+    Asked& asked = asked_.at(id);
     asked.from = from;
     asked.vote.ref = ref;
     return id;
@@ -51,8 +51,8 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialRe
     }
     parts_.catalogue.loads().read(read.key);
     const base::SlotId id = remember(from, read.ref);
-    asked_.find(id)->wants_sync = read.wants == wire::SerialRead::Wants::synced_entry;
-    asked_.find(id)->digest = read.digest;
+    asked_.at(id).wants_sync = read.wants == wire::SerialRead::Wants::synced_entry;
+    asked_.at(id).digest = read.digest;
     const bool complete = parts_.catalogue.answers_for(*table, TokenRange{read.key.token, read.key.token});
     if (auto answer = replica_.read(turn, LocalRead{id, read.key, true, complete, turn.now.steady + read.left}))
         read_done(turn, id, *answer);
@@ -60,7 +60,7 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialRe
 
 void SerialOwner::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) {
     if (!answer.ok) return write_done(turn, name, LocalWriteResult{false, answer.error, false});
-    Asked& asked = *asked_.find(name);
+    Asked& asked = asked_.at(name);
     asked.vote.complete = answer.complete;
     asked.vote.same = asked.digest == (answer.entry.empty() ? 0 : kit::hash64(answer.entry));
     if (!asked.vote.same) asked.entry.assign(answer.entry);
@@ -87,7 +87,7 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWr
 
 /// Responds, to a read too, and frees the slot.
 void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
-    Asked& asked = *asked_.find(name);
+    Asked& asked = asked_.at(name);
     asked.vote.entry = asked.entry;
     asked.vote.synced = answer.synced;
     if (answer.ok)

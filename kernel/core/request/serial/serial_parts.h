@@ -35,7 +35,7 @@ struct SerialParts {
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch term, TableId id) const {
         if (auto same = fence.admit_serial_term(turn, from, term); !same) return same.error();
         tables::ServedTable* table = catalogue.find(id);
-        if (table != nullptr && table->resolver.is_serial) return table;
+        if (table != nullptr && table->is_serial()) return table;
         return fail(Code::not_found, "there is no such serial table in this epoch");
     }
 };

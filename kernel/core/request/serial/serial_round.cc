@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kit/hash.h"
+#include "kit/invariant.h"
 #include "kit/text.h"
 #include "request/serial/key_changes.h"
 #include "request/serial/serial_leader.h"
@@ -114,7 +115,7 @@ void SerialLeader::read_owners(const port::Turn& turn, Round& round, bool is_com
 void SerialLeader::confirm(const port::Turn& turn, Round& round) {
     begin_step(turn, round, Step::confirming);
     // It has promised since these requests came.
-    round.votes.find(parts_.catalogue.self())->state = Voter::State::yes;
+    own_vote(round).state = Voter::State::yes;
     count_votes(turn, round);
 }
 
@@ -169,7 +170,7 @@ void SerialLeader::take_held(Round& round, Voter& voter, const wire::SerialVote&
 void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
     Round* round = find(name);
     if (round == nullptr) return;
-    Voter& own = *round->votes.find(parts_.catalogue.self());
+    Voter& own = own_vote(*round);
     own.state = Voter::State::yes;
     own.synced = answer.synced;
     if (!answer.ok) note_failure(*round, own, answer.error);
@@ -228,6 +229,7 @@ void SerialLeader::conclude_read(const port::Turn& turn, Round& round) {
 
 void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) {
     const kit::SerialEntry latest = *open_or_none(round.latest);
+    kit::invariant(latest.ballot <= round.ballot, "a leader never builds on an entry with a higher ballot");
     KeyChanges changes(latest, parts_.promises.times(turn.now, round.purged_before), records_,
                        parts_.history.follow(round.entry_key(), latest, turn.now.steady));
     if (steady_expiry_.has_run_out(round.key, latest, turn.now, parts_.limits.clock_skew)) changes.expire_now();

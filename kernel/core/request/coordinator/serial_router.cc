@@ -1,4 +1,4 @@
-#include "request/serial/serial_router.h"
+#include "request/coordinator/serial_router.h"
 
 #include <algorithm>
 
@@ -36,11 +36,11 @@ void write_causal(const wire::SerialResponse& response, Bytes& out) {
 
 Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request) {
     const std::string& name = table.table->name;
-    if (!table.resolver.is_serial && request.call == port::Call::increment)
+    if (!table.is_serial() && request.call == port::Call::increment)
         return fail(Code::unsupported,
                     kit::text("an atomic increment requires a serial table, but table '", name, "' uses the resolver ",
                               table.table->resolver, "; create one with `ashlar table create NAME --resolver serial`"));
-    if (!table.resolver.is_serial)
+    if (!table.is_serial())
         return fail(Code::unsupported,
                     kit::text("table '", name, "' (resolver ", table.table->resolver,
                               ") is not a serial table, so it has no linearizable writes and does not record their "
@@ -116,7 +116,7 @@ Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, con
 }
 
 void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
     op.stage = Stage::with_leader;
@@ -164,7 +164,7 @@ void SerialRouter::pause(const port::Turn& turn, Operation& op) {
 }
 
 void SerialRouter::lost(const port::Turn& turn, base::SlotId id) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.asks.back().state = ReplicaRequest::State::no;
     op.serial.repeated = op.writes();
     op.trouble = fail(Code::unavailable, "the connection to the leader of the key was lost");
@@ -197,7 +197,7 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialR
 }
 
 void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::SerialResponse& response) {
-    Operation& op = *ops_.find(id);
+    Operation& op = ops_.at(id);
     op.quorum.report(port::Achieved{response.answered, response.answered, response.synced, 0, response.replicas / 2 + 1,
                                     response.replicas, context_.catalogue.ring()->epoch, false});
     const bool is_done = response.outcome == wire::SerialResponse::Outcome::done;

@@ -1,0 +1,52 @@
+// Runs one seed, and turns a failed check of an invariant into the complaint of that run.
+#include <csetjmp>
+#include <string>
+
+#include "cluster.h"
+#include "kit/invariant.h"
+#include "kit/text.h"
+#include "verdict.h"
+#include "world.h"
+
+namespace ashlar::sim {
+namespace {
+
+std::jmp_buf end_of_run;
+std::string broken_invariant;
+
+/// Checks can fail inside noexcept functions of plugins, so an exception could not leave the run.
+[[noreturn]] void abandon_run(const char* name, kit::SourceLine where) {
+    broken_invariant = kit::text("invariant violated: ", name, " (", where.file, ":", where.line, ")");
+    std::longjmp(end_of_run, 1);
+}
+
+template <class Simulation>
+Verdict run_checked(const Plan& plan) {
+    kit::on_broken_invariant = kit::stop_at_invariant;
+    // After a failed check the nodes are in the middle of a step and cannot be destroyed safely, so they are leaked.
+    Simulation* const simulation = new Simulation(plan);
+    if (setjmp(end_of_run) != 0) {
+        kit::on_broken_invariant = kit::stop_at_invariant;
+        Verdict verdict = simulation->verdict();
+        if (!verdict.complaint) verdict.complaint = broken_invariant;
+        return verdict;
+    }
+    kit::on_broken_invariant = abandon_run;
+    if (plan.ignores_invariants) kit::on_broken_invariant = [](const char*, kit::SourceLine) {};
+    Verdict verdict = simulation->run();
+    kit::on_broken_invariant = kit::stop_at_invariant;
+    delete simulation;
+    return verdict;
+}
+
+}  // namespace
+
+Verdict run(const Plan& plan) {
+    Plan drawn = plan;
+    std::vector<std::string> partitioners = plugin_names(PluginKind::partitioner);
+    if (plan.recipe.partitioner == "any")
+        drawn.recipe.partitioner = partitioners[SeededRandom(plan.seed).below(partitioners.size())];
+    return drawn.cluster ? run_checked<Cluster>(drawn) : run_checked<World>(drawn);
+}
+
+}  // namespace ashlar::sim
