@@ -196,7 +196,6 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
     op.began = turn.now.steady;
     op.deadline = request.deadline;
     op.request = request.request;
-    op.serial.is = table.is_serial();
     op.overwrite = item.overwrite;
     op.without_values = item.without_values;
     op.strict = request.strict.value_or(table.table->owners_only);
@@ -240,12 +239,12 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         if (!given) return given.error();
         op.serial.repeated = request.repeated;
         op.serial.increment = request.increment;
-        auto doubted = doubts_counters(gate, op.serial.is ? View() : given->causal);
+        auto doubted = doubts_counters(gate, table.is_serial() ? View() : given->causal);
         if (!doubted) return doubted.error();
         op.doubted = *doubted;
         op.seen.assign(given->causal);
         op.stamp = given->stamp;
-        op.note_context(!given->causal.empty());
+        if (!given->causal.empty()) op.context = ContextSource::client;
     } else if (item.touch.us != 0 && op.call == port::Call::get) {
         if (auto fits = admit_touch(table, item.touch); !fits) return fits;
         op.touch = item.touch;

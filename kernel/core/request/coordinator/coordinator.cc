@@ -8,9 +8,9 @@
 namespace ashlar::request {
 namespace {
 
-/// How long requests wait after a start for the first gossip.
+/// After a start, requests wait at most this long for the first gossip.
 constexpr Duration early_most = seconds(1);
-/// For so long after that, a node may still be fetching the epochs that it missed while it was down.
+/// For this long afterwards, a node may still be fetching the epochs that it missed while it was down.
 constexpr Duration catching_up_most = seconds(5);
 
 bool knows_of_later_epoch(const member::Members& members, const Ring& ring) {
@@ -35,44 +35,35 @@ Coordinator::Coordinator(AdmissionContext context, StorageEngine& engine, port::
                          member::Members& members, tables::HintStore& hints, SerialLeader& leader, SilentNodes& silent,
                          Meter& meter, std::uint64_t life)
     : context_(context),
-      engine_(engine),
-      dots_(dots),
       members_(members),
+      requests_(meter.status_only("request_orders")),
       replica_(engine, works, syncs, hints, *this),
-      counters_{meter.status_only("request_orders"),
-                meter.status_only("request_timeouts"),
-                meter.metric("ashlar_siblings_warnings_total",
-                             "Writes to keys with more than limits.siblings_warn siblings.", "request_siblings_warned"),
-                meter.metric("ashlar_recognised_retries_total",
-                             "Retried writes that were recognised by their request ID and not applied again.",
-                             "request_retries_recognised"),
-                meter.metric("ashlar_speculative_reads_total",
-                             "Reads that were sent to an additional replica because one was slow.",
-                             "request_speculative_reads"),
-                meter.metric("ashlar_touches_total", "Gets that extended a value's TTL."),
-                meter.metric("ashlar_touches_missed_total",
-                             "Gets that failed to extend a TTL because of too few replicas, a read-only table or a "
-                             "node older than 0.8.0.")},
       ops_(context_, members, meter, life),
-      records_(changes, members, context_.limits),
       common_protocol_(changes, members),
-      reads_(context_, ops_, replica_, meter),
-      writes_(context_, ops_, replica_, syncs, hints, recent_, meter),
-      scans_(context_, engine, works, ops_, *this),
+      quorum_write_(context_, ops_, replica_, syncs, hints, recent_, meter),
       forwarder_(context_, members, ops_, *this, meter, life),
+      replies_(context_, ops_, quorum_write_, forwarder_, meter),
+      touch_(context_, common_protocol_, replies_, meter),
+      writes_(context_, ops_, *this, quorum_write_, forwarder_, replies_, touch_),
+      retries_(context_, *this, engine, recent_, writes_, meter),
+      versions_(context_, *this, engine, replica_, dots, RecordKeeping(changes, members, context_.limits), forwarder_,
+                retries_, writes_, meter),
+      reads_(context_, ops_, *this, replica_, replies_, touch_, retries_, versions_, writes_, meter),
+      scans_(context_, engine, works, ops_, *this),
       serial_(context_, ops_, *this, leader, silent, life),
-      replies_(context_, ops_, writes_, forwarder_, meter) {}
+      supervisor_(context_, members, ops_, *this, {reads_, versions_, writes_, scans_, forwarder_, serial_}, meter) {}
 
 void Coordinator::begin(const port::Turn& turn) {
     recent_.begin(turn.now.steady);
     early_until_ = turn.now.steady + early_most;
 }
 
-Instant Coordinator::due() const {
-    return early_.empty() ? ops_.due() : std::min(ops_.due(), early_until_);
+void Coordinator::close() {
+    ops_.close();
+    forwarder_.drop_unstarted({});
 }
 
-/// Just after a start this node knows no other member, though all may be well: requests wait for the first gossip.
+/// Right after a start, this node has not heard from healthy members, so requests wait instead of failing.
 bool Coordinator::too_early(const port::Turn& turn) const {
     if (early_until_ <= turn.now.steady) return false;
     const auto& members = context_.catalogue.ring()->members;
@@ -81,10 +72,10 @@ bool Coordinator::too_early(const port::Turn& turn) const {
 }
 
 void Coordinator::request(const port::Turn& turn, const port::Request& request) {
-    counters_.orders.add();
+    requests_.add();
     if (ops_.closed())
         return replies_.refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; use another node"));
-    if (ops_.away(turn.now.steady) && several())
+    if (ops_.away(turn.now.steady) && context_.catalogue.ring()->members.size() > 1)
         return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)));
     auto table = admit_request(context_, turn, request);
     if (!table) {
@@ -103,24 +94,12 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (auto room = ops_.check_room(batch ? request.items.size() : 1); !room) {
         return replies_.refuse(turn, request.ticket, room.error());
     }
-    if (request.call == port::Call::scan)
-        begin_scan(turn, **table, request);
-    else if (batch)
-        begin_batch(turn, **table, request);
-    else
-        begin_single(turn, **table, request);
-}
-
-void Coordinator::begin_scan(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
-    auto id = scans_.admit(turn, table, request);
-    if (!id) return replies_.refuse(turn, request.ticket, id.error());
-    proceed(turn, *id);
-    ops_.park(*id);
-}
-
-void Coordinator::begin_single(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
-    base::SlotId id = ops_.take();
-    auto admitted = admit_item(context_, turn, table, request, request.item, ops_.at(id));
+    if (batch) return begin_batch(turn, **table, request);
+    Operation& op = ops_.take();
+    const base::SlotId id = op.id;
+    const auto admitted = request.call == port::Call::scan
+                              ? scans_.admit(turn, **table, request, op)
+                              : admit_item(context_, turn, **table, request, request.item, op);
     if (!admitted) {
         ops_.end(id);
         return replies_.refuse(turn, request.ticket, admitted.error());
@@ -131,10 +110,10 @@ void Coordinator::begin_single(const port::Turn& turn, tables::ServedTable& tabl
 
 void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
     const base::SlotId batch = replies_.begin_batch(request);
-    std::set<View> named;  // by the batch's request id, which names one write of each key
+    std::set<View> named;  // The batch's request ID can identify only one write per key.
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
-        base::SlotId id = ops_.take();
-        Operation& op = ops_.at(id);
+        Operation& op = ops_.take();
+        const base::SlotId id = op.id;
         auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
         if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)
             admitted = fail(Code::invalid_request,
@@ -156,18 +135,39 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
 void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
     Operation& op = ops_.at(id);
     if (too_early(turn)) {
-        op.stage = Stage::queued;
+        op.enter(Stage::queued);
         return early_.push_back(id);
     }
-    if (op.call == port::Call::scan) return scans_.advance_page(turn, id);
-    if (op.serial.is) return serial_.route(turn, id);
-    if (forwarder_.forward(turn, id) || ops_.wait_for_key(id)) return;
-    if (op.doubted && !op.forwarding.only_finishes) return ask_reads(turn, id);
-    if (op.request.given() && !op.drawn && op.writes() && known_retry(turn, id)) return;
-    if (op.reads_first() && !op.forwarding.only_finishes)
-        ask_reads(turn, id);
-    else
-        find_held(turn, id);
+    if (op.call == port::Call::scan) return scans_.advance_page(turn, op);
+    // If the table has been dropped, the first phase refuses the operation.
+    if (const tables::ServedTable* table = context_.catalogue.find(op.table)) {
+        if (table->is_serial()) return serial_.route(turn, op, *table);
+        if (forwarder_.forward(turn, op, *table)) return;
+    }
+    if (ops_.wait_for_key(op)) return;
+    const bool may_read = !op.forwarding.only_finishes;
+    if (op.doubted && may_read) return reads_.begin(turn, op);
+    if (op.writes() && op.has_client_id()) {
+        const Retries::Match match = retries_.match_recent(turn, op);
+        if (match == Retries::Match::needs_entry) return versions_.resend(turn, op);
+        if (match == Retries::Match::handled) return;
+    }
+    if (op.reads_first() && may_read) return reads_.begin(turn, op);
+    versions_.begin(turn, op);
+}
+
+void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) {
+    Operation* op = ops_.find(id);
+    if (op == nullptr) return;
+    if (op->stage() == Stage::looking_up || op->stage() == Stage::resending)
+        versions_.take_held(turn, *op, answer);
+    else if (op->stage() == Stage::reading)
+        reads_.take(turn, *op, context_.catalogue.self(), answer);
+    ops_.park(id);
+}
+
+void Coordinator::write_done(const port::Turn& turn, base::SlotId id, const LocalWriteResult& answer) {
+    if (Operation* op = ops_.find(id)) writes_.take(turn, *op, context_.catalogue.self(), answer);
 }
 
 void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) {
@@ -176,58 +176,51 @@ void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& 
 }
 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
-    const Operation& op = ops_.at(id);
-    if (op.scanning.segment.given()) return scans_.end_segment(turn, id, error);
-    if (op.is_touching()) return end_touch(turn, id, false);
-    replies_.refuse(turn, op, error);
+    Operation& op = ops_.at(id);
+    if (op.scanning.segment.given()) return scans_.end_segment(turn, op, error);
+    op.is_touching() ? touch_.reply(turn, op, false) : replies_.refuse(turn, op, error);
     answered(turn, id);
 }
 
-/// Its deadline has passed, or a moment before it at which it may have to ask other replicas.
-void Coordinator::look_at(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = ops_.at(id);
-    if (op.deadline <= turn.now.steady) {
-        if (!op.answered && op.stage != Stage::awaiting_start) {
-            counters_.timeouts.add();
-            refuse(turn, id, too_late(op));
-        }
-        if (ops_.find(id) != nullptr) finish(turn, id);
-        return;
+void Coordinator::answered(const port::Turn& turn, base::SlotId id) {
+    Operation& op = ops_.at(id);
+    kit::invariant(op.stage() != Stage::completing, "a request is answered only once");
+    ops_.release_key(op);
+    if (op.stage() != Stage::writing || !op.writing.applied || !op.awaits_replicas()) return finish(turn, id);
+    ops_.begin_completing(op);
+    // At most limits.requests_in_flight answered writes wait, so that a stalled replica cannot exhaust the memory.
+    // Beyond that the oldest ends early, which leaves a hint.
+    for (completing_.push_back(id); !completing_.empty(); completing_.pop_front()) {
+        if (ops_.find(completing_.front()) == nullptr) continue;
+        if (ops_.completing() <= context_.limits.requests_in_flight) return;
+        finish(turn, completing_.front());
     }
-    if (op.epoch_wait.until <= turn.now.steady) return ask_again(turn, id);
-    if (op.reading.count_returned_at <= turn.now.steady) return go_on_with_returned(turn, id);
-    if (Operations::may_speculate(op))
-        speculate(turn, id);
-    else
-        pass_by_silent(turn, id);
-    ops_.park(id);
 }
 
-void Coordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {
+void Coordinator::finish(const port::Turn& turn, base::SlotId id) {
     Operation& op = ops_.at(id);
-    op.reading.count_returned_at = port::never;
-    if (op.stage == Stage::reading && !op.reading.done && ops_.count_returned(op))
-        advance_read(turn, id);
-    else if (op.stage == Stage::reading_segment)
-        scans_.go_on_with_returned(turn, id);
-    ops_.park(id);
+    scans_.release(turn, op);
+    forwarder_.release(op);
+    quorum_write_.keep_hints(turn, op);
+    supervisor_.report_unanswered(turn, op);
+    ops_.end(id);
 }
 
 bool Coordinator::has_writes() {
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         const Operation* op = ops_.find(ops_.tenant(index));
-        if (op != nullptr && op->touch.us != 0) return true;
-        // Those that wait for their turn are passed on if this node does not own the key any more.
-        if (op != nullptr && op->writes() && !op->serial.is && op->stage != Stage::forwarded &&
-            op->stage != Stage::queued)
-            return true;
+        if (op == nullptr) continue;
+        // A queued write will be forwarded if this node is no longer a replica of its key.
+        const bool is_made_here =
+            op->stage() != Stage::queued && op->stage() != Stage::forwarded && op->stage() != Stage::with_leader;
+        if (op->touch.us != 0 || (op->writes() && is_made_here)) return true;
     }
     return false;
 }
 
 void Coordinator::pump(const port::Turn& turn) {
     ops_.timings().pump(turn.now.steady);
-    while (auto id = ops_.take_due(turn.now.steady)) look_at(turn, *id);
+    while (auto id = ops_.take_due(turn.now.steady)) supervisor_.look_at(turn, *id);
     if (!early_.empty() && !too_early(turn)) {
         for (const base::SlotId id : early_) ops_.make_ready(id);
         early_.clear();

@@ -1,6 +1,6 @@
-// QuorumWrite: sends a write to each other data centre once. One replica there, the relay, passes it on to the others,
-// and each answers the coordinator itself. Replicas that do not answer in time are asked directly: entries are joined,
-// so a second copy changes nothing.
+// QuorumWrite sends a write to each remote data centre only once. One replica there, the relay, passes it on to the
+// others, and each responds to the coordinator directly. Replicas that do not respond in time get a direct request,
+// which is harmless because entries are joined.
 #include <algorithm>
 
 #include "request/coordinator/quorum_write.h"
@@ -8,14 +8,14 @@
 
 namespace ashlar::request {
 
-/// The data centre that its answer counts for: none if a stand-in and its owner are in different ones.
+/// Returns the data centre for which a response counts. It is none if a fallback node is remote from its replica.
 View QuorumWrite::datacentre_of(const tables::ServedTable& table, const tables::Target& target) const {
     View stands = table.placement->datacentre_of(target.node);
     if (target.owner() || table.placement->datacentre_of(target.absent) == stands) return stands;
     return {};
 }
 
-/// While the partition moves: the rings for which its answer counts. A stand-in counts for those of its owner.
+/// Returns the rings for which a response counts during rebalancing. A fallback node counts for those of its replica.
 ring::Sides QuorumWrite::sides_of(const tables::ServedTable& table, const Operation& op, const tables::Target& target) {
     return table.placement->sides(op.token, target.owner() ? target.node : target.absent);
 }
@@ -44,7 +44,7 @@ void QuorumWrite::write_to_others(const port::Turn& turn, Operation& op) {
     }
 }
 
-/// False: no replica there is alive and can be reached; nothing was sent.
+/// Returns false, and sends nothing, if no replica in that data centre is up and reachable.
 bool QuorumWrite::write_by_relay(const port::Turn& turn, Operation& op, const std::vector<std::size_t>& places) {
     if (places.size() > wire::onward_max) return false;
     for (std::size_t place : places) {

@@ -23,7 +23,7 @@ wire::ForwardRequest to_message(const Operation& op) {
     ask.value = op.value;
     ask.seen = op.seen;
     ask.stamp = op.stamp;
-    ask.has_context = op.has_context;
+    ask.has_context = op.has_context();
     ask.overwrite = op.overwrite;
     ask.strict = op.strict;
     ask.ttl = op.ttl;
@@ -46,7 +46,7 @@ void from_message(const wire::ForwardRequest& ask, Operation& op) {
     op.seen.assign(ask.seen);
     op.stamp = ask.stamp;
     op.overwrite = ask.overwrite;
-    op.note_context(ask.has_context);
+    if (ask.has_context) op.context = ContextSource::client;
     op.strict = ask.strict;
     op.ttl = ask.ttl;
     op.expires = ask.expires;

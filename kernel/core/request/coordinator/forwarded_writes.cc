@@ -1,4 +1,4 @@
-// Forwarder: writes that other nodes passed on to this one. It coordinates them, and the other node answers the client.
+// The receiving side of Forwarder. This node coordinates the write, and the forwarding node answers the client.
 #include <algorithm>
 
 #include "request/coordinator/forward_messages.h"
@@ -24,20 +24,21 @@ bool single_key(std::uint8_t call) {
     }
 }
 
+wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
+    wire::ForwardResponse answer;
+    answer.ref = ref;
+    answer.fault = wire::Fault::of(error);
+    answer.landed = wire::Landed::no;
+    return answer;
+}
+
 }  // namespace
 
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
     auto admitted = admit(turn, from, ask);
-    if (!admitted) {
-        wire::ForwardResponse answer;
-        answer.ref = ask.ref;
-        answer.fault = wire::Fault::of(admitted.error());
-        answer.landed = wire::Landed::no;
-        (void)ops_.send(turn, from, answer);
-        return;
-    }
-    const base::SlotId id = ops_.take();
-    Operation& op = ops_.at(id);
+    if (!admitted) return (void)ops_.send(turn, from, declined(ask.ref, admitted.error()));
+    Operation& op = ops_.take();
+    const base::SlotId id = op.id;
     from_message(ask, op);
     op.doubted = admitted->doubted;
     op.read_needs = std::move(admitted->read);
@@ -49,7 +50,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     state.origin = from;
     state.ref = ask.ref;
     if (ask.waits) {
-        op.stage = Stage::awaiting_start;
+        op.enter(Stage::awaiting_start);
         (void)ops_.send(turn, from, wire::ForwardReady{ask.ref, ops_.ref_of(id)});
     } else {
         lifecycle_.proceed(turn, id);
@@ -60,16 +61,11 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardStart& start) {
     const base::SlotId id = ops_.id_of(start.there);
     Operation* op = ops_.find(id);
-    if (op == nullptr || op->stage != Stage::awaiting_start || origin_of(*op) != from) {
+    if (op == nullptr || op->stage() != Stage::awaiting_start || origin_of(*op) != from) {
         const Error gone = fail(Code::unavailable, "the request is no longer pending on this node");
-        wire::ForwardResponse answer;
-        answer.ref = start.ref;
-        answer.fault = wire::Fault::of(gone);
-        answer.landed = wire::Landed::no;
-        (void)ops_.send(turn, from, answer);
-        return;
+        return (void)ops_.send(turn, from, declined(start.ref, gone));
     }
-    op->stage = Stage::reading;
+    op->enter(Stage::admitted);
     lifecycle_.proceed(turn, id);
     ops_.park(id);
 }
@@ -78,7 +74,7 @@ void Forwarder::drop_unstarted(NodeId from) {
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
         const base::SlotId id = ops_.tenant(index);
         const Operation* op = ops_.find(id);
-        if (op == nullptr || op->stage != Stage::awaiting_start) continue;
+        if (op == nullptr || op->stage() != Stage::awaiting_start) continue;
         if (from.value != 0 && origin_of(*op) != from) continue;
         release(*op);
         ops_.end(id);

@@ -8,9 +8,8 @@
 namespace ashlar::request {
 namespace {
 
-/// The nodes that may coordinate a write, best first: owners before stand-ins, healthy before suspected, near before
-/// far. Never those that are down. `local`: the level counts the data centre of the coordinator, which must be this
-/// one.
+/// Returns the nodes that are up and may coordinate a write: replicas before fallback nodes, healthy before suspected,
+/// and near before far. `local` limits them to this data centre, as a local consistency level requires.
 std::vector<tables::Target> coordinators(const Walk& walk, NodeId self, const tables::Health& health, bool local) {
     std::vector<tables::Target> out;
     auto add = [&](std::size_t begin, std::size_t end, bool healthy, bool near) {
@@ -35,7 +34,7 @@ bool is_local(const Consistency& consistency) {
     return consistency.level == Level::local_one || consistency.level == Level::local_quorum;
 }
 
-/// Whether another node may succeed where one failed so: it has too few replicas, too much to do, no space, or stops.
+/// Whether the error is specific to one node, so that another coordinator may succeed.
 bool may_be_done_elsewhere(Code code) {
     switch (code) {
         case Code::unavailable:
@@ -50,19 +49,17 @@ bool may_be_done_elsewhere(Code code) {
 
 }  // namespace
 
-bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
-    const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (!op.writes() || came_from_peer(op) || table == nullptr) return false;
-    const Walk& walk = table->placement->walk(op.token);
+bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    if (!op.writes() || came_from_peer(op)) return false;
+    const Walk& walk = table.placement->walk(op.token);
     if (tables::is_owner(walk, context_.catalogue.self())) return false;
     op.candidates = coordinators(walk, context_.catalogue.self(), context_.health, is_local(op.write_level));
-    // Whether a value that is stored again is outdated, the stamps say or an owner, never a stand-in.
-    if (op.written_at.us != 0 && !table->resolver.stamps_decide())
+    // Without timestamps to decide, only a replica can tell whether a restored value is outdated.
+    if (op.written_at.us != 0 && !table.resolver.stamps_decide())
         std::erase_if(op.candidates, [&](const auto& target) { return !tables::is_owner(walk, target.node); });
     if (!op.candidates.empty() && op.candidates.front().node == context_.catalogue.self()) return false;
-    if (!begin(turn, id, *table))
-        lifecycle_.refuse(turn, id,
+    if (!begin(turn, op, table))
+        lifecycle_.refuse(turn, op.id,
                           fail(Code::unavailable, op.written_at.us == 0
                                                       ? "no reachable node can coordinate this write"
                                                       : "no reachable node can coordinate this write: a write that "
@@ -70,8 +67,7 @@ bool Forwarder::forward(const port::Turn& turn, base::SlotId id) {
     return true;
 }
 
-bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why) {
-    Operation& op = ops_.at(id);
+bool Forwarder::forward_unkept(const port::Turn& turn, Operation& op, Code why) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (came_from_peer(op) || op.writing.applied || table == nullptr || !may_be_done_elsewhere(why)) return false;
     const Walk& walk = table->placement->walk(op.token);
@@ -80,28 +76,23 @@ bool Forwarder::forward_unkept(const port::Turn& turn, base::SlotId id, Code why
         return target.node == context_.catalogue.self() || !tables::is_owner(walk, target.node);
     });
     if (op.candidates.empty()) return false;
-    ops_.release_key(id);
-    op.reading.done = false;  // without a context the other node reads the key itself
-    if (!begin(turn, id, *table)) return false;
-    ops_.park(id);
+    ops_.release_key(op);
+    if (!begin(turn, op, *table)) return false;
+    ops_.park(op.id);
     return true;
 }
 
-bool Forwarder::begin(const port::Turn& turn, base::SlotId id, const tables::ServedTable& table) {
-    Operation& op = ops_.at(id);
-    op.stage = Stage::forwarded;
+bool Forwarder::begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    op.enter(Stage::forwarded);
     if (!op.forwarding.state.given()) op.forwarding.state = states_.take();
     draw_request_id(table, op);
     if (table.resolver.stamps_decide()) op.stamp = context_.stamps.next(turn.now.wall, op.stamp);
-    const Walk& walk = table.placement->walk(op.token);
-    op.term = context_.catalogue.term(TokenRange{op.token, op.token});
-    op.quorum.init(op.write_needs, walk.owners, table.placement->ring().epoch, !op.strict);
-    op.asks.clear();
-    return ask_next(turn, id);
+    ops_.begin_quorum(op, op.write_needs, table, table.placement->walk(op.token), TokenRange{op.token, op.token});
+    return ask_next(turn, op);
 }
 
-/// If the chosen coordinator dies, another owner finds by this id what it has written. No other write has the same id,
-/// since `life_` was drawn at this start. Values that merge would store each id, so they get none.
+/// If the chosen coordinator dies, another replica uses this ID to find what it has written. The ID is unique because
+/// `life_` is random. CRDT operations get none, since the value would store every ID.
 void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op) {
     if (op.request.given() || is_operation(table, op)) return;
     const std::uint64_t number = ++ids_drawn_;
@@ -111,12 +102,11 @@ void Forwarder::draw_request_id(const tables::ServedTable& table, Operation& op)
     op.drawn = true;
 }
 
-/// Asks the next candidate: whether it is ready to make the write or, once another was chosen for that, whether it can
-/// finish what it holds of it. False: no candidate is left that can be asked.
-bool Forwarder::ask_next(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+/// Asks the next candidate whether it is ready to make the write or, once a coordinator has been chosen, whether it can
+/// finish the write. Returns false if no candidate is reachable.
+bool Forwarder::ask_next(const port::Turn& turn, Operation& op) {
     wire::ForwardRequest ask = to_message(op);
-    ask.ref = ops_.ref_of(id);
+    ask.ref = ops_.ref_of(op.id);
     ask.epoch = op.term;
     ask.again = coordinator_of(op).value != 0;
     ask.waits = !ask.again;
@@ -127,14 +117,14 @@ bool Forwarder::ask_next(const port::Turn& turn, base::SlotId id) {
         if (target.node == context_.catalogue.self() || !ops_.send(turn, target.node, ask)) continue;
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.asks.back().finishes = ask.again;
-        op.quorum.settle();  // the coordinator counts the answers
+        op.quorum.settle();  // The chosen coordinator counts the replicas' responses.
         forwards_.add();
         return true;
     }
     return false;
 }
 
-/// From now on no other node makes the write. The other owners may finish what they hold of it.
+/// From now on no other node makes the write, although the other replicas may finish it.
 void Forwarder::choose(Operation& op, NodeId node) {
     coordinator_of(op) = node;
     op.writing.applied = true;
@@ -150,7 +140,7 @@ void Forwarder::choose(Operation& op, NodeId node) {
     });
 }
 
-/// The chosen node did not make the write and never will: another may, if it was not asked yet.
+/// The chosen node has not made the write and never will, so a node that has not been asked yet may make it.
 void Forwarder::unchoose(Operation& op) {
     coordinator_of(op) = {};
     op.writing.applied = false;
@@ -163,7 +153,7 @@ void Forwarder::unchoose(Operation& op) {
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& ready) {
     const base::SlotId id = ops_.id_of(ready.ref);
     Operation* op = ops_.find(id);
-    ReplicaRequest* ask = op == nullptr || op->stage != Stage::forwarded ? nullptr : op->awaited(from);
+    ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
     // A node that was asked earlier may only now be ready. Meanwhile it was asked to finish the write, and its answer
     // to that would pass for the answer of the coordinator.
     if (ask == nullptr || ask->finishes || coordinator_of(*op).value != 0) return;
@@ -173,28 +163,26 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
         choose(*op, from);
         return ops_.park(id);
     }
-    lost(turn, id, from);
+    lost(turn, *op, from);
 }
 
-/// Only an owner: a stand-in would have to wait for the same owners, and would add load to a cluster that is slow.
-void Forwarder::ask_next_owner(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = ops_.at(id);
+/// A fallback node is not asked, because it would wait for the same replicas and add load to a slow cluster.
+void Forwarder::ask_next_owner(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     if (op.candidates.empty() || table == nullptr) return;
-    if (tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) (void)ask_next(turn, id);
+    if (tables::is_owner(table->placement->walk(op.token), op.candidates.front().node)) (void)ask_next(turn, op);
 }
 
-void Forwarder::lost(const port::Turn& turn, base::SlotId id, NodeId node) {
-    Operation& op = ops_.at(id);
-    op.awaited(node)->state = ReplicaRequest::State::no;
-    if (op.awaits_replicas() || ask_next(turn, id)) return ops_.park(id);
-    lifecycle_.refuse(turn, id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
+void Forwarder::lost(const port::Turn& turn, Operation& op, NodeId node) {
+    kit::existing(op.awaited(node), "only an unanswered request can be lost").state = ReplicaRequest::State::no;
+    if (op.awaits_replicas() || ask_next(turn, op)) return ops_.park(op.id);
+    lifecycle_.refuse(turn, op.id, fail(Code::unavailable, "the connection to the coordinator of the write was lost"));
 }
 
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& answer) {
     const base::SlotId id = ops_.id_of(answer.ref);
     Operation* op = ops_.find(id);
-    ReplicaRequest* ask = op == nullptr || op->stage != Stage::forwarded ? nullptr : op->awaited(from);
+    ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
     if (ask == nullptr) return;
     // The time it took says little about the node, unless it was reported as silent before.
     if (ask->settled) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
@@ -203,15 +191,15 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
         // A node that could not finish the write says nothing about the one that was told to make it.
         const NodeId coordinator = coordinator_of(*op);
         if (coordinator.value != 0 && coordinator != from) {
-            if (ask_next(turn, id) || op->awaits_replicas()) return ops_.park(id);
+            if (ask_next(turn, *op) || op->awaits_replicas()) return ops_.park(id);
             const View why = "the coordinator of the write cannot be reached";
             return lifecycle_.refuse(turn, id, fail(Code::unavailable, std::string(why)));
         }
         if (answer.landed != wire::Landed::maybe) {
             unchoose(*op);
-            if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
+            if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
             const bool elsewhere = may_be_done_elsewhere(static_cast<Code>(answer.fault.code));
-            if (elsewhere && (op->awaits_replicas() || ask_next(turn, id))) return ops_.park(id);
+            if (elsewhere && (op->awaits_replicas() || ask_next(turn, *op))) return ops_.park(id);
         }
     }
     op->quorum.report(achieved_of(answer));

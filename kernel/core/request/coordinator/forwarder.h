@@ -1,12 +1,9 @@
-// Passes a write on to a node that owns its key, and coordinates writes that other nodes pass on to this one.
+// Forwards a write to a replica of its key, and coordinates the writes that other nodes forward to this one.
 //
-// The sender asks one owner after another whether it is ready, and tells exactly one to make the write. The other
-// owners may then only finish what they hold of it.
+// The sender asks one replica after another whether it is ready, and tells exactly one to make the write. From then on,
+// the other replicas may only finish replicating a copy that has reached them.
 //
-//   forwarder.cc          this node passes a write on      forwarded_writes.cc  another node passed it on to this one
-//   forward_messages.cc   the messages
-//
-// Loop only.
+// The sending side is in forwarder.cc, and the receiving side in forwarded_writes.cc.
 #pragma once
 
 #include <vector>
@@ -28,26 +25,25 @@ public:
                                  "Writes that this node forwarded to a replica of their key.", "request_forwards")),
           life_(life) {}
 
-    /// Whether another node passed this write on to this one, and gets the answer.
+    /// Whether another node forwarded this write, and must therefore get the reply.
     bool came_from_peer(const Operation& op) { return origin_of(op).value != 0; }
     void answer(const port::Turn& turn, const Operation& op, const port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const port::Failure& failure);
-    /// Frees what it keeps for a request that ends.
     void release(const Operation& op) { states_.give_back(op.forwarding.state); }
-    /// Ends the writes that `from` passed on and has not started; of every node if it is not given.
+    /// Ends the writes that `from` has forwarded but not started, or those of all nodes if `from` is not set.
     void drop_unstarted(NodeId from);
 
-    // Each of these may end the request: look it up again afterwards.
+    // Each of the following functions may end the operation (request_lifecycle.h).
 
-    /// Passes the write on if this node should not coordinate it. True: it was sent or refused.
-    bool forward(const port::Turn& turn, base::SlotId id);
-    /// After this node failed to store its own copy, mostly because its disk is full: another owner coordinates, if
-    /// nothing was done yet. False: no other owner can.
-    bool forward_unkept(const port::Turn& turn, base::SlotId id, Code why);
-    /// The node that was asked is silent: asks the next owner, too.
-    void ask_next_owner(const port::Turn& turn, base::SlotId id);
-    /// The link to a node that was asked broke.
-    void lost(const port::Turn& turn, base::SlotId id, NodeId node);
+    /// Forwards the write if this node should not coordinate it. Returns true if it was forwarded or refused.
+    bool forward(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
+    /// Forwards a write that this node could not store, usually because its disk is full. Returns false if the write
+    /// may already have been applied, or if no other replica can take it.
+    bool forward_unkept(const port::Turn& turn, Operation& op, Code why);
+    /// Asks the next replica as well, because the one that was asked is silent.
+    void ask_next_owner(const port::Turn& turn, Operation& op);
+    /// Handles the loss of the connection to a node whose response is pending.
+    void lost(const port::Turn& turn, Operation& op, NodeId node);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardReady& ready);
     void hear(const port::Turn& turn, NodeId from, const wire::ForwardResponse& answer);
 
@@ -56,9 +52,9 @@ public:
 
 private:
     struct State {
-        NodeId coordinator;  ///< given: of the nodes this one asked, only that one was told to make the write
-        NodeId origin;       ///< given: the node that passed the write on to this one
-        wire::Ref ref;       ///< its name for the write
+        NodeId coordinator;  ///< If set, the only node that this one has told to make the write.
+        NodeId origin;       ///< If set, the node that forwarded the write to this one.
+        wire::Ref ref;       ///< The origin's name for the write.
         void clear() { *this = State{}; }
     };
     struct Admitted {
@@ -69,9 +65,9 @@ private:
 
     // forwarder.cc
     NodeId& coordinator_of(const Operation& op) { return states_.at(op.forwarding.state).coordinator; }
-    bool begin(const port::Turn& turn, base::SlotId id, const tables::ServedTable& table);
+    bool begin(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void draw_request_id(const tables::ServedTable& table, Operation& op);
-    bool ask_next(const port::Turn& turn, base::SlotId id);
+    bool ask_next(const port::Turn& turn, Operation& op);
     void choose(Operation& op, NodeId node);
     void unchoose(Operation& op);
 
@@ -85,9 +81,9 @@ private:
     RequestLifecycle& lifecycle_;
     Meter::Counter& forwards_;
     base::Slab<State> states_;
-    std::uint64_t life_;  ///< drawn at each start
+    std::uint64_t life_;  ///< A random number drawn at this start.
     std::uint64_t ids_drawn_ = 0;
-    std::vector<port::ReplyVersion> values_;  ///< memory for replies
+    std::vector<port::ReplyVersion> values_;  ///< Reused by every reply.
 };
 
 }  // namespace ashlar::request

@@ -1,8 +1,7 @@
-// Locks on keys, so that one write at a time reads and replaces the entry of a key; others queue.
+// Locks that let one write at a time read and replace the entry of a key, while the others queue.
 //
-// Without them two writes would build on the same stored entry, and a resolver that counts per key would give two
-// versions the same dot (Riak's kv679 family). Writes that finish within one step need no lock. Bounded by the requests
-// that wait. Loop only.
+// Without them, two writes could build on the same stored entry, and a resolver with per-key counters would give both
+// versions the same dot (Riak's kv679 bugs). A write that finishes within one step needs no lock.
 #pragma once
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 
 #include "ashlar/types.h"
 #include "base/slab.h"
+#include "kit/invariant.h"
 
 namespace ashlar::request {
 
@@ -24,7 +24,9 @@ public:
     void hold(TableId table, View key, base::SlotId who) { locks_[Key{table, Bytes(key)}].holder = who; }
     /// Queues after the holder.
     void join(TableId table, View key, base::SlotId who) {
-        locks_.find(Place(table, key))->second.waiting.push_back(who);
+        const auto at = locks_.find(Place(table, key));
+        kit::invariant(at != locks_.end(), "a write queues only for a key that is locked");
+        at->second.waiting.push_back(who);
     }
     /// The holder has moved to another slot.
     void rename(TableId table, View key, base::SlotId was, base::SlotId now) {

@@ -9,14 +9,15 @@
 namespace ashlar::request {
 namespace {
 
-/// A new ring usually reaches the other nodes and their disks within the least; each further pause is twice as long.
+/// A new ring usually reaches the other nodes and their disks within the first pause. Each further pause doubles.
 constexpr Duration epoch_pause_least = milliseconds(20);
 constexpr Duration epoch_pause_most = milliseconds(320);
 
-/// Whether there is another way than to wait for this answer.
+/// Whether the operation has an alternative to waiting for this response.
 bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
-    switch (op.stage) {
+    switch (op.stage()) {
         case Stage::writing:
+        case Stage::completing:
             return ask.relay.value != 0;
         case Stage::forwarded:
             return !ask.settled;
@@ -29,33 +30,33 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
 
 }  // namespace
 
-base::SlotId Operations::take() {
+Operation& Operations::take() {
     const base::SlotId id = slots_.take();
-    slots_.at(id).id = id;
-    return id;
+    Operation& op = at(id);
+    op.id = id;
+    return op;
 }
 
 void Operations::end(base::SlotId id) {
-    const Operation* op = slots_.find(id);
-    if (op == nullptr) return;
-    if (op->answered) --answered_;
+    if (at(id).stage() == Stage::completing) --completing_;
     deadlines_.clear(id.index);
     slots_.give_back(id);
 }
 
 base::SlotId Operations::rename(base::SlotId id) {
-    const base::SlotId fresh = take();
-    Operation& op = slots_.at(fresh);
-    std::swap(op, slots_.at(id));
+    Operation& op = take();
+    const base::SlotId fresh = op.id;
+    std::swap(op, at(id));
     op.id = fresh;
     if (op.holds_lock) key_locks_.rename(op.table, op.key, id, fresh);
     end(id);
     return fresh;
 }
 
-void Operations::mark_answered(Operation& op) {
-    op.answered = true;
-    ++answered_;
+void Operations::begin_completing(Operation& op) {
+    op.enter(Stage::completing);
+    op.epoch_wait.until = port::never;  // Replicas that are in another epoch get a hint instead.
+    ++completing_;
 }
 
 Result<void> Operations::check_room(std::size_t more) const {
@@ -77,8 +78,8 @@ void Operations::park(base::SlotId id) {
     }
     if (const ReplicaRequest* silent = next_silent(*op)) look = std::min(look, silent->sent + silent_after);
     deadlines_.set(id.index, look);
-    // What is only sent again makes no version, and another write may hold the key by now.
-    const bool prepares = (op->stage == Stage::reading || op->stage == Stage::looking_up) && !op->writing.again;
+    // Stage::resending takes no lock, because it makes no version and another write may hold the key by now.
+    const bool prepares = op->stage() == Stage::reading || op->stage() == Stage::looking_up;
     if (op->writes() && prepares && !op->holds_lock) {
         key_locks_.hold(op->table, op->key, id);
         op->holds_lock = true;
@@ -91,21 +92,19 @@ std::optional<base::SlotId> Operations::take_due(Instant now) {
     return slots_.tenant(*slot);
 }
 
-bool Operations::wait_for_key(base::SlotId id) {
-    Operation& op = slots_.at(id);
+bool Operations::wait_for_key(Operation& op) {
     if (!op.writes() || op.holds_lock || !key_locks_.busy(op.table, op.key)) return false;
-    key_locks_.join(op.table, op.key, id);
-    op.stage = Stage::queued;
+    key_locks_.join(op.table, op.key, op.id);
+    op.enter(Stage::queued);
     return true;
 }
 
-void Operations::release_key(base::SlotId id) {
-    Operation& op = slots_.at(id);
-    if (!op.writes() || (!op.holds_lock && op.stage != Stage::queued)) return;
+void Operations::release_key(Operation& op) {
+    if (!op.writes() || (!op.holds_lock && op.stage() != Stage::queued)) return;
     op.holds_lock = false;
-    const base::SlotId next = key_locks_.leave(op.table, op.key, id);
+    const base::SlotId next = key_locks_.leave(op.table, op.key, op.id);
     if (!next.given()) return;
-    slots_.at(next).holds_lock = true;
+    at(next).holds_lock = true;
     ready_.push_back(next);
 }
 
@@ -129,10 +128,21 @@ bool Operations::send(const port::Turn& turn, NodeId to, const wire::Message& me
     return turn.effects.send(members_.peer(to, port::Channel::link), port::Channel::link, message);
 }
 
-const std::vector<tables::Target>& Operations::readers(const Operation& op, const tables::ServedTable& table,
-                                                       const Walk& walk) const {
+void Operations::begin_quorum(Operation& op, const std::shared_ptr<const ring::Needs>& needs,
+                              const tables::ServedTable& table, const Walk& walk, const TokenRange& tokens) const {
+    op.term = context_.catalogue.term(tokens);
+    op.quorum.init(needs, walk.owners, table.placement->ring().epoch, !op.strict);
+    op.asks.clear();
+}
+
+void Operations::choose_readers(Operation& op, const tables::ServedTable& table, const TokenRange& tokens,
+                                Token first) const {
+    const Walk& walk = table.placement->walk(first);
+    begin_quorum(op, op.read_needs, table, walk, tokens);
+    op.reading.counts_returned = false;
+    op.reading.count_returned_at = port::never;
     table.orders->as_of(members_.changes());
-    return table.orders->readers(walk, context_.catalogue.self(), context_.health, !op.strict);
+    op.candidates = table.orders->readers(walk, context_.catalogue.self(), context_.health, !op.strict);
 }
 
 const std::vector<tables::Target>& Operations::writers(const tables::ServedTable& table, const Walk& walk) const {
@@ -161,7 +171,7 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
     const tables::ServedTable& table = context_.catalogue.at(op.table);
     const bool counts = state == ReplicaRequest::State::yes;
     ask.state = state;
-    // The replica that failed may have covered a slow one, which may be covered once more.
+    // The replica that failed may have been covering a slow one, which may now be covered again.
     if (!counts) {
         for (ReplicaRequest& other : op.asks) other.settled = false;
     }
@@ -171,7 +181,7 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
 
 bool Operations::count_returned(Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (table == nullptr) return false;  // it was dropped meanwhile
+    if (table == nullptr) return false;
     op.reading.counts_returned = true;
     op.reading.count_returned_at = port::never;
     bool any = false;
@@ -196,9 +206,9 @@ void Operations::note_response_time(const port::Turn& turn, Operation& op, NodeI
     const ReplicaRequest* ask = op.awaited(node);
     if (ask == nullptr) return;
     const Duration took = turn.now.steady - ask->sent;
-    // A page takes as long as it is full, which says nothing of the node.
-    if (op.stage != Stage::reading_segment) members_.data_path(node, true, took, turn.now);
-    if (op.stage != Stage::writing) timings_.replica(op.table, read_kind(op), took);
+    // The time for a scan segment depends on its size, so it says nothing about the node's health.
+    if (op.stage() != Stage::reading_segment) members_.data_path(node, true, took, turn.now);
+    if (!op.is_writing()) timings_.replica(op.table, read_kind(op), took);
 }
 
 Error Operations::told_by(NodeId node, Error error) const {
@@ -207,15 +217,14 @@ Error Operations::told_by(NodeId node, Error error) const {
     return error;
 }
 
-bool Operations::wait_for_epoch(const port::Turn& turn, base::SlotId id) {
-    Operation& op = slots_.at(id);
-    if (op.answered) return false;
+bool Operations::wait_for_epoch(const port::Turn& turn, Operation& op) {
+    if (op.stage() == Stage::completing) return false;
     if (op.epoch_wait.until == port::never) {
         op.epoch_wait.pause =
             std::clamp(op.epoch_wait.pause + op.epoch_wait.pause, epoch_pause_least, epoch_pause_most);
         op.epoch_wait.until = turn.now.steady + op.epoch_wait.pause;
     }
-    park(id);
+    park(op.id);
     return true;
 }
 
@@ -236,11 +245,11 @@ Result<void> Operations::renew_needs(Operation& op) const {
 }
 
 bool Operations::may_speculate(const Operation& op) {
-    return !op.candidates.empty() && (op.stage == Stage::reading || op.stage == Stage::reading_segment);
+    return !op.candidates.empty() && (op.stage() == Stage::reading || op.stage() == Stage::reading_segment);
 }
 
 LatencyTracker::Read Operations::read_kind(const Operation& op) {
-    return op.stage == Stage::reading_segment ? LatencyTracker::Read::page : LatencyTracker::Read::key;
+    return op.stage() == Stage::reading_segment ? LatencyTracker::Read::page : LatencyTracker::Read::key;
 }
 
 ReplicaRequest* Operations::next_silent(Operation& op) const {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "kit/invariant.h"
+
 namespace ashlar::request {
 namespace {
 
@@ -19,26 +21,34 @@ void Quorum::init(std::shared_ptr<const ring::Needs> needs, std::uint32_t replic
     achieved_.replicas = replicas;
     achieved_.epoch = epoch;
     sloppy_ = sloppy;
+    pending_ = unheeded_ = 0;
 }
 
-/// A stand-in's hint is an answer where the request or the level says so.
+/// A fallback node counts only in a sloppy quorum, or at a consistency level for which a hint is enough.
 bool Quorum::counts(std::size_t group, View datacentre, bool hint, ring::Sides sides) const {
     const Need& need = needs_->groups[group];
     return (sides & needs_->side(group)) != 0 && concerns(need, datacentre) && (!hint || sloppy_ || need.hints_count);
 }
 
 void Quorum::ask(View datacentre, bool hint, ring::Sides sides) {
+    ++pending_;
     for (std::size_t i = 0; i < tallies_.size(); ++i)
         if (counts(i, datacentre, hint, sides)) ++tallies_[i].out;
 }
 
 void Quorum::add(const Answer& answer) {
+    kit::invariant(pending_ != 0, "a quorum gets no more responses than it has sent requests");
+    --pending_;
+    ++unheeded_;
+    // A new ring may have moved the replica to another group since it was asked, so a group's count can be zero.
     for (std::size_t i = 0; i < tallies_.size(); ++i)
         if (counts(i, answer.datacentre, answer.hint, answer.sides) && tallies_[i].out != 0) --tallies_[i].out;
     if (answer.ok) admit(answer);
 }
 
 void Quorum::admit(const Answer& answer) {
+    kit::invariant(unheeded_ != 0, "a quorum counts each response at most once");
+    --unheeded_;
     for (std::size_t i = 0; i < tallies_.size(); ++i)
         if (counts(i, answer.datacentre, answer.hint, answer.sides)) ++tallies_[i].yes;
     if (answer.hint) ++achieved_.hints;

@@ -1,7 +1,6 @@
-// Counts the answers of replicas against what the consistency level needs. A pure value.
+// Counts the responses of replicas against the requirements of a consistency level. This is a plain value.
 //
-// Habit of riak_kv_put_core (init, add_result, enough, response). Paper: DeCandia et al., Dynamo, SOSP 2007,
-// 4.5 (R and W of N). No clock, no chance, no node; memory is kept between uses.
+// The interface follows riak_kv_put_core, and the rule is section 4.5 of DeCandia et al., "Dynamo", SOSP 2007.
 #pragma once
 
 #include <memory>
@@ -20,50 +19,50 @@ public:
     struct Answer {
         bool ok = false;
         bool owner = true;
-        bool synced = false;                   ///< of a write: on the disk when it was answered
-        bool hint = false;                     ///< kept by a stand-in for an absent owner
-        View datacentre;                       ///< of who answered
-        ring::Sides sides = ring::both_sides;  ///< while a partition moves: the rings in which it is an owner
+        bool synced = false;  ///< The write was on disk when it was acknowledged.
+        bool hint = false;    ///< A fallback node stored it for a replica that is down.
+        View datacentre;
+        ring::Sides sides = ring::both_sides;  ///< During rebalancing, the rings in which the node is a replica.
     };
-    /// A group without enough answers.
+    /// Describes a group of replicas that has too few successful responses.
     struct Lack {
-        View datacentre;  ///< empty: owners anywhere
+        View datacentre;  ///< Empty if the group spans all data centres.
         std::uint32_t must = 0;
         std::uint32_t did = 0;
-        std::uint32_t can = 0;  ///< did, or were asked and are not heard of
+        std::uint32_t can = 0;  ///< The successes plus the requests that are still unanswered.
         std::uint32_t of = 0;
-        /// For a sentence: " in east", or nothing.
+        /// Returns " in east" or an empty string, for use in an error message.
         std::string place() const { return datacentre.empty() ? "" : " in " + std::string(datacentre); }
     };
 
-    /// `replicas` is how many own the key. Sloppy: what a stand-in keeps for an absent owner is an answer.
+    /// `replicas` is the replication factor of the key. In a sloppy quorum, the responses of fallback nodes count.
     void init(std::shared_ptr<const ring::Needs> needs, std::uint32_t replicas, Epoch epoch, bool sloppy);
-    /// Forgets all; nothing is needed.
+    /// Resets the quorum, which then requires nothing.
     void clear() {
         needs_.reset();
         tallies_.clear();
         achieved_ = {};
         sloppy_ = true;
+        pending_ = unheeded_ = 0;
     }
-    /// One more in this data centre was asked, as an owner or as a stand-in that keeps a hint.
+    /// Records a request to a replica, or to a fallback node if `hint` is set.
     void ask(View datacentre, bool hint, ring::Sides sides = ring::both_sides);
-    /// One that was asked answered, or never will.
+    /// Records the response to a request, or the fact that none will come. Each request is added at most once.
     void add(const Answer& answer);
-    /// One whose answer was added as none counts after all.
+    /// Counts a response as a success that add() had recorded as a failure.
     void admit(const Answer& answer);
     void mark_merged() { achieved_.merged = true; }
-    /// Nothing more is needed here; what was achieved stands.
+    /// Drops the requirements, and keeps what has been achieved.
     void settle() { tallies_.clear(); }
-    /// What another coordinator achieved for this request.
+    /// Adopts the result that another coordinator has achieved for this request.
     void report(const port::Achieved& achieved) { achieved_ = achieved; }
 
-    /// Every group has what it needs.
     bool enough() const;
-    /// Some group would still lack answers if all that were asked said yes: whether one more in there helps.
+    /// Whether one more request in this data centre is needed, even if all pending requests succeed.
     bool wants(View datacentre) const;
-    /// Some group cannot get there even if all that were asked, and all `askable` (their data centres), say yes.
+    /// Whether some group must fail, even if all pending requests and those to the data centres in `askable` succeed.
     bool impossible(std::span<const View> askable) const;
-    /// Who lacks answers, those first who cannot get them any more; nothing: enough().
+    /// Returns a group with too few responses, preferably one that can no longer succeed, or nothing if enough().
     std::optional<Lack> lack() const;
     const port::Achieved& achieved() const { return achieved_; }
 
@@ -71,11 +70,13 @@ private:
     bool counts(std::size_t group, View datacentre, bool hint, ring::Sides sides) const;
     struct Tally {
         std::uint32_t yes = 0;
-        std::uint32_t out = 0;  ///< asked, not heard of
+        std::uint32_t out = 0;  ///< Requests without a response.
     };
     std::shared_ptr<const ring::Needs> needs_;
-    std::vector<Tally> tallies_;  ///< one per group of needs_
+    std::vector<Tally> tallies_;  ///< One for each group of needs_.
     port::Achieved achieved_;
+    std::uint32_t pending_ = 0;   ///< The number of requests without a response.
+    std::uint32_t unheeded_ = 0;  ///< The number of responses that have not counted as a success.
     bool sloppy_ = true;
 };
 

@@ -27,23 +27,10 @@ std::optional<View> QuorumRead::read_alone(const port::Turn& turn, Operation& op
     achieved.answered = achieved.owners = achieved.needed = 1;
     achieved.replicas = table.placement->walk(op.token).owners;
     achieved.epoch = table.placement->ring().epoch;
-    op.stage = Stage::reading;
     op.asks.clear();
     op.quorum.settle();
     op.quorum.report(achieved);
     return held->entry;
-}
-
-void QuorumRead::begin(Operation& op, tables::ServedTable& table) {
-    op.stage = Stage::reading;
-    const Walk& walk = table.placement->walk(op.token);
-    op.term = context_.catalogue.term(TokenRange{op.token, op.token});
-    op.quorum.init(op.read_needs, walk.owners, table.placement->ring().epoch, !op.strict);
-    op.asks.clear();
-    op.reading.counts_returned = false;
-    op.reading.count_returned_at = port::never;
-    op.candidates = ops_.readers(op, table, walk);
-    op.trouble = {};
 }
 
 Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operation& op) {
@@ -65,7 +52,7 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
         const bool heard = std::any_of(op.asks.begin(), op.asks.end(), [](const ReplicaRequest& ask) {
             return ask.state != ReplicaRequest::State::no;
         });
-        // At level any a write without a context needs no answer at all.
+        // At consistency level `any`, a write without a context needs no response at all.
         if (heard || op.write_level.level == Level::any) return std::optional<View>(op.gathered);
     }
     return too_few(op, "have complete data for its range");
@@ -82,7 +69,7 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
         return replica_.read(turn,
                              LocalRead{op.id, key, true, complete, op.deadline, context_.catalogue.stands_aside()});
     }
-    // If this node has an entry already, a hash tells whether the other replica holds the same.
+    // Once an entry has been received, a hash is enough to tell whether another replica holds the same.
     op.asks.back().digest = op.reading.gathered_hash != 0;
     wire::ReadRequest ask{ops_.ref_of(op.id), op.term, key, op.asks.back().digest, op.deadline - turn.now.steady};
     if (ops_.send(turn, target.node, ask)) return std::nullopt;
@@ -90,8 +77,8 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
 }
 
 void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
-    // Only an owner that holds its whole range can say that a key is missing. One that has lost data may hold an older
-    // version than it acknowledged. A stand-in holds only the hints it was given.
+    // Only a replica with complete data can say that a key is missing: one that has lost data may hold an older version
+    // than it acknowledged, and a fallback node holds only the hints that it was given.
     bool holds = !answer.entry.empty() || answer.hash != 0;
     bool counts = answer.ok && (ask.target.owner() ? answer.complete : holds);
     ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
@@ -105,11 +92,11 @@ void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult
     if (!answer.ok) (void)add_stand_in(op, ask.target);
 }
 
-/// While an owner is silent but not yet marked down, its writes already go to stand-ins. Read them there, too. At most
-/// as many stand-ins as owners: else a key that does not exist would be looked for on every node.
+/// While a replica is silent but not yet marked down, its writes already go to fallback nodes, so reads look there too.
+/// Their number is limited to the replication factor, or else a missing key would be looked for on every node.
 bool QuorumRead::add_stand_in(Operation& op, const tables::Target& absent) {
-    // A scan needs owners, which hold the whole range.
-    if (op.strict || op.stage != Stage::reading) return false;
+    // A scan needs replicas, because only they hold the whole range.
+    if (op.strict || op.stage() != Stage::reading) return false;
     std::vector<NodeId> asked;
     std::uint32_t stand_ins = 0;
     auto note = [&](const tables::Target& target) {
@@ -150,7 +137,7 @@ Result<bool> QuorumRead::take(const port::Turn& turn, Operation& op, NodeId from
     if (ask == nullptr) return false;
     bool other = answer.ok && ask->digest && answer.hash != 0 && answer.hash != op.reading.gathered_hash;
     if (other) {
-        // It holds another version: ask for the entry itself.
+        // The replica holds a different entry, so the entry itself is needed.
         ask->digest = false;
         wire::ReadRequest whole{ops_.ref_of(op.id), op.term, EntryKey{op.token, op.table, op.key}, false,
                                 op.deadline - turn.now.steady};

@@ -1,6 +1,6 @@
-// Asks replicas for what they hold of a key, counts their answers and joins them. Read repair, too.
+// Sends the requests of a read, counts and joins the responses, and performs read repair.
 //
-// None of its functions ends the request: the coordinator does, by what advance() says. Loop only.
+// None of these functions ends the operation. ReadPhase does that, based on their results.
 #pragma once
 
 #include <optional>
@@ -21,26 +21,23 @@ public:
                                 "Entries sent by read repair to replicas that returned stale data.",
                                 "request_read_repairs")) {}
 
-    /// The entry that this node holds in memory, if that is all there is to read: one answer is enough, and its own
-    /// counts. Valid until the next call.
+    /// Returns this node's entry if it is in memory and satisfies the quorum alone. It is valid until the next call.
     std::optional<View> read_alone(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
-    /// Chooses whom to ask. The table must exist.
-    void begin(Operation& op, tables::ServedTable& table);
-    /// Asks as many candidates as the level needs. Gives the joined entry once enough have answered, valid until the
-    /// next call; nothing while answers are waited for. Fails when there cannot be enough.
+    /// Asks as many candidates as the quorum needs. Returns the joined entry once enough replicas have responded,
+    /// nothing while responses are pending, and an error if the quorum can no longer succeed.
     Result<std::optional<View>> advance(const port::Turn& turn, Operation& op);
-    /// Asks one replica. Gives its answer if there is one at once.
+    /// Asks one replica, and returns its response if that is available at once.
     std::optional<LocalReadResult> ask(const port::Turn& turn, Operation& op, const tables::Target& target);
-    /// An answer that came later. True: it was counted, and advance() says where the request stands now.
+    /// Returns true if the response was counted, in which case the caller must call advance().
     Result<bool> take(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer);
-    /// To the candidates of a sloppy read; false: there is none.
+    /// Adds a fallback node for `absent` to the candidates of a sloppy read. Returns false if there is none.
     bool add_stand_in(Operation& op, const tables::Target& absent);
-    /// Sends the joined entry to every owner that answered with less.
+    /// Sends the joined entry to every replica whose response was stale.
     void repair_replicas(const port::Turn& turn, Operation& op, View entry, bool shows_value);
 
 private:
     void count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer);
-    /// `hash`: of the answer's entry, as count() has noted it; 0: not known.
+    /// Joins the response into `op.gathered`. `hash` is that of the response's entry, or 0 if it is unknown.
     Result<void> keep(Operation& op, const tables::ServedTable& table, const LocalReadResult& answer,
                       std::uint64_t hash);
 

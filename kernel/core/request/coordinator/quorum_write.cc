@@ -2,24 +2,21 @@
 
 #include <algorithm>
 
-#include "request/coordinator/idempotency.h"
 #include "request/coordinator/request_errors.h"
 
 namespace ashlar::request {
 
 Result<void> QuorumWrite::begin(const port::Turn& turn, Operation& op, tables::ServedTable& table, View entry) {
-    op.stage = Stage::writing;
+    op.enter(Stage::writing);
     const Walk& walk = table.placement->writers(op.token);
-    op.term = context_.catalogue.term(TokenRange{op.token, op.token});
-    op.quorum.init(op.write_needs, walk.owners, table.placement->ring().epoch, !op.strict);
-    op.asks.clear();
+    ops_.begin_quorum(op, op.write_needs, table, walk, TokenRange{op.token, op.token});
     for (const tables::Target& target : ops_.writers(table, walk)) {
         op.asks.push_back(ReplicaRequest{target, turn.now.steady});
         op.quorum.ask(datacentre_of(table, target), !target.owner(), sides_of(table, op, target));
     }
     op.candidates.clear();
-    // Other owners get it now or as a hint. Keep it before any refusal: a copy may have been stored in the epoch
-    // before.
+    // The entry is kept even if the write is refused here, because an attempt in the previous epoch may have stored a
+    // copy, and the other replicas then need hints.
     if (context_.catalogue.ring()->members.size() > 1 || op.asks.size() > 1) op.entry.assign(entry);
     op.trouble = {};
     if (!op.quorum.impossible({})) return {};
@@ -35,17 +32,21 @@ Result<void> QuorumWrite::write_here(const port::Turn& turn, Operation& op, View
     return write_at(turn, op, static_cast<std::size_t>(own - op.asks.begin()), entry);
 }
 
-/// `place` is this node's.
+/// `place` is the index of this node's own request in `op.asks`.
 Result<void> QuorumWrite::write_at(const port::Turn& turn, Operation& op, std::size_t place, View entry) {
     EntryKey key{op.token, op.table, op.key};
     context_.catalogue.loads().write(key, entry.size());
-    // If this node is a stand-in, it also stores a hint.
+    // If this node is a fallback node, it also stores a hint.
     auto answer =
         replica_.write(turn, LocalWrite{op.id, key, entry, op.sync, op.asks[place].target.absent, op.lookup.seen_at});
     if (answer && !answer->ok) return answer->error;
     op.writing.applied = true;
-    remember(recent_, op, replica_.applied(), turn.now.steady);
-    ops_.release_key(op.id);
+    // A client never retries with a request ID that a node generated.
+    if (op.has_client_id())
+        recent_.add(name_of(op),
+                    {replica_.applied(), op.writing.made, op.written, op.writing.found, op.stamp, what_of(op)},
+                    turn.now.steady);
+    ops_.release_key(op);
     if (answer) count(op, op.asks[place], *answer);
     return {};
 }
@@ -82,7 +83,7 @@ void QuorumWrite::write_there(const port::Turn& turn, Operation& op, std::size_t
     ask_stand_in(turn, op, target);
 }
 
-/// A replica did not store the write: asks the next stand-in to keep a hint for the owner.
+/// Asks the next fallback node to store a hint for a replica that did not store the write.
 void QuorumWrite::ask_stand_in(const port::Turn& turn, Operation& op, const tables::Target& failed) {
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return;
@@ -101,15 +102,13 @@ void QuorumWrite::ask_stand_in(const port::Turn& turn, Operation& op, const tabl
 
 std::optional<LocalWriteResult> QuorumWrite::confirm(const port::Turn& turn, Operation& op, tables::ServedTable& table,
                                                      Sequence sequence) {
-    ops_.release_key(op.id);
-    op.stage = Stage::writing;
+    ops_.release_key(op);
+    op.enter(Stage::writing);
     op.writing.applied = true;
-    const Walk& walk = table.placement->writers(op.token);
-    op.term = context_.catalogue.term(TokenRange{op.token, op.token});
+    ops_.begin_quorum(op, op.write_needs, table, table.placement->writers(op.token), TokenRange{op.token, op.token});
     const NodeId self = context_.catalogue.self();
-    op.quorum.init(op.write_needs, walk.owners, table.placement->ring().epoch, !op.strict);
     op.quorum.ask(table.placement->datacentre_of(self), false);
-    op.asks.assign(1, ReplicaRequest{tables::Target{self, {}}, turn.now.steady});
+    op.asks.push_back(ReplicaRequest{tables::Target{self, {}}, turn.now.steady});
     return replica_.confirm(turn, op.id, sequence, op.sync);
 }
 
@@ -137,7 +136,7 @@ bool QuorumWrite::take(const port::Turn& turn, Operation& op, NodeId from, const
 std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) const {
     std::vector<NodeId> out;
     tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (op.stage != Stage::writing || !op.writing.applied || op.entry.empty() || table == nullptr) return out;
+    if (!op.is_writing() || !op.writing.applied || op.entry.empty() || table == nullptr) return out;
     const Walk& walk = table->placement->writers(op.token);
     for (std::uint32_t i = 0; i < walk.owners; ++i) {
         const NodeId owner = walk.nodes[i];
@@ -154,7 +153,7 @@ std::vector<NodeId> QuorumWrite::without_write(const Operation& op, bool ended) 
 void QuorumWrite::keep_hints(const port::Turn& turn, const Operation& op) {
     const NodeId self = context_.catalogue.self();
     for (NodeId owner : without_write(op, true)) {
-        // Once others own the key, the copy that it made here may have been dropped (repair/leftovers.h).
+        // If this node is no longer a replica, its copy may have been dropped (repair/leftovers.h).
         const Walk& walk = context_.catalogue.at(op.table).placement->writers(op.token);
         const bool here = tables::is_owner(walk, self) &&
                           std::any_of(op.asks.begin(), op.asks.end(), [self](const ReplicaRequest& ask) {

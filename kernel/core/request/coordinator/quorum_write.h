@@ -1,15 +1,14 @@
-// Asks replicas to store an entry, counts their answers, and keeps hints for owners that did not store it.
+// Sends the requests of a write, counts the responses, and stores hints for the replicas that missed the write.
 //
-// None of its functions ends the request: the coordinator does, by what the quorum says. Loop only.
-//
-//   quorum_write.cc       replicas, stand-ins and hints
-//   datacentre_relay.cc   one copy to each other data centre
+// None of these functions ends the operation. WritePhase does that, based on the quorum. The functions that send one
+// copy to each remote data centre are in datacentre_relay.cc.
 #pragma once
 
 #include <optional>
 #include <vector>
 
 #include "ashlar/host.h"
+#include "kit/hash.h"
 #include "request/coordinator/operations.h"
 #include "request/replica/local_replica.h"
 #include "tables/group_commit.h"
@@ -17,9 +16,17 @@
 
 namespace ashlar::request {
 
+/// The name under which RecentRequests knows a write, and the hash of its contents, which a retry must match.
+inline RecentRequests::Name name_of(const Operation& op) {
+    return RecentRequests::Name{op.request, op.table, kit::hash64(op.key)};
+}
+inline std::uint64_t what_of(const Operation& op) {
+    return op.call == port::Call::remove ? RecentRequests::removal : kit::hash64(op.value);
+}
+
 class QuorumWrite {
 public:
-    /// `recent` gets every write that this node stores.
+    /// Every write with a client's request ID that this node stores is added to `recent`.
     QuorumWrite(const AdmissionContext& context, Operations& ops, LocalReplica& replica, tables::GroupCommit& syncs,
                 tables::HintStore& hints, RecentRequests& recent, Meter& meter)
         : context_(context),
@@ -32,8 +39,7 @@ public:
                                    "Copies of writes sent to other data centres.", "cross_datacentre_writes",
                                    "request_far_copies")) {}
 
-    /// Chooses the replicas and keeps the entry for them. Fails if they cannot be enough: then none is asked. The table
-    /// must exist.
+    /// Chooses the targets and keeps a copy of the entry for them. Fails, before any is asked, if they are too few.
     Result<void> begin(const port::Turn& turn, Operation& op, tables::ServedTable& table, View entry);
     /// Stores this node's own copy if it was chosen. Fails, and changes nothing, if the engine refuses the entry.
     Result<void> write_here(const port::Turn& turn, Operation& op, View entry);
@@ -41,17 +47,18 @@ public:
     void write_to_others(const port::Turn& turn, Operation& op);
     /// After write_here() has failed and the others were asked: counts the failure, and asks a fallback node instead.
     void replace_own_copy(const port::Turn& turn, Operation& op, const Error& why);
-    /// Instead of all these, for a write that is stored already and has no other replica: waits until it is durable.
-    /// Gives the answer if there is one at once.
+    /// Waits until a write that this node has already applied, and that has no other replica, is durable. Returns the
+    /// response if that is available at once.
     std::optional<LocalWriteResult> confirm(const port::Turn& turn, Operation& op, tables::ServedTable& table,
                                             Sequence sequence);
-    /// An answer that came later. False: it is not waited for.
+    /// Counts a response. Returns false if none was expected from this node.
     bool take(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer);
-    /// Asks the replicas directly that this relay did not serve; without a relay, all that have not answered in time.
+    /// Writes directly to the replicas behind a relay that has failed, or behind all late relays if `relay` is not set.
     void write_directly(const port::Turn& turn, Operation& op, NodeId relay);
-    /// The owners whose copy no node has stored nor, unless the write has `ended`, may store still.
+    /// Returns the replicas whose copy no node has stored. Pending requests count as stored unless the write has
+    /// `ended`.
     std::vector<NodeId> without_write(const Operation& op, bool ended) const;
-    /// Keeps a hint for every owner that did not store the write, which has ended.
+    /// Stores a hint for every replica that lacks a write that has ended.
     void keep_hints(const port::Turn& turn, const Operation& op);
 
 private:

@@ -1,6 +1,6 @@
 #include "request/coordinator/replies.h"
 
-#include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "kit/text.h"
@@ -9,9 +9,9 @@
 namespace ashlar::request {
 namespace {
 
-/// Long enough for a flush or a few syncs to make room.
+/// This pause is long enough for a flush or a few syncs to make room.
 constexpr Duration overloaded_pause = milliseconds(100);
-/// The answers of one multi_get may be as large as so many scan pages.
+/// The results of one multi_get may be as large as this many scan pages.
 constexpr std::size_t batch_pages = 4;
 
 port::Failure plain_failure(const Error& error) {
@@ -23,13 +23,29 @@ port::Failure plain_failure(const Error& error) {
 
 }  // namespace
 
-/// Whether the client can repeat the request without harm. If the write may have been made, only a remove of seen
-/// versions is safe, and only where stamps do not decide: a repeated put would add a sibling or replace what others
-/// wrote since.
+void note_sum(const tables::ServedTable& table, WallTime now, View entry, Reading& scratch, Operation& op) {
+    // Counters are small, so larger entries are not worth decoding.
+    constexpr std::size_t counter_bytes_max = 4096;
+    if (!is_operation(table, op) || entry.size() > counter_bytes_max) return;
+    if (!table.resolver.resolver->read(entry, now, scratch)) return;
+    op.writing.sum.reset();
+    for (const Version& version : scratch.versions) {
+        if (version.kind != VersionKind::value || version.value_kind != "counter") continue;
+        std::int64_t sum = 0;
+        const char* end = version.value.data() + version.value.size();
+        if (std::from_chars(version.value.data(), end, sum).ptr != end) continue;
+        op.writing.sum = sum;
+        return;
+    }
+}
+
+/// Whether the client can retry without harm. If the write may have been applied, only a remove with a context is safe,
+/// and not under last-write-wins. A repeated put would add a sibling or replace a later write.
 bool Replies::retry_safe(const Operation& op) const {
     if (!op.writing.applied) return true;
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    return op.call == port::Call::remove && !op.replaces_found && table != nullptr && !table->resolver.stamps_decide();
+    return op.call == port::Call::remove && !op.replaces_found() && table != nullptr &&
+           !table->resolver.stamps_decide();
 }
 
 /// Adds how many replicas answered, and whether the write may have been made.
@@ -53,7 +69,7 @@ port::Achieved Replies::achieved(const Operation& op) const {
     return out;
 }
 
-/// The context of a read.
+/// Encodes the causal context of a read into reply_context_.
 void Replies::write_context(const Operation& op, const Reading* reading) {
     const tables::LoadedResolver& resolver = context_.catalogue.at(op.table).resolver;
     Given seen;
@@ -142,7 +158,7 @@ base::SlotId Replies::begin_batch(const port::Request& request) {
     batch.ticket = request.ticket;
     batch.answers.resize(request.items.size());
     for (std::size_t i = 0; i < request.items.size(); ++i) batch.answers[i].key.assign(request.items[i].key);
-    // One more than there are, so that the batch cannot end before the last item began.
+    // The extra count keeps the batch from ending before its last item has begun.
     batch.left = request.items.size() + 1;
     return id;
 }
@@ -168,7 +184,7 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
     kept.context.assign(item.context);
 }
 
-/// The last one sends the reply.
+/// Sends the reply when the last result is in.
 void Replies::count_answer(const port::Turn& turn, base::SlotId id) {
     Batch& batch = batches_.at(id);
     if (--batch.left != 0) return;

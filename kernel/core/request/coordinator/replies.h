@@ -1,6 +1,6 @@
-// What clients are told: replies and refusals, each with what the replicas achieved, and the answers of batches.
+// Builds replies and errors, each with a report of what the replicas achieved, and collects the results of batches.
 //
-// A write that another node passed on is answered to that node. None of these functions ends the request. Loop only.
+// The reply to a forwarded write goes to the node that forwarded it. None of these functions ends the operation.
 #pragma once
 
 #include <vector>
@@ -12,6 +12,9 @@
 
 namespace ashlar::request {
 
+/// Notes the counter's value in `entry` for the reply, if the write is an increment of a CRDT counter.
+void note_sum(const tables::ServedTable& table, WallTime now, View entry, Reading& scratch, Operation& op);
+
 class Replies {
 public:
     Replies(const AdmissionContext& context, Operations& ops, const QuorumWrite& writes, Forwarder& forwarder,
@@ -22,19 +25,19 @@ public:
           forwarder_(forwarder),
           refusals_(meter.status_only("request_refusals")) {}
 
-    /// `reading`: what is stored; nullptr: nothing.
+    /// `reading` is the stored entry, or nullptr if there is none.
     void send_found(const port::Turn& turn, const Operation& op, const Reading* reading);
     void send_written(const port::Turn& turn, const Operation& op);
     void send_not_stored(const port::Turn& turn, const Operation& op, const Reading* reading);
-    /// Adds what is the same for every call.
+    /// Fills in the fields that all calls share, and sends the reply.
     void send(const port::Turn& turn, const Operation& op, port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const Error& error);
-    /// A request that was never begun.
+    /// Rejects a request that was not admitted.
     void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error);
 
-    // A batch ends when all its items have begun and each has its answer.
+    // A batch is answered once all_begun() has been called and every item has its result.
     base::SlotId begin_batch(const port::Request& request);
-    /// An item that was never begun.
+    /// Rejects an item that was not admitted.
     void refuse_item(base::SlotId batch, std::uint32_t place, const Error& error);
     void all_begun(const port::Turn& turn, base::SlotId batch) { count_answer(turn, batch); }
 
@@ -52,7 +55,7 @@ private:
     Forwarder& forwarder_;
     Meter::Counter& refusals_;
     base::Slab<Batch> batches_;
-    // Memory that every answer uses again.
+    // These buffers are reused by every reply.
     std::vector<port::ReplyVersion> values_;
     Bytes reply_context_;
 };

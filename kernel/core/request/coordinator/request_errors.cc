@@ -25,9 +25,9 @@ Error too_few(const Operation& op, View what) {
 
 Error too_late(const Operation& op) {
     std::string why = "while it was queued on this node";
-    if (op.stage == Stage::forwarded)
+    if (op.stage() == Stage::forwarded)
         why = "before the coordinator of the write responded";
-    else if (op.stage == Stage::with_leader)
+    else if (op.stage() == Stage::with_leader)
         why = "before the key's leader reached a majority of the replicas";
     else if (const auto lack = op.quorum.lack())
         why = kit::text("after ", lack->did, " of ", lack->must, " required replicas", lack->place(), " had responded");

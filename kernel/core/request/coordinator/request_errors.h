@@ -1,4 +1,4 @@
-// Why a request is refused, where several files say the same.
+// The errors that several of the coordinator's parts report.
 #pragma once
 
 #include "ashlar/result.h"
@@ -6,15 +6,12 @@
 
 namespace ashlar::request {
 
-inline constexpr View another_write_words =
-    "this request_id was already used for a different write to this key: use a new ID for each write";
-
 Error table_dropped();
-/// Of a replica that could not be sent the request.
+/// The request could not be sent to a replica.
 Error not_asked();
-/// What the last replica that failed said, or what the others lack: "too few replicas of the key `what`".
+/// Returns the error of the last replica that failed, or else "too few replicas of the key `what`".
 Error too_few(const Operation& op, View what);
-/// The deadline passed: what was waited for.
+/// Describes what the operation was waiting for at its deadline.
 Error too_late(const Operation& op);
 
 }  // namespace ashlar::request

@@ -1,22 +1,23 @@
-// How scans, forwarding and serial tables hand a request back to the coordinator, which answers the client.
+// The calls through which the coordinator's parts hand an operation back to it.
+//
+// Any of these calls may end the operation and free its slot, and so may any function of a part that holds a
+// RequestLifecycle. After such a call, the caller must not use its reference, and must look the ID up again.
 #pragma once
 
-#include "port/request.h"
-#include "port/turn.h"
 #include "request/coordinator/operation.h"
 
 namespace ashlar::request {
 
-/// Each of these may end the request: look it up again afterwards.
 class RequestLifecycle {
 public:
-    /// Begins it, or begins it again on the present ring.
+    /// Routes the operation to its first phase, or routes it again on the current ring.
     virtual void proceed(const port::Turn& turn, base::SlotId id) = 0;
+    /// Sends the reply or the error, and then calls answered().
     virtual void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) = 0;
     virtual void refuse(const port::Turn& turn, base::SlotId id, const Error& error) = 0;
-    /// The client has its reply.
+    /// Ends an operation whose client has its reply, unless it is a write that still waits for replicas.
     virtual void answered(const port::Turn& turn, base::SlotId id) = 0;
-    /// Nobody waits for it any more.
+    /// Ends the operation unconditionally, and stores hints for the replicas that lack its write.
     virtual void finish(const port::Turn& turn, base::SlotId id) = 0;
 
 protected:

@@ -12,9 +12,9 @@ namespace {
 /// Memory reserved for a page, as a multiple of the largest reply: what a quorum of three and one speculative read
 /// return, and the page itself.
 constexpr std::uint64_t replies_in_memory = 4;
-/// A page of few entries may have to look at many to find them, and should not need a round trip for each.
+/// A small page may have to examine many entries, and should not need a round trip for each.
 constexpr std::uint64_t page_bytes_least = 256 * 1024;
-/// A page takes some 10 ms of a worker thread at most: the last of so many waits about a second.
+/// A page takes up to about 10 ms on a worker thread, so the last of this many waits about a second.
 constexpr std::size_t waiting_max = 256;
 
 bool reserve(base::Budget& memory, ScanPlan& plan) {
@@ -24,8 +24,8 @@ bool reserve(base::Budget& memory, ScanPlan& plan) {
 
 }  // namespace
 
-Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables::ServedTable& table,
-                                            const port::Request& request) {
+Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::ServedTable& table,
+                                    const port::Request& request, Operation& op) {
     Page from{table.table->id, request.reverse, request.reverse ? ~Token{0} : Token{0}, {}};
     if (request.has_page && !request.page.empty()) {
         auto page = decode_page(request.page, from.table, request.reverse);
@@ -39,8 +39,6 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
     auto needs = table.placement->needs(level);
     if (!needs) return needs.error();
 
-    const base::SlotId id = ops_.take();
-    Operation& op = ops_.at(id);
     op.call = port::Call::scan;
     op.ticket = request.ticket;
     op.table = from.table;
@@ -58,38 +56,36 @@ Result<base::SlotId> ScanCoordinator::admit(const port::Turn& turn, const tables
     pages_.at(op.scanning.page)
         .plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
                       ScanFilter{std::move(keys), request.keys_only}, turn.now.steady + half);
-    return id;
+    return {};
 }
 
-void ScanCoordinator::advance_page(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
     ScanPlan& plan = plan_of(op);
-    if (!plan.room.given() && !reserve_memory(turn, id)) return;
-    if (auto renewed = ops_.renew_needs(op); !renewed) return lifecycle_.refuse(turn, id, renewed.error());
-    op.stage = Stage::filling_page;
+    if (!plan.room.given() && !reserve_memory(turn, op)) return;
+    if (auto renewed = ops_.renew_needs(op); !renewed) return lifecycle_.refuse(turn, op.id, renewed.error());
+    op.enter(Stage::filling_page);
     plan.take_over();
     if (!plan.ended(turn.now.steady)) {
         ring::Placement& placement = *context_.catalogue.at(op.table).placement;
-        while (ScanPlan::Segment* next = plan.next_segment(placement)) begin_segment(turn, id, *next);
+        while (ScanPlan::Segment* next = plan.next_segment(placement)) begin_segment(turn, op, *next);
         return;
     }
-    if (!plan.moved()) return lifecycle_.refuse(turn, id, *plan.failure());
-    send_page(turn, id);
+    if (!plan.moved()) return lifecycle_.refuse(turn, op.id, *plan.failure());
+    send_page(turn, op);
 }
 
-/// False: the page waits until others are done, or is refused because too many wait.
-bool ScanCoordinator::reserve_memory(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+/// Returns false if the page has been queued, or refused because the queue is full.
+bool ScanCoordinator::reserve_memory(const port::Turn& turn, Operation& op) {
     if (waiting_.empty() && reserve(memory_, plan_of(op))) return true;
     if (waiting_.size() >= waiting_max) {
         lifecycle_.refuse(
-            turn, id,
+            turn, op.id,
             fail(Code::overloaded,
                  kit::text(waiting_.size(), " scans are already waiting for memory (limits.scan_bytes)")));
         return false;
     }
-    op.stage = Stage::queued;
-    waiting_.push_back(id);
+    op.enter(Stage::queued);
+    waiting_.push_back(op.id);
     return false;
 }
 
@@ -103,10 +99,9 @@ void ScanCoordinator::admit_waiting() {
     }
 }
 
-void ScanCoordinator::begin_segment(const port::Turn& turn, base::SlotId page, ScanPlan::Segment& segment) {
-    const base::SlotId id = ops_.take();
-    Operation& op = ops_.at(id);
-    const Operation& whole = ops_.at(page);
+void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment) {
+    Operation& op = ops_.take();
+    const base::SlotId id = op.id;
     const ScanPlan& plan = plan_of(whole);
     op.call = port::Call::scan;
     op.table = whole.table;
@@ -114,26 +109,26 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, base::SlotId page, S
     op.read_level = whole.read_level;
     op.read_needs = whole.read_needs;
     op.began = turn.now.steady;
-    // A page that has something to show does not wait until the client has given up.
+    // A page that already has results is sent early enough for its client to receive it.
     op.deadline = plan.moved() ? plan.until : whole.deadline;
-    op.stage = Stage::reading_segment;
+    op.enter(Stage::reading_segment);
     op.scanning.segment = segments_.take();
     SegmentState& state = segment_of(op);
-    state.page = page;
+    state.page = whole.id;
     state.place = segment.place;
     state.bounds = plan.share();
     state.entries_to_read = plan.entries_to_read(context_.limits.page_entries);
-    read_segment(turn, id);
+    read_segment(turn, op);
     ops_.park(id);
 }
 
-void ScanCoordinator::end_segment(const port::Turn& turn, base::SlotId id, Result<ScannedRange> result) {
-    const SegmentState& state = segment_of(ops_.at(id));
+void ScanCoordinator::end_segment(const port::Turn& turn, Operation& op, Result<ScannedRange> result) {
+    const SegmentState& state = segment_of(op);
     ScanPlan::Segment& segment = plan_of(state).at(state.place);
     segment.request = {};
     segment.result = std::move(result);
     ops_.make_ready(state.page);
-    lifecycle_.finish(turn, id);
+    lifecycle_.finish(turn, op.id);
 }
 
 void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
@@ -142,14 +137,13 @@ void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
     for (const ScanPlan::Segment& segment : plan_of(op).segments()) {
         Operation* reading = ops_.find(segment.request);
         if (reading == nullptr) continue;
-        reading->asks.clear();  // their silence counts against no replica
+        reading->asks.clear();  // No replica is reported as slow for a cancelled segment.
         lifecycle_.finish(turn, segment.request);
     }
     pages_.give_back(op.scanning.page);
 }
 
-void ScanCoordinator::send_page(const port::Turn& turn, base::SlotId id) {
-    const Operation& op = ops_.at(id);
+void ScanCoordinator::send_page(const port::Turn& turn, Operation& op) {
     ScanPlan& plan = plan_of(op);
     const tables::LoadedResolver& resolver = context_.catalogue.at(op.table).resolver;
     ScannedEntries& entries = plan.entries();
@@ -178,7 +172,7 @@ void ScanCoordinator::send_page(const port::Turn& turn, base::SlotId id) {
         reply.has_page = true;
     }
     turn.effects.reply(op.ticket, reply);
-    lifecycle_.answered(turn, id);
+    lifecycle_.answered(turn, op.id);
 }
 
 }  // namespace ashlar::request

@@ -1,12 +1,8 @@
-// Coordinates scans. A page is made of segments, runs of partitions with the same owners (scan/scan_plan.h). Each page
-// and each segment is a request of its own in Operations; replicas are asked for a segment as for a read.
+// Coordinates scans. A page consists of segments, which are runs of partitions with the same replicas
+// (scan/scan_plan.h). Each page and each segment is an operation of its own, and a segment is read from a quorum.
 //
-//   scan_coordinator.cc  pages: memory, segments to read, the reply
-//   scan_segment.cc      one segment: replicas asked, their parts joined
-//
-// Of a list (scan/key_window.h) one replica is asked for the entries, and the others for their hash.
-//
-// Loop only. Reads this node's part and joins the parts on worker threads, unless they are those of a short list.
+// For a listing of a key group (scan/key_window.h), one replica sends the entries and the others send their hash.
+// Reading and joining run on worker threads, except for short listings.
 #pragma once
 
 #include <deque>
@@ -34,30 +30,31 @@ public:
           lifecycle_(lifecycle),
           memory_(context.limits.scan_bytes) {}
 
-    /// Makes the request for a page. Fails with invalid_request for a bad page token or level.
-    Result<base::SlotId> admit(const port::Turn& turn, const tables::ServedTable& table, const port::Request& request);
-    /// The pages that waited for memory can go on, as far as there is some.
+    /// Fills in the operation for a page. Fails with invalid_request for a bad page token or consistency level.
+    Result<void> admit(const port::Turn& turn, const tables::ServedTable& table, const port::Request& request,
+                       Operation& op);
+    /// The pages that wait for memory.
     void admit_waiting();
-    /// Whether replicas were asked for this segment when its partitions had other owners.
+    /// Whether the term of this segment has changed since its replicas were asked.
     bool is_outdated(const Operation& segment);
-    /// Frees what it keeps for a request that ends, and ends the segments of a page.
+    /// Frees the state of an operation that is ending. If it is a page, its segments end too.
     void release(const port::Turn& turn, Operation& op);
 
-    // Each of these may end the request: look it up again afterwards.
+    // Each of the following functions may end the operation (request_lifecycle.h).
 
     /// Adds finished segments to the page, then reads more of them or answers the client.
-    void advance_page(const port::Turn& turn, base::SlotId id);
-    /// Asks replicas for what is left of a segment, from the beginning.
-    void read_segment(const port::Turn& turn, base::SlotId id);
-    /// A segment was read, or cannot be.
-    void end_segment(const port::Turn& turn, base::SlotId id, Result<ScannedRange> result);
+    void advance_page(const port::Turn& turn, Operation& op);
+    /// Starts a quorum read of the segment, and discards any earlier responses.
+    void read_segment(const port::Turn& turn, Operation& op);
+    /// Passes the result of a segment to its page, and ends the segment.
+    void end_segment(const port::Turn& turn, Operation& op, Result<ScannedRange> result);
     /// Asks one more replica because another is slow.
-    void speculate(const port::Turn& turn, base::SlotId id, const tables::Target& target);
-    /// Other owners have not answered soon: those that have just returned count.
-    void go_on_with_returned(const port::Turn& turn, base::SlotId id);
+    void speculate(const port::Turn& turn, Operation& op, const tables::Target& target);
+    /// Counts the replicas that have just returned, because the others have not responded in time.
+    void go_on_with_returned(const port::Turn& turn, Operation& op);
     void hear(const port::Turn& turn, NodeId from, const wire::ScanResponse& answer);
-    /// The link to a replica broke.
-    void lost(const port::Turn& turn, base::SlotId id, NodeId replica, const Error& error);
+    /// Counts a replica's entries for the segment, their hash, or its failure.
+    void take_part(const port::Turn& turn, Operation& op, NodeId from, RangePart part, const LocalReadResult& answer);
 
 private:
     struct PageState {
@@ -65,14 +62,14 @@ private:
         void clear() { plan.reset(); }
     };
     struct SegmentState {
-        base::SlotId page;        ///< the request for its page
-        std::uint64_t place = 0;  ///< in the plan of the page
+        base::SlotId page;
+        std::uint64_t place = 0;  ///< The segment's position in the plan of its page.
         ScanRange range;
         ScanBounds bounds;
-        std::uint32_t entries_to_read = 0;  ///< number of entries that a replica looks at
-        bool joining = false;               ///< enough replicas have answered, and a worker thread joins their parts
+        std::uint32_t entries_to_read = 0;  ///< The number of entries that a replica examines.
+        bool joining = false;               ///< The quorum is complete, and a worker thread is joining its parts.
         std::vector<RangePart> parts;
-        /// What replicas have said whose hash waits for a part to be compared with.
+        /// Hashes that cannot be compared until some replica has sent its entries.
         std::vector<std::pair<NodeId, LocalReadResult>> digests;
         void clear() { *this = SegmentState{}; }
     };
@@ -81,29 +78,28 @@ private:
     SegmentState& segment_of(const Operation& op) { return segments_.at(op.scanning.segment); }
 
     // scan_coordinator.cc
-    bool reserve_memory(const port::Turn& turn, base::SlotId id);
-    void begin_segment(const port::Turn& turn, base::SlotId page, ScanPlan::Segment& segment);
-    void send_page(const port::Turn& turn, base::SlotId id);
+    bool reserve_memory(const port::Turn& turn, Operation& op);
+    void begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment);
+    void send_page(const port::Turn& turn, Operation& op);
 
     // scan_segment.cc
-    void advance_segment(const port::Turn& turn, base::SlotId id, const Error& last);
-    bool ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target, bool can_compare);
+    void advance_segment(const port::Turn& turn, Operation& op, const Error& last);
+    bool ask_replica(const port::Turn& turn, Operation& op, const tables::Target& target, bool can_compare);
     bool send_request(const port::Turn& turn, Operation& op, const ReplicaRequest& ask);
     RangeQuery query_of(const Operation& op);
-    bool read_here(const port::Turn& turn, base::SlotId id);
+    bool read_here(const port::Turn& turn, Operation& op);
     void count_part(Operation& op, ReplicaRequest& ask, RangePart part, const LocalReadResult& answer);
     void count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer);
     void compare_digests(const port::Turn& turn, Operation& op);
-    void take_part(const port::Turn& turn, base::SlotId id, NodeId from, RangePart part, const LocalReadResult& answer);
     bool is_short(const SegmentState& state);
-    void join_parts(const port::Turn& turn, base::SlotId id);
+    void join_parts(const port::Turn& turn, Operation& op);
 
     const AdmissionContext& context_;
     StorageEngine& engine_;
     port::Works& works_;
     Operations& ops_;
     RequestLifecycle& lifecycle_;
-    base::Budget memory_;  ///< bytes; outlives the shares that pages have of it
+    base::Budget memory_;  ///< This must outlive the shares that pages hold of it.
     base::Slab<PageState> pages_;
     base::Slab<SegmentState> segments_;
     std::deque<base::SlotId> waiting_;  ///< pages that wait for memory

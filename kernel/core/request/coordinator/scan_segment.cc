@@ -17,14 +17,13 @@ bool awaits_entries(const Operation& op) {
 
 }  // namespace
 
-/// The part of the segment that the same nodes still own.
-void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+/// If the ring has changed, this reads only the part of the segment that still has one set of replicas.
+void ScanCoordinator::read_segment(const port::Turn& turn, Operation& op) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
+    if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     SegmentState& state = segment_of(op);
     ScanPlan::Segment& segment = plan_of(state).at(state.place);
-    segment.request = id;
+    segment.request = op.id;
     const Page& from = segment.from;
     TokenRange tokens = table->placement->run(from.token);
     tokens = from.reverse ? TokenRange{std::max(tokens.first, segment.tokens.first), from.token}
@@ -33,41 +32,35 @@ void ScanCoordinator::read_segment(const port::Turn& turn, base::SlotId id) {
     state.parts.clear();
     state.digests.clear();
     op.asks.clear();
-    op.reading.counts_returned = false;
-    op.reading.count_returned_at = port::never;
-    const Walk& walk = table->placement->walk(from.token);
     auto needs = table->placement->needs(op.read_level, from.token);
-    if (!needs) return lifecycle_.refuse(turn, id, needs.error());
+    if (!needs) return lifecycle_.refuse(turn, op.id, needs.error());
     op.read_needs = std::move(*needs);
-    op.term = context_.catalogue.term(tokens);
-    op.quorum.init(op.read_needs, walk.owners, table->placement->ring().epoch, !op.strict);
-    op.candidates = ops_.readers(op, *table, walk);
-    advance_segment(turn, id, {});
+    ops_.choose_readers(op, *table, tokens, from.token);
+    advance_segment(turn, op, {});
 }
 
-/// Asks owners until there are enough, then joins what they hold. If there cannot be enough, refuses with what the
-/// `last` one said.
-void ScanCoordinator::advance_segment(const port::Turn& turn, base::SlotId id, const Error& last) {
-    Operation& op = ops_.at(id);
+/// Asks replicas until the quorum is complete, and then joins their parts. `last` is the latest error of a replica.
+void ScanCoordinator::advance_segment(const port::Turn& turn, Operation& op, const Error& last) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
+    if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     for (compare_digests(turn, op); !op.quorum.enough(); compare_digests(turn, op)) {
         auto target = Operations::next_candidate(op, *table);
         if (!target) break;
-        (void)ask_replica(turn, id, *target, !segment_of(op).parts.empty() || awaits_entries(op));
+        (void)ask_replica(turn, op, *target, !segment_of(op).parts.empty() || awaits_entries(op));
     }
-    // A refusal of the page says how many replicas answered. While it has nothing to show, it reads this segment only.
+    // The page's error reports this quorum. That is accurate, because a page without results reads one segment at a
+    // time.
     ops_.at(segment_of(op).page).quorum = op.quorum;
-    if (op.quorum.enough()) return join_parts(turn, id);
+    if (op.quorum.enough()) return join_parts(turn, op);
     if (ops_.await_others(turn, op) || !op.quorum.impossible(ops_.candidate_datacentres(op))) return;
-    if (ops_.count_returned(op)) return advance_segment(turn, id, last);
-    lifecycle_.refuse(turn, id, last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
+    if (ops_.count_returned(op)) return advance_segment(turn, op, last);
+    lifecycle_.refuse(turn, op.id,
+                      last.detail.empty() ? too_few(op, "have complete data for the scanned range") : last);
 }
 
-void ScanCoordinator::go_on_with_returned(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+void ScanCoordinator::go_on_with_returned(const port::Turn& turn, Operation& op) {
     if (!segment_of(op).joining && context_.catalogue.find(op.table) != nullptr && ops_.count_returned(op))
-        advance_segment(turn, id, {});
+        advance_segment(turn, op, {});
 }
 
 bool ScanCoordinator::is_outdated(const Operation& op) {
@@ -75,19 +68,17 @@ bool ScanCoordinator::is_outdated(const Operation& op) {
     return !state.joining && op.term != context_.catalogue.term(state.range.tokens);
 }
 
-void ScanCoordinator::speculate(const port::Turn& turn, base::SlotId id, const tables::Target& target) {
-    // The slow one may be that whose entries the others are compared with.
-    if (!ask_replica(turn, id, target, !segment_of(ops_.at(id)).parts.empty())) advance_segment(turn, id, {});
+void ScanCoordinator::speculate(const port::Turn& turn, Operation& op, const tables::Target& target) {
+    // The slow replica may be the one that was asked for entries, so a hash is enough only once entries have arrived.
+    if (!ask_replica(turn, op, target, !segment_of(op).parts.empty())) advance_segment(turn, op, {});
 }
 
-/// False: the replica has answered already, or cannot be reached, which is counted. `can_compare`: the entries of
-/// another one are here, or on their way.
-bool ScanCoordinator::ask_replica(const port::Turn& turn, base::SlotId id, const tables::Target& target,
+/// Returns false if the outcome has already been counted. `can_compare` allows asking for a hash only.
+bool ScanCoordinator::ask_replica(const port::Turn& turn, Operation& op, const tables::Target& target,
                                   bool can_compare) {
-    Operation& op = ops_.at(id);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
     op.quorum.ask(context_.catalogue.at(op.table).placement->datacentre_of(target.node), false);
-    if (target.node == context_.catalogue.self()) return read_here(turn, id);
+    if (target.node == context_.catalogue.self()) return read_here(turn, op);
     op.asks.back().digest = can_compare && plan_of(segment_of(op)).filter.keys.is_list;
     if (send_request(turn, op, op.asks.back())) return true;
     ops_.count_read(op, op.asks.back(), ReplicaRequest::State::no);
@@ -121,14 +112,13 @@ RangeQuery ScanCoordinator::query_of(const Operation& op) {
                       Bytes(keys.is_list ? keys.stop(state.range.reverse) : View())};
 }
 
-/// False: it is read and counted already.
-bool ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+/// Returns false if the part was read and counted at once.
+bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
     const SegmentState& state = segment_of(op);
     const bool complete = context_.catalogue.answers_for(context_.catalogue.at(op.table), state.range.tokens);
     const bool returned = context_.catalogue.stands_aside();
     RangeQuery query = query_of(op);
-    // A page that needs many reads, as over tombstones, lets other requests in between.
+    // A page that needs many reads, for example over tombstones, must let other requests run in between.
     if (plan_of(state).looked() <= loop_lines_max) {
         if (std::optional<RangePart> part = read_list_now(engine_, query)) {
             count_part(op, op.asks.back(), std::move(*part), LocalReadResult{true, {}, {}, complete, 0, returned});
@@ -138,18 +128,19 @@ bool ScanCoordinator::read_here(const port::Turn& turn, base::SlotId id) {
     auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* range = work.get();
     works_.start(turn, port::WorkQueue::read, op.deadline, std::move(work),
-                 [this, id, range, complete, returned](const port::Turn& later, const Result<void>& outcome) {
-                     if (ops_.find(id) == nullptr) return;
+                 [this, id = op.id, range, complete, returned](const port::Turn& later, const Result<void>& outcome) {
+                     Operation* waiting = ops_.find(id);
+                     if (waiting == nullptr) return;
                      // A bad block on this node does not stop the other replicas.
                      LocalReadResult answer{outcome.has_value(), {}, {}, complete, 0, returned};
                      if (!outcome) answer.error = outcome.error();
-                     take_part(later, id, context_.catalogue.self(), std::move(range->part), answer);
+                     take_part(later, *waiting, context_.catalogue.self(), std::move(range->part), answer);
                      ops_.park(id);
                  });
     return true;
 }
 
-/// Only an owner that holds all of the segment helps.
+/// Only a replica that holds the whole segment counts.
 void ScanCoordinator::count_answer(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     using State = ReplicaRequest::State;
     const bool complete = answer.ok && answer.complete;
@@ -167,8 +158,7 @@ void ScanCoordinator::count_part(Operation& op, ReplicaRequest& ask, RangePart p
     count_answer(op, ask, answer);
 }
 
-/// Counts the replicas whose hash is that of a part. The others are asked for their entries, once no part is to come
-/// that it could be of.
+/// Counts the replicas whose hash matches a part. Once no matching part can arrive, the others are asked for entries.
 void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
     SegmentState& state = segment_of(op);
     if (state.digests.empty() || (state.parts.empty() && awaits_entries(op))) return;
@@ -188,23 +178,21 @@ void ScanCoordinator::compare_digests(const port::Turn& turn, Operation& op) {
     }
 }
 
-/// Takes what a replica holds of the segment, or its hash.
-void ScanCoordinator::take_part(const port::Turn& turn, base::SlotId id, NodeId from, RangePart part,
+void ScanCoordinator::take_part(const port::Turn& turn, Operation& op, NodeId from, RangePart part,
                                 const LocalReadResult& answer) {
-    Operation& op = ops_.at(id);
     ReplicaRequest* ask = op.awaited(from);
     if (ask == nullptr || context_.catalogue.find(op.table) == nullptr) return;
     SegmentState& state = segment_of(op);
     if (answer.ok && answer.complete && answer.hash != 0) {
-        ask->settled = true;  // it is not slow
+        ask->settled = true;  // The replica has responded, so it needs no speculative read.
         state.digests.emplace_back(from, answer);
     } else {
         count_part(op, *ask, std::move(part), answer);
     }
-    if (!state.joining) advance_segment(turn, id, answer.error);
+    if (!state.joining) advance_segment(turn, op, answer.error);
 }
 
-/// Whether its parts are joined on the loop.
+/// Whether the parts are small enough to be joined on the event loop.
 bool ScanCoordinator::is_short(const SegmentState& state) {
     std::size_t lines = 0, bytes = 0;
     for (const RangePart& part : state.parts) {
@@ -214,8 +202,7 @@ bool ScanCoordinator::is_short(const SegmentState& state) {
     return lines <= loop_lines_max && bytes <= loop_bytes_max;
 }
 
-void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+void ScanCoordinator::join_parts(const port::Turn& turn, Operation& op) {
     SegmentState& state = segment_of(op);
     state.joining = true;
     op.candidates.clear();
@@ -226,12 +213,13 @@ void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
     auto merged = std::make_unique<MergedCursor>(std::move(state.parts), op.table, state.range.reverse, resolver);
     auto work =
         std::make_unique<ScanWork>(std::move(merged), state.range, resolver, turn.now.wall, state.bounds, filter);
-    const auto joined = [this, id, &result = work->result](const port::Turn& later, const Result<void>& outcome) {
-        const Operation* waiting = ops_.find(id);
+    const auto joined = [this, id = op.id, &result = work->result](const port::Turn& later,
+                                                                   const Result<void>& outcome) {
+        Operation* waiting = ops_.find(id);
         if (waiting == nullptr) return;
         if (!outcome) return lifecycle_.refuse(later, id, outcome.error());
         result.achieved = waiting->quorum.achieved();
-        end_segment(later, id, std::move(result));
+        end_segment(later, *waiting, std::move(result));
     };
     if (!at_once) return works_.start(turn, port::WorkQueue::read, op.deadline, std::move(work), joined);
     work->run();
@@ -241,21 +229,16 @@ void ScanCoordinator::join_parts(const port::Turn& turn, base::SlotId id) {
 void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::ScanResponse& answer) {
     const base::SlotId id = ops_.id_of(answer.ref);
     Operation* op = ops_.find(id);
-    if (op == nullptr || op->stage != Stage::reading_segment || segment_of(*op).joining) return;
+    if (op == nullptr || op->stage() != Stage::reading_segment || segment_of(*op).joining) return;
     ops_.note_response_time(turn, *op, from);
-    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, id)) return;
+    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     RangePart part;
     part.more = answer.more;
     part.lines.reserve(answer.lines.size());
     for (const wire::ScanLine& line : answer.lines) part.keep(line);
     LocalReadResult outcome{answer.fault.none(), {}, {}, answer.complete, answer.digest, answer.returned};
     if (!outcome.ok) outcome.error = ops_.told_by(from, answer.fault.error());
-    take_part(turn, id, from, std::move(part), outcome);
-    ops_.park(id);
-}
-
-void ScanCoordinator::lost(const port::Turn& turn, base::SlotId id, NodeId replica, const Error& error) {
-    take_part(turn, id, replica, {}, LocalReadResult{false, error, {}, true, 0});
+    take_part(turn, *op, from, std::move(part), outcome);
     ops_.park(id);
 }
 

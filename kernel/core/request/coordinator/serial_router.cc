@@ -9,7 +9,7 @@
 namespace ashlar::request {
 namespace {
 
-/// Pauses after a conflict are drawn, up to twice as long each time: when all owners try at once, nobody is served.
+/// Pauses after a conflict are random and their limit doubles, because no leader wins if all replicas try at once.
 constexpr Duration conflict_pause_least = milliseconds(4);
 constexpr Duration conflict_pause_most = milliseconds(128);
 
@@ -21,7 +21,7 @@ wire::SerialRequest::Kind serial_kind(port::Call call) {
     return writes(call) ? Kind::put : Kind::get;
 }
 
-/// As the entry names its version, so that a scan gives the same.
+/// Encodes the context as the stored entry does, so that a scan returns the same one.
 void write_causal(const wire::SerialResponse& response, Bytes& out) {
     out.clear();
     if (response.time.us == 0) return;
@@ -67,7 +67,8 @@ std::uint64_t SerialRouter::draw() {
     return kit::hash64(View(reinterpret_cast<const char*>(&draws_), sizeof draws_), life_);
 }
 
-/// Of those that were not asked since the last pause: the first that can store, else one that may still show.
+/// Among the replicas not asked since the last pause, returns the first that can write, or else one that may still
+/// read.
 NodeId SerialRouter::choose(const port::Turn& turn, const Operation& op, const tables::ServedTable& table) const {
     const Walk& walk = table.placement->walk(op.token);
     NodeId second;
@@ -101,7 +102,7 @@ Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, con
     out.increment = op.serial.increment;
     if (saw_nothing(op.seen)) {
         if (op.written_at.us != 0 && !op.overwrite) out.expects = Expects::gap;
-        if (op.has_context || op.call == port::Call::put_if) out.expects = Expects::nothing;
+        if (op.has_context() || op.call == port::Call::put_if) out.expects = Expects::nothing;
         return out;
     }
     kit::Reader in(op.seen);
@@ -115,11 +116,8 @@ Result<wire::SerialRequest> SerialRouter::request_of(const port::Turn& turn, con
     return out;
 }
 
-void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
-    const tables::ServedTable* table = context_.catalogue.find(op.table);
-    if (table == nullptr) return lifecycle_.refuse(turn, id, table_dropped());
-    op.stage = Stage::with_leader;
+void SerialRouter::route(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    op.enter(Stage::with_leader);
     if (op.writes() && !op.request.given()) {
         const std::uint64_t parts[] = {static_cast<std::uint64_t>(turn.now.wall.us / 1000) << 16 | draw() >> 48,
                                        draw()};
@@ -136,12 +134,12 @@ void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
     for (;;) {
         op.writing.applied = op.serial.repeated;
         const auto request = request_of(turn, op);
-        if (!request) return lifecycle_.refuse(turn, id, request.error());
-        const NodeId leader = choose(turn, op, *table);
+        if (!request) return lifecycle_.refuse(turn, op.id, request.error());
+        const NodeId leader = choose(turn, op, table);
         if (leader.value == 0 && !op.asks.empty() && op.trouble.code == Code::timed_out) return pause(turn, op);
         if (leader.value == 0)
             return lifecycle_.refuse(
-                turn, id,
+                turn, op.id,
                 op.trouble.detail.empty() ? fail(Code::unavailable, "no replica of the key is up") : op.trouble);
         op.asks.push_back(ReplicaRequest{tables::Target{leader, {}}, turn.now.steady});
         op.writing.applied = op.writes();
@@ -153,7 +151,7 @@ void SerialRouter::route(const port::Turn& turn, base::SlotId id) {
     op.epoch_wait.until = turn.now.steady + SilentNodes::after;
 }
 
-/// Afterwards it begins with the first owner again.
+/// After the pause, routing starts again with the first replica.
 void SerialRouter::pause(const port::Turn& turn, Operation& op) {
     op.asks.clear();
     op.trouble = {};
@@ -163,32 +161,31 @@ void SerialRouter::pause(const port::Turn& turn, Operation& op) {
         turn.now.steady + Duration{1 + static_cast<std::int64_t>(draw() % static_cast<std::uint64_t>(most.us))};
 }
 
-void SerialRouter::lost(const port::Turn& turn, base::SlotId id) {
-    Operation& op = ops_.at(id);
+void SerialRouter::lost(const port::Turn& turn, Operation& op) {
     op.asks.back().state = ReplicaRequest::State::no;
     op.serial.repeated = op.writes();
     op.trouble = fail(Code::unavailable, "the connection to the leader of the key was lost");
     op.epoch_wait.until = turn.now.steady;
-    ops_.park(id);
+    ops_.park(op.id);
 }
 
 void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialResponse& response) {
     using Outcome = wire::SerialResponse::Outcome;
     const base::SlotId id = ops_.id_of(response.ref);
     Operation* op = ops_.find(id);
-    if (op == nullptr || op->stage != Stage::with_leader || op->awaited(from) == nullptr) return;
+    if (op == nullptr || op->stage() != Stage::with_leader || op->awaited(from) == nullptr) return;
     if (response.outcome == Outcome::working) {
         op->epoch_wait.until = turn.now.steady + SilentNodes::after;
         return ops_.park(id);
     }
     op->asks.back().state = ReplicaRequest::State::no;
-    if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, id, response);
+    if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, *op, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);
     op->writing.applied = op->serial.repeated;
     op->trouble = response.fault.none() ? fail(Code::corrupt, "the leader rejected the request without a reason")
                                         : response.fault.error();
     if (response.outcome == Outcome::failed) return lifecycle_.refuse(turn, id, Error(op->trouble));
-    // Never from here: this node's own leader may be in the middle of a round.
+    // The retry waits for a timer, because this node's own leader may be in the middle of a round.
     if (response.outcome == Outcome::again)
         pause(turn, *op);
     else
@@ -196,22 +193,21 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialR
     ops_.park(id);
 }
 
-void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::SerialResponse& response) {
-    Operation& op = ops_.at(id);
+void SerialRouter::reply(const port::Turn& turn, Operation& op, const wire::SerialResponse& response) {
     op.quorum.report(port::Achieved{response.answered, response.answered, response.synced, 0, response.replicas / 2 + 1,
                                     response.replicas, context_.catalogue.ring()->epoch, false});
     const bool is_done = response.outcome == wire::SerialResponse::Outcome::done;
-    // A value that is stored again leaves what is there, as in every table.
-    const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context;
+    // As in every table, a restored value does not replace an existing one.
+    const bool fills_gap = op.written_at.us != 0 && !op.overwrite && !op.has_context();
     const bool has_result = response.result.outcome != wire::IncrementResult::Outcome::none;
     const bool must_apply = op.call == port::Call::put || op.call == port::Call::remove ||
                             (op.call == port::Call::increment && !has_result);
     if (!is_done && !fills_gap && must_apply) {
         op.writing.applied = false;
         return lifecycle_.refuse(
-            turn, id,
+            turn, op.id,
             fail(Code::conflict,
-                 op.has_context
+                 op.has_context()
                      ? "the key has changed since this context was read, so nothing was written: read the key again"
                      : "this write has been settled as not applied: send it again with a new request_id"));
     }
@@ -224,13 +220,13 @@ void SerialRouter::reply(const port::Turn& turn, base::SlotId id, const wire::Se
     reply.is_serial = true;
     reply.found = response.found;
     reply.stored = is_done && op.writes();
-    // To settle needs only the right to write, so it says nothing of what others wrote.
+    // Settling requires only write permission, so the reply must not reveal what other clients wrote.
     if (reply.stored || op.call != port::Call::settle) reply.item.context = context_bytes_;
     if (reply.stored) reply.written = response.time;
     if (has_result) reply.item.context = {};
     if (!op.without_values) reply.increment = response.result;
     if (!op.writes() && response.found) reply.item.values = std::span(&version, 1);
-    lifecycle_.deliver(turn, id, reply);
+    lifecycle_.deliver(turn, op.id, reply);
 }
 
 }  // namespace ashlar::request

@@ -1,7 +1,7 @@
-// Takes a client's request for a key of a serial table to the key's leader, and sees it through.
+// Sends a request for a key of a serial table to the key's leader, and retries until it has an outcome.
 //
-// The leader is the first owner that is up and not silent. If it cannot lead, the next one is asked. A write that may
-// have reached a leader goes on as a repeat of its request id, so it is made once. Part of the coordinator. Loop only.
+// The leader is the first replica that is up and not silent. If it cannot lead, the next one is asked. A write that may
+// have reached a leader is resent as a retry with the same request ID, so it is applied at most once.
 #pragma once
 
 #include "request/coordinator/operations.h"
@@ -10,7 +10,7 @@
 
 namespace ashlar::request {
 
-/// Checks what a request asks of a serial table, or that only such a table can do.
+/// Validates a request to a serial table, or one that only a serial table supports.
 Result<void> admit_serial(const tables::ServedTable& table, const port::Request& request);
 
 class SerialRouter {
@@ -19,19 +19,19 @@ public:
                  SilentNodes& silent, std::uint64_t life)
         : context_(context), ops_(ops), lifecycle_(lifecycle), leader_(leader), silent_(silent), life_(life) {}
 
-    // Each of these may end the request: look it up again afterwards.
+    // Each of the following functions may end the operation (request_lifecycle.h).
 
-    /// Begins it, or goes on after a pause or the leader's silence.
-    void route(const port::Turn& turn, base::SlotId id);
+    /// Sends the request for the first time, or again after a pause or the leader's silence.
+    void route(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void hear(const port::Turn& turn, NodeId from, const wire::SerialResponse& response);
-    /// The link to the leader that was asked broke.
-    void lost(const port::Turn& turn, base::SlotId id);
+    /// Handles the loss of the connection to the leader.
+    void lost(const port::Turn& turn, Operation& op);
 
 private:
     NodeId choose(const port::Turn& turn, const Operation& op, const tables::ServedTable& table) const;
     Result<wire::SerialRequest> request_of(const port::Turn& turn, const Operation& op) const;
     void pause(const port::Turn& turn, Operation& op);
-    void reply(const port::Turn& turn, base::SlotId id, const wire::SerialResponse& response);
+    void reply(const port::Turn& turn, Operation& op, const wire::SerialResponse& response);
     std::uint64_t draw();
 
     const AdmissionContext& context_;
@@ -39,9 +39,9 @@ private:
     RequestLifecycle& lifecycle_;
     SerialLeader& leader_;
     SilentNodes& silent_;
-    std::uint64_t life_;  ///< drawn at each start
+    std::uint64_t life_;  ///< A random number drawn at this start.
     std::uint64_t draws_ = 0;
-    Bytes causal_, context_bytes_;  ///< memory for replies
+    Bytes causal_, context_bytes_;  ///< Reused by every reply.
 };
 
 }  // namespace ashlar::request

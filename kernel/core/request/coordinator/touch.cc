@@ -1,12 +1,8 @@
-// Coordinator: a get that lengthens the life of what it finds.
-//
-// It writes the entry that was read again, with later expiries and no new version. So it needs no dot and no lock, any
-// node may coordinate it, and whatever has replaced a version replaces it still. The get is answered in any case: with
-// the new expiries once the table's level for writes has them, else with the old ones.
+#include "request/coordinator/touch.h"
+
 #include <algorithm>
 
 #include "kit/entry.h"
-#include "request/coordinator/coordinator.h"
 #include "request/coordinator/request_errors.h"
 
 namespace ashlar::request {
@@ -15,13 +11,12 @@ namespace {
 /// An older node lets an expired form of a version win over a later expiry, so it would lose a value that was touched.
 constexpr std::uint8_t protocol_of_touches = 11;
 
-/// Whether a value expires before this time.
 bool expires_before(const Reading& reading, WallTime until) {
     const auto values = std::span(reading.versions).first(reading.values);
     return std::ranges::any_of(values, [until](const Version& v) { return v.expires.us != 0 && v.expires < until; });
 }
 
-/// Whether all replicas that were counted hold just what was read.
+/// Whether all replicas that were counted hold exactly the entry that was read.
 bool is_held_by_all(const Operation& op) {
     return op.asks.size() < 2 || std::ranges::all_of(op.asks, [&op](const ReplicaRequest& ask) {
                return ask.state != ReplicaRequest::State::yes || ask.hash == op.reading.gathered_hash;
@@ -30,20 +25,28 @@ bool is_held_by_all(const Operation& op) {
 
 }  // namespace
 
-bool Coordinator::begin_touch(const port::Turn& turn, base::SlotId id, View entry) {
-    Operation& op = ops_.at(id);
+Touch::Touch(const AdmissionContext& context, CommonProtocol& protocol, Replies& replies, Meter& meter)
+    : context_(context),
+      protocol_(protocol),
+      replies_(replies),
+      touches_(meter.metric("ashlar_touches_total", "Gets that extended a value's TTL.")),
+      missed_(meter.metric("ashlar_touches_missed_total",
+                           "Gets that failed to extend a TTL because of too few replicas, a read-only table or a "
+                           "node older than 0.8.0.")) {}
+
+bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Reading& reading) {
     tables::ServedTable& table = context_.catalogue.at(op.table);
     const WallTime least = turn.now.wall + op.touch;
-    const bool is_due = expires_before(reading_, least);
-    // An expiry that only one replica has is that of a touch that failed, or is under way: nobody may rely on it yet.
-    const bool is_unsure = !is_held_by_all(op) && expires_before(reading_, WallTime{INT64_MAX});
+    const bool is_due = expires_before(reading, least);
+    // If only some replicas have an expiry time, its touch failed or is in progress, and no client may rely on it yet.
+    const bool is_unsure = !is_held_by_all(op) && expires_before(reading, WallTime{INT64_MAX});
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
-    if (!needs || table.table->read_only || common_protocol_.get() < protocol_of_touches) {
-        if (is_due) counters_.touches_missed.add();
+    if (!needs || table.table->read_only || protocol_.get() < protocol_of_touches) {
+        if (is_due) missed_.add();
         return false;
     }
-    // A quarter more, so that a value that is read all the time is written once in that quarter.
+    // With an extra quarter of the duration, a value that is read constantly is rewritten only once per quarter.
     const tables::RequestRecords records(entry);
     const Bytes later =
         is_due ? kit::with_expiry(records.plain(), turn.now.wall, least + Duration{op.touch.us / 4}) : Bytes();
@@ -54,26 +57,23 @@ bool Coordinator::begin_touch(const port::Turn& turn, base::SlotId id, View entr
     op.request = {};
     op.reading.count_returned_at = port::never;
     op.touched_at = turn.now.wall;
-    // The client shall have the value while it still waits.
+    // The write gets half of the remaining time, so that the client receives the value even if the write times out.
     op.deadline = turn.now.steady + Duration{(op.deadline - turn.now.steady).us / 2};
-    ask_writes(turn, id, op.value);
     return true;
 }
 
-void Coordinator::end_touch(const port::Turn& turn, base::SlotId id, bool is_stored) {
-    Operation& op = ops_.at(id);
-    (is_stored ? counters_.touches : counters_.touches_missed).add();
+void Touch::reply(const port::Turn& turn, Operation& op, bool is_stored) {
+    (is_stored ? touches_ : missed_).add();
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     const Result<void> opened =
         table == nullptr ? Result<void>(table_dropped())
                          : table->resolver.resolver->read(is_stored ? op.value : op.gathered, op.touched_at, reading_);
-    // The answer tells what the write has achieved. Nothing of one that failed may be relied on.
+    // The reply reports what the write achieved. A failed write promises no durability.
     port::Achieved achieved = op.quorum.achieved();
     achieved.merged = opened && reading_.values > 1;
     if (!is_stored) achieved.synced = 0;
     op.quorum.report(achieved);
     opened ? replies_.send_found(turn, op, &reading_) : replies_.refuse(turn, op, opened.error());
-    answered(turn, id);
 }
 
 }  // namespace ashlar::request

@@ -1,0 +1,121 @@
+#include "request/coordinator/read_phase.h"
+
+#include <algorithm>
+
+#include "kit/context.h"
+#include "request/coordinator/request_errors.h"
+
+namespace ashlar::request {
+namespace {
+
+/// Whether a put_if with the context `expected` may replace what was read: its client must have seen every version.
+bool condition_holds(View expected, const Reading* reading) {
+    if (saw_nothing(expected)) return reading == nullptr || reading->values == 0;
+    if (reading == nullptr) return false;
+    const auto is_seen = [expected](const Version& version) { return kit::context_holds(expected, version.dot); };
+    return View(reading->context) == expected ||
+           (!reading->versions.empty() && std::ranges::all_of(reading->versions, is_seen));
+}
+
+}  // namespace
+
+void ReadPhase::begin(const port::Turn& turn, Operation& op) {
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
+    op.enter(Stage::reading);
+    if (const auto own = replicas_.read_alone(turn, op, *table)) return complete(turn, op, *own, true);
+    ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
+    op.trouble = {};
+    advance(turn, op);
+}
+
+void ReadPhase::advance(const port::Turn& turn, Operation& op) {
+    auto entry = replicas_.advance(turn, op);
+    if (!entry) return lifecycle_.refuse(turn, op.id, entry.error());
+    if (*entry) complete(turn, op, **entry, false);
+}
+
+void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadResponse& answer) {
+    const base::SlotId id = ops_.id_of(answer.ref);
+    Operation* op = ops_.find(id);
+    if (op == nullptr || op->stage() != Stage::reading) return;
+    ops_.note_response_time(turn, *op, from);
+    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+    LocalReadResult read{answer.fault.none(), {}, answer.entry, answer.complete, answer.digest, answer.returned};
+    if (!read.ok) read.error = ops_.told_by(from, answer.fault.error());
+    take(turn, *op, from, read);
+    ops_.park(id);
+}
+
+void ReadPhase::take(const port::Turn& turn, Operation& op, NodeId from, const LocalReadResult& answer) {
+    auto counted = replicas_.take(turn, op, from, answer);
+    if (!counted) return lifecycle_.refuse(turn, op.id, counted.error());
+    if (*counted) advance(turn, op);
+}
+
+void ReadPhase::speculate(const port::Turn& turn, Operation& op, const tables::Target& target) {
+    if (auto answer = replicas_.ask(turn, op, target)) take(turn, op, target.node, *answer);
+}
+
+void ReadPhase::pass_by(const port::Turn& turn, Operation& op, ReplicaRequest& silent) {
+    if (op.makes_do() || context_.catalogue.find(op.table) == nullptr)
+        return take(turn, op, silent.target.node,
+                    LocalReadResult{false, fail(Code::unavailable, "a replica is not responding"), {}, true, 0});
+    // With a new candidate, the operation is due for a speculative read at once. A late response still counts.
+    silent.settled = !replicas_.add_stand_in(op, silent.target);
+}
+
+/// `entry` is the join of what the quorum holds. `is_own` says that it is exactly this node's entry.
+void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool is_own) {
+    tables::ServedTable& table = context_.catalogue.at(op.table);
+    op.enter(Stage::deciding);
+    op.epoch_wait.until = port::never;
+    const Reading* reading = entry.empty() ? nullptr : &reading_;
+    if (reading != nullptr) {
+        auto opened = table.resolver.resolver->read(entry, turn.now.wall, reading_);
+        if (!opened) return lifecycle_.refuse(turn, op.id, opened.error());
+        if (reading_.values > 1) op.quorum.mark_merged();
+        versions_.observe_stamps(turn, op, table, reading_);
+        if (op.touch.us != 0 && touch_.prepare(turn, op, entry, reading_)) return writes_.begin(turn, op, op.value);
+    }
+    const bool has_value = reading != nullptr && reading->values > 0;
+    replicas_.repair_replicas(turn, op, entry, has_value);
+    if (!op.writes()) {
+        replies_.send_found(turn, op, reading);
+        return lifecycle_.answered(turn, op.id);
+    }
+    if (op.doubted) return confirm_context(turn, op, reading);
+
+    // A retry must not replace its own first attempt, or a write that has replaced that attempt.
+    const bool is_conditional = op.call == port::Call::put_if;
+    if (reading != nullptr && (is_conditional || op.may_be_made()) && retries_.match_stored(turn, op, *reading, entry))
+        return;
+    if (!is_conditional) {
+        op.writing.found = has_value;
+        op.quorum.settle();
+    } else if (!condition_holds(op.seen, reading)) {
+        replies_.send_not_stored(turn, op, reading);
+        return lifecycle_.answered(turn, op.id);
+    }
+    // The write covers what was read, which for a put_if that expects no value is at most a tombstone. A remove leaves
+    // a tombstone even if nothing was found, so that a restore in progress cannot bring back an older value.
+    if (reading != nullptr && (!is_conditional || saw_nothing(op.seen))) {
+        op.seen.assign(reading->context);
+        if (!op.has_context()) op.context = ContextSource::read;
+    }
+    const VersionMaker::Held own{entry, reading};
+    versions_.begin(turn, op, is_own ? &own : nullptr);
+}
+
+/// The write starts over if the replicas hold the versions that its context names, and is refused otherwise.
+void ReadPhase::confirm_context(const port::Turn& turn, Operation& op, const Reading* reading) {
+    const View held = reading == nullptr ? View{} : View(reading->context);
+    if (auto proven = admit_counters(context_, op.seen, held); !proven)
+        return lifecycle_.refuse(turn, op.id, proven.error());
+    op.doubted = false;
+    const base::SlotId id = ops_.rename(op.id);
+    lifecycle_.proceed(turn, id);
+    ops_.park(id);
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,156 @@
+#include "request/coordinator/supervisor.h"
+
+#include <algorithm>
+
+#include "request/coordinator/request_errors.h"
+
+namespace ashlar::request {
+
+Supervisor::Supervisor(const AdmissionContext& context, member::Members& members, Operations& ops,
+                       RequestLifecycle& lifecycle, Parts parts, Meter& meter)
+    : context_(context),
+      members_(members),
+      ops_(ops),
+      lifecycle_(lifecycle),
+      parts_(parts),
+      timeouts_(meter.status_only("request_timeouts")),
+      speculations_(meter.metric("ashlar_speculative_reads_total",
+                                 "Reads that were sent to an additional replica because one was slow.",
+                                 "request_speculative_reads")) {}
+
+void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
+    Operation& op = ops_.at(id);
+    if (op.deadline <= turn.now.steady) {
+        if (op.stage() != Stage::completing && op.stage() != Stage::awaiting_start) {
+            timeouts_.add();
+            lifecycle_.refuse(turn, id, too_late(op));
+        }
+        if (ops_.find(id) != nullptr) lifecycle_.finish(turn, id);
+        return;
+    }
+    if (op.epoch_wait.until <= turn.now.steady) return repeat_stage(turn, id);
+    if (op.reading.count_returned_at <= turn.now.steady) {
+        // The other replicas have not responded in time, so those that have just returned count after all.
+        op.reading.count_returned_at = port::never;
+        if (op.stage() == Stage::reading && ops_.count_returned(op))
+            parts_.reads.advance(turn, op);
+        else if (op.stage() == Stage::reading_segment)
+            parts_.scans.go_on_with_returned(turn, op);
+    } else if (Operations::may_speculate(op)) {
+        speculate(turn, op);
+    } else {
+        pass_by_silent(turn, op);
+    }
+    ops_.park(id);
+}
+
+/// Covers one slow replica with one more read. The slow replica's response still counts when it arrives.
+void Supervisor::speculate(const port::Turn& turn, Operation& op) {
+    // An operation that stayed unchanged would be due again at once, and for ever.
+    if (context_.catalogue.find(op.table) == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
+    const auto slow = std::ranges::find_if(
+        op.asks, [](const ReplicaRequest& ask) { return ask.state == ReplicaRequest::State::waiting && !ask.settled; });
+    if (slow == op.asks.end()) return;
+    slow->settled = true;
+    speculations_.add();
+    // A replica in the same data centre is preferred, because the consistency level may not count others.
+    auto spare = std::ranges::find_if(op.candidates, [&](const tables::Target& candidate) {
+        return context_.health.near(candidate.node, slow->target.node);
+    });
+    if (spare == op.candidates.end()) spare = op.candidates.begin();
+    const tables::Target target = *spare;
+    op.candidates.erase(spare);
+    if (op.stage() == Stage::reading_segment) return parts_.scans.speculate(turn, op, target);
+    parts_.reads.speculate(turn, op, target);
+}
+
+/// Continues without a replica that has not responded for `silent_after`, if the stage offers a way to do so.
+void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op) {
+    ReplicaRequest* ask = ops_.next_silent(op);
+    if (ask == nullptr || turn.now.steady < ask->sent + silent_after) return;
+    if (op.is_writing()) return parts_.writes.bypass_relays(turn, op);
+    members_.data_path(ask->target.node, false, Duration{0}, turn.now);
+    if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, *ask);
+    ask->settled = true;
+    parts_.forwarder.ask_next_owner(turn, op);
+}
+
+void Supervisor::lost(const port::Turn& turn, NodeId peer) {
+    parts_.forwarder.drop_unstarted(peer);
+    const Error error = fail(Code::unavailable, "the connection to a replica of the key was lost");
+    const LocalReadResult unread{false, error, {}, true, 0};
+    for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
+        const base::SlotId id = ops_.tenant(index);
+        Operation* op = ops_.find(id);
+        if (op == nullptr || op->awaited(peer) == nullptr) continue;
+        if (op->stage() == Stage::reading) {
+            parts_.reads.take(turn, *op, peer, unread);
+            ops_.park(id);
+        } else if (op->stage() == Stage::reading_segment) {
+            parts_.scans.take_part(turn, *op, peer, {}, unread);
+            ops_.park(id);
+        } else if (op->is_writing()) {
+            parts_.writes.take(turn, *op, peer, LocalWriteResult{false, error, false});
+        } else if (op->stage() == Stage::forwarded) {
+            parts_.forwarder.lost(turn, *op, peer);
+        } else if (op->stage() == Stage::with_leader) {
+            parts_.serial.lost(turn, *op);
+        }
+    }
+}
+
+void Supervisor::ring_changed(const port::Turn& turn) {
+    // If a late response adds the timings of a dropped table again, the next epoch removes them.
+    ops_.timings().forget([this](TableId table) { return context_.catalogue.find(table) == nullptr; });
+    for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
+        const Operation* op = ops_.find(ops_.tenant(index));
+        if (op == nullptr || context_.catalogue.find(op->table) == nullptr) continue;
+        const bool is_outdated = op->stage() == Stage::reading || op->stage() == Stage::writing
+                                     ? op->term != context_.catalogue.term(TokenRange{op->token, op->token})
+                                     : op->stage() == Stage::reading_segment && parts_.scans.is_outdated(*op);
+        if (is_outdated) repeat_stage(turn, op->id);
+    }
+}
+
+/// Starts the current stage over on the current ring, under a new ID so that earlier responses are not counted.
+void Supervisor::repeat_stage(const port::Turn& turn, base::SlotId was) {
+    if (auto renewed = ops_.renew_needs(ops_.at(was)); !renewed) {
+        lifecycle_.refuse(turn, was, renewed.error());
+        return ops_.park(was);  // A refused write may still wait for its remaining replicas.
+    }
+    const base::SlotId id = ops_.rename(was);
+    Operation& op = ops_.at(id);
+    op.epoch_wait.until = port::never;
+    if (op.is_touching()) {
+        parts_.writes.begin(turn, op, op.value);
+    } else if (op.stage() == Stage::writing) {
+        // A node that was the only member kept no second copy of the entry.
+        const Bytes entry = std::move(op.entry);
+        entry.empty() ? parts_.versions.resend(turn, op) : parts_.writes.begin(turn, op, entry);
+    } else if (op.stage() == Stage::reading) {
+        parts_.reads.begin(turn, op);
+    } else if (op.stage() == Stage::reading_segment) {
+        parts_.scans.read_segment(turn, op);
+    } else if (op.stage() == Stage::forwarded || op.stage() == Stage::with_leader) {
+        lifecycle_.proceed(turn, id);
+    }
+    ops_.park(id);
+}
+
+void Supervisor::report_unanswered(const port::Turn& turn, const Operation& op) {
+    for (const ReplicaRequest& ask : op.asks) {
+        if (ask.state != ReplicaRequest::State::waiting || ask.target.node == context_.catalogue.self()) continue;
+        const Duration waited = turn.now.steady - ask.sent;
+        const bool is_read =
+            op.stage() == Stage::reading || op.stage() == Stage::deciding || op.stage() == Stage::reading_segment;
+        // Without these lower bounds, only fast responses would be measured. A node that has been silent ever since may
+        // be hung, and counting it would make each read wait longer than the one before.
+        if (is_read && ask.sent <= members_.heard(ask.target.node))
+            ops_.timings().replica(op.table, Operations::read_kind(op), waited);
+        // A short client deadline is no evidence that the replica is slow.
+        if (op.deadline <= turn.now.steady && silent_after <= waited)
+            members_.data_path(ask.target.node, false, Duration{0}, turn.now);
+    }
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,50 @@
+// Acts on operations when the expected responses do not come: at deadlines, for slow replicas, for lost connections,
+// and when the ring changes under a request.
+#pragma once
+
+#include "request/coordinator/read_phase.h"
+#include "request/coordinator/scan_coordinator.h"
+#include "request/coordinator/serial_router.h"
+
+namespace ashlar::request {
+
+class Supervisor {
+public:
+    /// The parts in whose stages an operation can wait.
+    struct Parts {
+        ReadPhase& reads;
+        VersionMaker& versions;
+        WritePhase& writes;
+        ScanCoordinator& scans;
+        Forwarder& forwarder;
+        SerialRouter& serial;
+    };
+
+    Supervisor(const AdmissionContext& context, member::Members& members, Operations& ops, RequestLifecycle& lifecycle,
+               Parts parts, Meter& meter);
+
+    /// Handles an operation whose timer, which Operations::park() has set, is due.
+    void look_at(const port::Turn& turn, base::SlotId id);
+    /// Fails the unanswered requests to a node whose connection has broken.
+    void lost(const port::Turn& turn, NodeId peer);
+    /// Repeats every read and write whose partition has a new term. A response, even this node's own, counts only under
+    /// the term in which it was requested.
+    void ring_changed(const port::Turn& turn);
+    /// Reports the replicas that an ending operation still waits for to the latency tracker and the failure detector.
+    void report_unanswered(const port::Turn& turn, const Operation& op);
+
+private:
+    void speculate(const port::Turn& turn, Operation& op);
+    void pass_by_silent(const port::Turn& turn, Operation& op);
+    void repeat_stage(const port::Turn& turn, base::SlotId was);
+
+    const AdmissionContext& context_;
+    member::Members& members_;
+    Operations& ops_;
+    RequestLifecycle& lifecycle_;
+    Parts parts_;
+    Meter::Counter& timeouts_;
+    Meter::Counter& speculations_;
+};
+
+}  // namespace ashlar::request

@@ -1,0 +1,264 @@
+#include "request/coordinator/version_maker.h"
+
+#include <algorithm>
+
+#include "ashlar/plugin.h"
+#include "kit/context.h"
+#include "kit/entry.h"
+#include "kit/text.h"
+#include "request/coordinator/request_errors.h"
+#include "request/versions/client_context.h"
+#include "wire/frame.h"
+
+namespace ashlar::request {
+namespace {
+
+/// A blind put does not wait for the disk to look up the stored entry, unless this many puts before it have not seen
+/// theirs. A key that only gets blind puts therefore still reaches limits.siblings_refuse.
+constexpr std::uint32_t unseen_puts_most = 15;
+/// The space that an entry needs for its key, its context and the metadata of its versions.
+constexpr std::uint64_t entry_head_room = 64 * 1024;
+
+Change change_of(const Operation& op, const Now& now) {
+    Change change;
+    change.remove = op.call == port::Call::remove;
+    change.value = change.remove ? View{} : View(op.value);
+    change.context = op.seen;
+    change.complete_through = op.lookup.complete_through;
+    change.wall = op.written_at.us != 0 ? op.written_at : now.wall;
+    if (op.ttl.us != 0 && !change.remove) change.expires = op.expires.us != 0 ? op.expires : now.wall + op.ttl;
+    change.request = op.request;
+    return change;
+}
+
+/// Whether a restored value without a context is older than a stored version or tombstone. Under last-write-wins, the
+/// resolver decides that itself.
+bool is_outdated(const Operation& op, const tables::ServedTable& table, const Reading& held) {
+    return op.written_at.us != 0 && saw_nothing(op.seen) && !table.resolver.stamps_decide() &&
+           tables::latest_of(held) > op.written_at;
+}
+
+/// Whether the writer has seen all stored versions of this actor. A reading shows only one version of a write that two
+/// coordinators applied, so the stored entry is searched too: replacing the hidden version would remove the write.
+bool all_of_actor_seen(const Reading& reading, View held, const Actor& actor, View seen) {
+    const auto is_unseen = [&](const Dot& dot) { return dot.actor == actor && !kit::context_holds(seen, dot); };
+    if (std::ranges::any_of(reading.versions, is_unseen, &Version::dot)) return false;
+    kit::EntryWalk walk(kit::without_records(held));
+    for (kit::StoredVersion version; walk.next(version);)
+        if (is_unseen(version.dot)) return false;
+    return true;
+}
+
+/// Whether a put's context is exactly that of the stored entry, as it is for a typical update. Nothing in the entry can
+/// then prevent the put, so the entry need not be decoded.
+bool has_seen_all(const Operation& op, const tables::ServedTable& table, View held) {
+    const bool plain = op.call == port::Call::put && !op.request.given() && !table.resolver.stamps_decide();
+    return plain && !saw_nothing(op.seen) && kit::EntryWalk(kit::without_records(held)).context() == View(op.seen);
+}
+
+/// Returns the actor's newest dot, which is the one that a resolver with per-key counters has just chosen.
+Dot newest_of(const Actor& actor, const Reading& reading) {
+    Dot newest{actor, 0};
+    for (const Version& version : reading.versions) {
+        if (version.dot.actor == actor) newest.counter = std::max(newest.counter, version.dot.counter);
+    }
+    return newest;
+}
+
+}  // namespace
+
+VersionMaker::VersionMaker(const AdmissionContext& context, RequestLifecycle& lifecycle, const StorageEngine& engine,
+                           LocalReplica& replica, DotCounters& dots, RecordKeeping records, Forwarder& forwarder,
+                           Retries& retries, WritePhase& writes, Meter& meter)
+    : context_(context),
+      lifecycle_(lifecycle),
+      engine_(engine),
+      replica_(replica),
+      dots_(dots),
+      records_(std::move(records)),
+      forwarder_(forwarder),
+      retries_(retries),
+      writes_(writes),
+      siblings_warned_(meter.metric("ashlar_siblings_warnings_total",
+                                    "Writes to keys with more than limits.siblings_warn siblings.",
+                                    "request_siblings_warned")) {}
+
+void VersionMaker::begin(const port::Turn& turn, Operation& op, const Held* own) {
+    const tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
+    op.lookup.seen_at = 0;
+    const Lookup lookup = lookup_for(turn, op, *table);
+    if (lookup == Lookup::none) return make(turn, op, nullptr);
+    op.enter(Stage::looking_up);
+    note_lookup(turn, op, *table);
+    if (own == nullptr) return look_up(turn, op, lookup);
+    unseen_puts_ = 0;
+    make(turn, op, own);
+}
+
+void VersionMaker::resend(const port::Turn& turn, Operation& op) {
+    op.enter(Stage::resending);
+    note_lookup(turn, op, context_.catalogue.at(op.table));
+    look_up(turn, op, Lookup::required);
+}
+
+VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Operation& op,
+                                              const tables::ServedTable& table) const {
+    // A remove reports whether there was a value, and a node that only finishes a write has nothing else to send.
+    if (op.call == port::Call::remove || op.forwarding.only_finishes) return Lookup::required;
+    if (table.resolver.resolver->needs_held(change_of(op, turn.now))) return Lookup::required;
+    // The stored version may have a timestamp from the future, which the new version must exceed.
+    if (table.resolver.stamps_decide() && context_.stamps.knows_stamps_ahead(turn.now.wall)) return Lookup::required;
+    // The context says what the put replaces, and without a request ID the put cannot be a retry.
+    if (op.has_context() && !op.may_be_made()) return Lookup::none;
+    if (op.may_be_made() && retries_.may_have_forgotten(turn.now.steady)) return Lookup::required;
+    // A restored value must not replace a newer one.
+    if (op.written_at.us != 0) return Lookup::required;
+    const bool may_be_crowded = unseen_puts_ >= unseen_puts_most || crowded_.has(op.table, op.key);
+    return may_be_crowded ? Lookup::required : Lookup::if_in_memory;
+}
+
+/// Records what is true at the start of a lookup, since the result may arrive after other writes or a new ring.
+void VersionMaker::note_lookup(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    // A replica holds every version that its current actor has made, because it writes its own copy first and takes a
+    // new actor whenever it gains partitions.
+    op.lookup.complete_through = context_.catalogue.is_read_here(table, op.token) ? dots_.last() : 0;
+    op.lookup.past.reset();
+    if (context_.catalogue.answers_for(table, TokenRange{op.token, op.token}))
+        op.lookup.past = context_.past.proven(turn.now.steady, {op.table, context_.catalogue.partition_of(op.token)});
+    op.lookup.seen_at = engine_.applied();
+}
+
+void VersionMaker::look_up(const port::Turn& turn, Operation& op, Lookup lookup) {
+    const bool may_wait = lookup == Lookup::required;
+    if (may_wait) unseen_puts_ = 0;
+    const EntryKey key{op.token, op.table, op.key};
+    if (auto answer = replica_.read(turn, LocalRead{op.id, key, may_wait, true, op.deadline}))
+        return take_held(turn, op, *answer);
+    if (may_wait) return;
+    ++unseen_puts_;
+    op.lookup.seen_at = 0;
+    op.lookup.complete_through = 0;
+    make(turn, op, nullptr);
+}
+
+void VersionMaker::take_held(const port::Turn& turn, Operation& op, const LocalReadResult& answer) {
+    if (!answer.ok) return lifecycle_.refuse(turn, op.id, answer.error);
+    if (op.stage() == Stage::resending && retries_.resend(turn, op, answer.entry)) return;
+    if (op.forwarding.only_finishes) return retries_.finish_forwarded(turn, op, answer.entry);
+    const Held held{answer.entry};
+    make(turn, op, &held);
+}
+
+void VersionMaker::observe_stamps(const port::Turn& turn, Operation& op, const tables::ServedTable& table,
+                                  const Reading& reading) {
+    if (!table.resolver.stamps_decide()) return;
+    context_.stamps.observe(reading, turn.now.wall);
+    op.stamp = std::max(op.stamp, tables::latest_of(reading));
+}
+
+/// Checks that the key has room for the sibling that a blind write adds.
+Result<void> VersionMaker::admit_sibling(const Operation& op, const Reading& reading, View held) {
+    const bool is_crowded = reading.values + 1 >= context_.limits.siblings_warn;
+    if (is_crowded) crowded_.note(op.table, op.key);
+    constexpr View advice = ": read the key, then write it with the returned context";
+    if (reading.values >= context_.limits.siblings_refuse)
+        return fail(Code::invalid_request,
+                    kit::text("the key has ", reading.values, " siblings, and the limit is ",
+                              context_.limits.siblings_refuse, " (limits.siblings_refuse)", advice));
+    if (held.size() + op.value.size() + entry_head_room > wire::entry_bytes_max)
+        return fail(Code::invalid_request, kit::text("the key has ", reading.values, " siblings totalling ",
+                                                     held.size(), " bytes, over the limit of ", wire::entry_bytes_max,
+                                                     " bytes that can be sent between nodes", advice));
+    if (is_crowded) siblings_warned_.add();
+    return {};
+}
+
+/// Returns the change with its final time. A new tombstone is never dated into a period that may already be purged.
+Change VersionMaker::stamped_change(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
+    Change change = change_of(op, turn.now);
+    if (const WallTime least = context_.catalogue.tombstones_from();
+        change.remove && op.written_at.us == 0 && change.wall < least) {
+        change.wall = least;
+        if (table.resolver.stamps_decide()) op.stamp = std::max(op.stamp, least);
+    }
+    if (table.resolver.stamps_decide()) {
+        op.stamp = op.written_at.us != 0 ? op.written_at : context_.stamps.next(turn.now.wall, op.stamp);
+        change.wall = op.stamp;
+    }
+    return change;
+}
+
+/// Decides whether the entry records the request ID. Under last-write-wins, a late duplicate loses by its timestamp
+/// anyway, and a CRDT operation cannot be told apart from the value that it has become part of.
+tables::Recording VersionMaker::recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
+                                             const Held* held) {
+    tables::Recording out;
+    out.adds = op.has_client_id() && !table.resolver.stamps_decide() && records_.is_on(turn.now.steady) &&
+               !is_operation(table, op);
+    if (out.adds) {
+        out.now = turn.now.wall;
+        out.in_doubt = records_.is_in_doubt(turn.now.steady, table.placement->writers(op.token));
+    }
+    if (held != nullptr && op.lookup.past && kit::has_records(held->entry)) out.horizon = records_.horizon(turn.now);
+    return out;
+}
+
+/// `held` is nullptr if this node's entry was not looked up.
+void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held) {
+    const auto refuse = [&](const Error& error) { lifecycle_.refuse(turn, op.id, error); };
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return refuse(table_dropped());
+    const tables::DeduplicatingResolver& resolver = *table->resolver.resolver;
+    const bool per_key = (table->resolver.capabilities & per_key_counters) != 0;
+    Dot dot{dots_.actor(per_key), 0};
+    // Per-key counters could repeat a dot on a node that does not hold all the versions that it has made.
+    if (per_key && !context_.catalogue.is_read_here(*table, op.token))
+        return refuse(fail(Code::unavailable,
+                           "this node is still rebuilding the key, and the table's conflict resolver needs all its "
+                           "versions to number a new one; try again"));
+    const View stored = held != nullptr ? held->entry : View{};
+    bool has_seen_own = held != nullptr && context_.catalogue.is_read_here(*table, op.token);
+    if (!stored.empty() && (held->reading != nullptr || !has_seen_all(op, *table, stored))) {
+        if (held->reading == nullptr)
+            if (auto opened = resolver.read(stored, turn.now.wall, reading_); !opened) return refuse(opened.error());
+        const Reading& reading = held->reading != nullptr ? *held->reading : reading_;
+        if (retries_.match_stored(turn, op, reading, stored)) return;
+        observe_stamps(turn, op, *table, reading);
+        // A put with a context is always admitted, because it is the way to repair a key with too many siblings.
+        if (saw_nothing(op.seen) && !table->resolver.stamps_decide())
+            if (auto admitted = admit_sibling(op, reading, stored); !admitted) return refuse(admitted.error());
+        if (is_outdated(op, *table, reading)) {
+            // The stored entry is replicated instead, and the client gets a context that covers nothing.
+            op.writing.made = reading.versions.front().dot;
+            return writes_.begin(turn, op, stored);
+        }
+        op.writing.found = reading.values > 0;
+        has_seen_own = has_seen_own && all_of_actor_seen(reading, stored, dot.actor, op.seen);
+    }
+    const auto counter = dots_.take();
+    if (!counter) {
+        // A full disk has no room for the lease on further counters either.
+        const bool is_full = !context_.health.takes_writes(context_.catalogue.self());
+        if (is_full && forwarder_.forward_unkept(turn, op, Code::no_space)) return;
+        return refuse(fail(Code::overloaded, "this node's disk is too slow to reserve version counters; try again"));
+    }
+    dot.counter = *counter;
+    Change change = stamped_change(turn, op, *table);
+    change.dot = dot;
+    const bool may_forget = held != nullptr && op.lookup.past && !per_key;
+    if (may_forget && context_.past.names_many({op.table, context_.catalogue.partition_of(op.token)}, stored))
+        change.past = *op.lookup.past;
+    auto entry = resolver.update(stored, change, recording_of(turn, op, *table, held));
+    if (!entry) return refuse(entry.error());
+    if (per_key) {
+        if (auto opened = resolver.read(*entry, turn.now.wall, reading_); !opened) return refuse(opened.error());
+        dot = newest_of(dot.actor, reading_);
+    }
+    note_sum(*table, turn.now.wall, *entry, reading_, op);
+    context_after(op.seen, dot, has_seen_own, after_, op.written);
+    op.writing.made = dot;
+    writes_.begin(turn, op, *entry);
+}
+
+}  // namespace ashlar::request

@@ -1,0 +1,63 @@
+#include "request/coordinator/write_phase.h"
+
+#include "request/coordinator/request_errors.h"
+
+namespace ashlar::request {
+
+void WritePhase::begin(const port::Turn& turn, Operation& op, View entry) {
+    tables::ServedTable* table = context_.catalogue.find(op.table);
+    if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
+    if (auto chosen = replicas_.begin(turn, op, *table, entry); !chosen)
+        return lifecycle_.refuse(turn, op.id, chosen.error());
+    // A node must hold every version that it numbers, so it writes its own copy first, and leaves the write to another
+    // replica if that fails. A touch numbers no version and continues with the other replicas.
+    const auto kept = replicas_.write_here(turn, op, entry);
+    if (!kept && !op.is_touching()) {
+        if (!forwarder_.forward_unkept(turn, op, kept.error().code)) lifecycle_.refuse(turn, op.id, kept.error());
+        return;
+    }
+    replicas_.write_to_others(turn, op);
+    if (!kept) replicas_.replace_own_copy(turn, op, kept.error());
+    conclude(turn, op);
+}
+
+void WritePhase::confirm(const port::Turn& turn, Operation& op, Sequence sequence) {
+    auto answer = replicas_.confirm(turn, op, context_.catalogue.at(op.table), sequence);
+    if (answer) take(turn, op, context_.catalogue.self(), *answer);
+}
+
+void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer) {
+    Operation* op = ops_.find(ops_.id_of(answer.ref));
+    if (op == nullptr || !op->is_writing()) return;
+    ops_.note_response_time(turn, *op, from);
+    if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
+    LocalWriteResult written{answer.fault.none(), {}, answer.synced};
+    if (!written.ok) written.error = ops_.told_by(from, answer.fault.error());
+    take(turn, *op, from, written);
+}
+
+void WritePhase::take(const port::Turn& turn, Operation& op, NodeId from, const LocalWriteResult& answer) {
+    if (replicas_.take(turn, op, from, answer)) conclude(turn, op);
+}
+
+void WritePhase::bypass_relays(const port::Turn& turn, Operation& op) {
+    replicas_.write_directly(turn, op, {});
+    conclude(turn, op);
+}
+
+void WritePhase::conclude(const port::Turn& turn, Operation& op) {
+    if (op.stage() == Stage::completing) {
+        if (!op.awaits_replicas()) lifecycle_.finish(turn, op.id);
+    } else if (op.quorum.enough()) {
+        std::uint32_t acknowledged = 0;
+        for (const ReplicaRequest& ask : op.asks) acknowledged += ask.state == ReplicaRequest::State::yes ? 1 : 0;
+        kit::invariant(acknowledged == op.quorum.achieved().answered,
+                       "a write quorum counts exactly the replicas that acknowledged the write");
+        op.is_touching() ? touch_.reply(turn, op, true) : replies_.send_written(turn, op);
+        lifecycle_.answered(turn, op.id);
+    } else if (op.quorum.impossible({})) {
+        lifecycle_.refuse(turn, op.id, too_few(op, "accepted the write"));
+    }
+}
+
+}  // namespace ashlar::request
