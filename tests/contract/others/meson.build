@@ -24,4 +24,4 @@ foreach kind, modules : others
     depends: contract_suites, timeout: 600)
 endforeach
 test('sim plugins of others', house_python, args: [files('suites.py'), 'simulated', ashlar_sim, others['resolver'][0]], suite: 'sim',
-  timeout: 600, is_parallel: false)
+  timeout: 600)
