@@ -1,7 +1,9 @@
-"""The runner of the process tests fails a run in which any case has failed, even if the case would pass on a second try."""
+"""Tests the runner of the process tests. Above all, a failed case fails the run even if it would pass on a second try."""
 import os
 import pathlib
+import select
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -31,6 +33,17 @@ class Flaky(unittest.TestCase):
             tries.write("x")
         with self.subTest("part"):
             self.assertGreater(len(TRIES.read_text()), 1)
+"""
+HANGING = """
+import os
+import subprocess
+import unittest
+
+
+class Hanging(unittest.TestCase):
+    def test_waits_for_a_program(self):
+        with open(os.environ["PIPE"], "w") as pipe:
+            subprocess.run(["sh", "-c", "echo started; exec sleep 600"], stdout=pipe)
 """
 
 
@@ -74,6 +87,23 @@ class ProcessRunner(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stdout, r"Steady.test_passes # SKIP passed before")
         self.assertRegex(done.stdout, r"Flaky.test_fails_once\n")
+
+    def test_the_times_of_cases_and_classes_are_recorded(self) -> None:
+        self.run_cases("--jobs", "2")
+        times = (self.root / "build/meson-logs/process-times.txt").read_text()
+        for name in ("Steady", "Steady.test_passes"):
+            self.assertRegex(times, rf"\d s +[\d.]+ s CPU  cases_tea.{name}\n")
+
+    def test_a_signal_ends_the_programs_of_a_running_class(self) -> None:
+        (self.folder / "cases_hanging.py").write_text(HANGING)
+        os.mkfifo(self.root / "pipe")
+        with subprocess.Popen([sys.executable, self.folder / "run.py", "--build", self.root / "build", "--jobs", "2", "Hanging", "Steady"],
+                              stderr=subprocess.DEVNULL, env={**os.environ, "ASHLAR_PASSED": "no", "PIPE": str(self.root / "pipe")}) as runner:
+            with open(self.root / "pipe", encoding="utf-8") as pipe:
+                self.assertEqual(pipe.readline(), "started\n")
+                runner.terminate()
+                self.assertTrue(select.select([pipe], [], [], 60)[0], "the class or its program still holds the pipe open")
+        self.assertEqual(runner.returncode, -signal.SIGTERM)
 
 
 if __name__ == "__main__":

@@ -24,18 +24,27 @@ class NodeByNode(WholeCluster):
         os.mkdir(path)
         for module in glob.glob(plugin_directory() + "/*.so"):  # what else is there a compiler may be changing
             shutil.copy(module, path)
+        shutil.copy(self.compiled(**changes), path + "/conflict_resolver_greatest.so")
+        return path
+
+    def compiled(self, **changes):
+        """The cases share the plugins that they have compiled."""
+        name = "-".join(["greatest", *changes])
+        module = self.cluster.workspace.file(name + ".so")
+        if os.path.exists(module):
+            return module
         with open(SOURCE, encoding="utf-8") as source:
             text = source.read()
         for old, new in changes.items():
             self.assertIn({"version": '"1.0.0"', "format": "(name), 1}"}[old], text)
             text = text.replace({"version": '"1.0.0"', "format": "(name), 1}"}[old], new)
         names = self.cluster.workspace.file(name + ".map", "{ global: ashlar_plugin; local: *; };")
-        subprocess.run(["g++", "-std=c++20", "-O1", "-shared", "-fPIC", "-fvisibility=hidden", "-ffp-contract=off",
+        subprocess.run(["g++", "-std=c++20", "-shared", "-fPIC", "-fvisibility=hidden", "-ffp-contract=off",
                         "-Wl,--version-script=" + names, "-I" + ROOT + "/interfaces", "-I" + BUILD + "/interfaces/generated",
-                        self.cluster.workspace.file(name + ".cc", text), "-lxxhash", "-o", path + "/conflict_resolver_greatest.so"],
+                        self.cluster.workspace.file(name + ".cc", text), "-lxxhash", "-o", module],
                        check=True, timeout=10 * PATIENCE_S)  # beside the build of all else
-        os.chmod(path + "/conflict_resolver_greatest.so", 0o755)
-        return path
+        os.chmod(module, 0o755)
+        return module
 
     def restart(self, number, folder):
         self.cluster.terminate(number)

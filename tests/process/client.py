@@ -60,7 +60,7 @@ class Store(Ashlar.Client):
     def __init__(self, port, protocol="binary", timeout_ms=harness.PATIENCE_S * 1000, host="127.0.0.1", namespace=None,
                  tls=None):
         self.socket, self.transport = framed(host, port, namespace, timeout_ms, tls)
-        kinds = {"binary": TBinaryProtocol.TBinaryProtocol, "compact": TCompactProtocol.TCompactProtocol}
+        kinds = {"binary": TBinaryProtocol.TBinaryProtocolAccelerated, "compact": TCompactProtocol.TCompactProtocol}
         super().__init__(kinds[protocol](self.transport))
         be_patient(self, Ashlar.Iface)
 
@@ -76,7 +76,7 @@ class Operator(AshlarAdmin.Client):
 
     def __init__(self, port, host="127.0.0.1", namespace=None, tls=None):
         self.socket, self.transport = framed(host, port, namespace, harness.PATIENCE_S * 1000, tls)
-        super().__init__(TBinaryProtocol.TBinaryProtocol(self.transport))
+        super().__init__(TBinaryProtocol.TBinaryProtocolAccelerated(self.transport))
         be_patient(self, AshlarAdmin.Iface)
 
     def __enter__(self):
