@@ -28,17 +28,13 @@ def many_calls_wait_their_turn(t: Trial) -> None:
     """For longer than a node may be silent. The library's own queue is no failure, and uses up no repeats."""
     t.told({"do": "connect", **t.options, "connections": 2})  # skipped where calls share connections: there are two anyway
     t.ask("get", key="a")
-    t.nodes[0].does(get=[answer(after=0.002)])
-    count = 400
-    for _ in range(8):  # until they take about 9 s, also on a machine whose pace changes; a node may be silent for 5
-        before = len(t.nodes[0].seen)
-        failed = [one for one in t.ask("many", calls=[{"do": "get", "key": "a"}] * count) if "ok" not in one]
-        expect(not failed, f"{len(failed)} of {count} calls failed while the node was well: {failed[:1]}")
-        # As the node saw it: the time in which the program makes the calls, and tells of them, is no waiting.
-        took = t.nodes[0].seen[-1].at - t.nodes[0].seen[before + 2].at
-        if took > 7:
-            break
-        count = int(count * 9 / took)
+    # Two connections carry 256 calls at most. The last of the other 384 waits at least 5.7 s for its turn, and a node may be silent for 5.
+    t.nodes[0].does(get=[answer(after=0.03)])
+    count = 640
+    failed = [one for one in t.ask("many", calls=[{"do": "get", "key": "a"}] * count) if "ok" not in one]
+    expect(not failed, f"{len(failed)} of {count} calls failed while the node was well: {failed[:1]}")
+    retried = [one for one in t.ask("events") if one["try"] > 1]
+    expect(not retried, f"{len(retried)} calls were retried while the node was well: {retried[:1]}")
 
 
 @case()
