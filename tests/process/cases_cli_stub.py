@@ -162,6 +162,12 @@ class ExitCodes(unittest.TestCase):
         self.assertEqual(done.returncode, 3)
         self.assertIn(b"not in Ashlar's protocol", done.stderr)
 
+    def test_an_export_warns_if_the_node_is_too_old_to_report_the_kinds_of_values(self):
+        page = ScanResponse(status=1, entries=[ScanEntry(key=b"k", values=[version(b"42")], context=b"c")], achieved=achieved())
+        done = self.run_with("export", "--admin", "127.0.0.1:%d" % closed_port(), scan=lambda _: page)
+        self.assertEqual((done.returncode, done.stdout), (0, b'{"key":"k","value":"42","expires":"never"}\n'), done.stderr)
+        self.assertIn(b"1 values may be CRDTs but were exported as plain text", done.stderr)
+
     def test_options_reach_the_node(self):
         self.run_with("put", "k", "v", "--level", "quorum", "--owners-only", "--sync", "never", "--timeout", "1500ms", "--ttl", "1h", "-t", "t",
                       put=lambda _: PutResponse(status=1, context=b"", achieved=achieved()))

@@ -136,12 +136,23 @@ class Backup(unittest.TestCase):
         self.assertIn(b"stored as plain text", self.ok(self.other, "import", file))
         self.assertEqual(self.ok(self.other, "get", "n"), b"7")
 
+    def test_without_the_admin_port_an_import_finds_out_whether_the_table_merges(self):
+        self.ok(self.cli, "table", "create", "probed", "--resolver", "crdt")
+        self.ok(self.cli, "table", "create", "probed-plain")
+        cli = Cli(endpoints=self.daemon.endpoint, admin=self.other_daemon.admin_endpoint)
+        file = self.workspace.file("counter.jsonl", '{"key":"n","value":"7","kind":"counter"}\n')
+        self.assertNotIn(b"stored as plain text", self.ok(cli, "import", file, "-t", "probed"))
+        self.ok(cli, "update", "n", "-t", "probed", "--increment", "1")
+        self.assertEqual(self.ok(cli, "get", "n", "-t", "probed"), b"8")
+        self.assertIn(b"stored as plain text", self.ok(cli, "import", file, "-t", "probed-plain"))
+
     def test_without_the_admin_port_the_entries_are_there(self):
         cli = Cli(endpoints=self.daemon.endpoint, admin=self.other_daemon.admin_endpoint)
         self.ok(self.cli, "put", "k", "v")
         done = cli("export")
         self.assertEqual(done.returncode, 0)
         self.assertIn(b"not part of the cluster", done.stderr)
+        self.assertNotIn(b"may be CRDTs", done.stderr)
         self.assertNotIn(b'"table"', done.stdout)
         self.assertIn(b'{"key":"k","value":"v","expires":"never"}', done.stdout)
 

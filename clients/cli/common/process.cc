@@ -80,6 +80,10 @@ Spawned spawn(std::vector<std::string> words, const SpawnOptions& options) {
     Spawned out{::fork()};
     if (out.process == 0) {
         prepare_child(options, parent);
+        if (options.closes_others) {
+            report[1] = ::dup3(report[1], STDERR_FILENO + 1, O_CLOEXEC);
+            ::closefrom(report[1] + 1);
+        }
         ::execvpe(arguments.front(), arguments.data(), environment.data());
         out.error = errno;
         ::_exit(::write(report[1], &out.error, sizeof out.error) < 0 ? 126 : 127);

@@ -18,6 +18,7 @@ struct SpawnOptions {
     static constexpr int inherited = -1, null_device = -2;
 
     int in = inherited, out = inherited, error = inherited;
+    bool closes_others = false;  ///< the program inherits no other descriptor, such as a socket that Asio opened
     Leads leads = Leads::nothing;
     bool ends_with_us = false;       ///< the program receives SIGTERM when the calling thread ends
     Environment environment = {};    ///< added to our own

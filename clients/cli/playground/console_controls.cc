@@ -94,7 +94,8 @@ void open_in_browser(const std::string& link) {
     if (std::getenv("DISPLAY") == nullptr && std::getenv("WAYLAND_DISPLAY") == nullptr) return;
     // The browser outlives the playground, and must not write between its lines.
     constexpr int none = SpawnOptions::null_device;
-    spawn({"xdg-open", link}, {.in = none, .out = none, .error = none, .leads = SpawnOptions::Leads::session});
+    spawn({"xdg-open", link},
+          {.in = none, .out = none, .error = none, .closes_others = true, .leads = SpawnOptions::Leads::session});
 }
 
 }  // namespace ashlar::cli::play

@@ -58,6 +58,7 @@ pid_t Daemons::launch(const NodePlace& node) const {
     const Spawned daemon = spawn({layout_.program, "--config", node.config}, {.in = SpawnOptions::null_device,
                                                                               .out = log,
                                                                               .error = log,
+                                                                              .closes_others = true,
                                                                               .leads = SpawnOptions::Leads::group,
                                                                               .ends_with_us = true,
                                                                               .hidden_prefix = "ASHLAR"});
