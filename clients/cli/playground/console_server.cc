@@ -1,23 +1,21 @@
 #include "playground/console_server.h"
 
-#include <cerrno>
 #include <chrono>
-#include <cstring>
+#include <map>
+#include <mutex>
+#include <thread>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
+#include <boost/asio/post.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 
 #include "AshlarAdmin.h"
 #include "host/console/console_file.h"
 #include "host/console/request_guard.h"
-#include "host/http/request_target.h"
-#include "host/http/response_text.h"
+#include "host/http/http_server.h"
+#include "host/metrics.h"
+#include "kit/text.h"
 
 namespace ashlar::cli::play {
 namespace {
@@ -29,17 +27,17 @@ namespace json = boost::json;
 using namespace std::chrono_literals;
 
 constexpr auto node_time = 2s;
-constexpr int wait_ms = 200;
-constexpr std::size_t connections_max = 32;
-constexpr std::size_t body_max = 16'384;
-constexpr const char* api = "/api/v1/";
+/// A browser makes up to six requests at a time.
+constexpr std::size_t relay_threads = 8;
 
-std::string_view view_of(beast::string_view text) {
-    return {text.data(), text.size()};
+host::HttpResponse hardened(unsigned status, std::string body, View type = "application/json") {
+    host::HttpResponse out{status, std::move(body), std::string(type)};
+    host::harden(out);
+    return out;
 }
 
-std::string error_text(const std::string& why) {
-    return json::serialize(json::object{{"error", why}}) + "\n";
+host::HttpResponse error_response(unsigned status, const std::string& why) {
+    return hardened(status, json::serialize(json::object{{"error", why}}) + "\n");
 }
 
 /// The page then shows the way to the playground.
@@ -72,137 +70,92 @@ std::optional<http::response<http::string_body>> ask(const Endpoint& node,
     return is_done ? std::optional(std::move(response)) : std::nullopt;
 }
 
-}  // namespace
-
-Result<std::unique_ptr<ConsoleServer>> ConsoleServer::open(const Layout& layout) {
-    const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof at;
-    auto* address = reinterpret_cast<sockaddr*>(&at);
-    if (socket < 0 || ::bind(socket, address, size) != 0 || ::listen(socket, 16) != 0 ||
-        ::getsockname(socket, address, &size) != 0) {
-        Failure out = failed(std::string("cannot open a port for the console: ") + std::strerror(errno));
-        if (socket >= 0) ::close(socket);
-        return out;
+/// One thread runs the HTTP server. Requests for the nodes run in a pool, because a node may hang.
+class PlaygroundSite final : public ConsoleServer {
+public:
+    explicit PlaygroundSite(const Layout& layout) : layout_(layout) {}
+    ~PlaygroundSite() override {
+        post([this] { reactor_.stop(); });
+        if (thread_.joinable()) thread_.join();
     }
-    return std::unique_ptr<ConsoleServer>(new ConsoleServer(layout, socket, ntohs(at.sin_port)));
+
+    Result<Done> start();
+    std::string link() const override { return "http://" + address_ + "/#/playground"; }
+    void tell(const json::object& facts) override {
+        post([this, text = json::serialize(facts) + "\n"] { facts_ = text; });
+    }
+    std::vector<ConsoleOrder> take() override {
+        const std::lock_guard lock(lock_);
+        return std::exchange(orders_, {});
+    }
+
+private:
+    /// Runs `work` on the server's thread.
+    void post(std::function<void()> work);
+    void serve(const host::HttpRequest& request, const host::HttpServer::Answer& answer);
+    host::HttpResponse playground(bool is_post, View body);
+    /// Asks the node that answered last, or else the first one that answers.
+    host::HttpResponse ask_nodes(const std::string& target, bool is_post, const std::string& body);
+    std::string ticket_of(std::size_t node, bool is_new);
+
+    const Layout& layout_;
+    std::string address_, facts_ = "{}";
+    host::Reactor reactor_;
+    host::Metrics metrics_;
+    /// A response can take as long as trying every node.
+    host::HttpServer server_{reactor_, metrics_, {}, {.reply = seconds(180)}};
+    std::mutex lock_;  ///< protects the next four members
+    std::vector<std::function<void()>> posted_;
+    std::vector<ConsoleOrder> orders_;
+    std::size_t asked_ = 0;                       ///< the node that answered last
+    std::map<std::size_t, std::string> tickets_;  ///< by node
+    asio::thread_pool relays_{relay_threads};     ///< ends before the members that it uses
+    std::thread thread_;
+};
+
+Result<Done> PlaygroundSite::start() {
+    const auto bound = server_.bind({"127.0.0.1", 0, true});
+    const auto serving = bound ? server_.serve() : bound.error();
+    if (!serving) return failed("cannot open a port for the console: " + serving.error().detail);
+    address_ = *bound;
+    server_.also_serve([this](const auto& request, const auto& answer) {
+        serve(request, answer);
+        return true;
+    });
+    reactor_.on_wake([this] {
+        std::unique_lock lock(lock_);
+        const auto all = std::exchange(posted_, {});
+        lock.unlock();
+        for (const auto& work : all) work();
+    });
+    thread_ = std::thread([this] { reactor_.run(); });
+    return Done{};
 }
 
-ConsoleServer::ConsoleServer(const Layout& layout, int socket, std::uint16_t port)
-    : layout_(layout), socket_(socket), port_(port), thread_([this] { accept(); }) {}
-
-ConsoleServer::~ConsoleServer() {
-    stops_ = true;
-    thread_.join();
-    ::close(socket_);
-}
-
-std::string ConsoleServer::link() const {
-    return "http://127.0.0.1:" + std::to_string(port_) + "/#/playground";
-}
-
-void ConsoleServer::tell(const json::object& facts) {
-    std::string text = json::serialize(facts) + "\n";
+void PlaygroundSite::post(std::function<void()> work) {
     const std::lock_guard lock(lock_);
-    facts_ = std::move(text);
+    posted_.push_back(std::move(work));
+    reactor_.wake();
 }
 
-std::vector<ConsoleOrder> ConsoleServer::take() {
-    const std::lock_guard lock(lock_);
-    return std::exchange(orders_, {});
+void PlaygroundSite::serve(const host::HttpRequest& request, const host::HttpServer::Answer& answer) {
+    if (const auto refused = host::refusal_of(request, {})) return answer(*refused);
+    if (const host::ConsoleFile* file = host::console_file(request.path))
+        return answer(hardened(200, std::string(file->bytes), file->type));
+    if (request.path == "/api/v1/playground") return answer(playground(request.is_post, request.body));
+    const std::string target = kit::text(request.path, request.query.empty() ? "" : "?", request.query);
+    // `reply` owns the connection, so it moves back to the server's thread instead of being copied.
+    asio::post(relays_,
+               [this, target, is_post = request.is_post, body = std::string(request.body), reply = answer]() mutable {
+                   post([response = ask_nodes(target, is_post, body), send = std::move(reply)] { send(response); });
+               });
 }
 
-void ConsoleServer::accept() {
-    while (!stops_) {
-        pollfd ready{socket_, POLLIN, 0};
-        const bool has_come = ::poll(&ready, 1, wait_ms) > 0;
-        connections_.remove_if([](BrowserConnection& connection) {
-            if (!connection.is_over) return false;
-            connection.thread.join();
-            ::close(connection.socket);
-            return true;
-        });
-        if (!has_come || connections_.size() >= connections_max) continue;
-        const int socket = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC);
-        if (socket < 0) continue;
-        BrowserConnection& connection = connections_.emplace_back();
-        connection.socket = socket;
-        connection.thread = std::thread([this, &connection] {
-            serve(connection.socket);
-            connection.is_over = true;
-        });
-    }
-    for (BrowserConnection& connection : connections_) {
-        ::shutdown(connection.socket, SHUT_RDWR);  // who still speaks is not waited for
-        connection.thread.join();
-        ::close(connection.socket);
-    }
-}
-
-/// One request, and its answer.
-void ConsoleServer::serve(int socket) {
-    asio::io_context io;
-    asio::ip::tcp::socket client(io, asio::ip::tcp::v4(), ::dup(socket));
-    beast::flat_buffer buffer;
-    http::request_parser<http::string_body> parser;
-    parser.header_limit(host::http_header_bytes);
-    parser.body_limit(body_max);
-    beast::error_code bad;
-    http::read(client, buffer, parser, bad);
-    const auto send = [&](const host::HttpResponse& response) {
-        const WallTime now{
-            std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
-                .count()};
-        const bool has_body = parser.get().method() != http::verb::head;
-        asio::write(client, asio::buffer(host::response_text(response, {now, has_body, false})), bad);
-        client.shutdown(asio::ip::tcp::socket::shutdown_send, bad);
-    };
-    if (bad == http::error::header_limit) {
-        send({431, "the request header is larger than " + std::to_string(host::http_header_bytes) +
-                       " bytes: delete the cookies for this address\n"});
-        // Closing with unread input would take back the answer.
-        for (bad = {}; !bad; client.read_some(buffer.prepare(body_max), bad)) {
-        }
-        return;
-    }
-    if (bad) return;
-    const auto& request = parser.get();
-    const auto target = host::read_target(view_of(request.target()));
-    if (!target) return send({400, "the request target must start with a slash or http://\n"});
-    host::HttpRequest asked;
-    asked.is_post = request.method() == http::verb::post;
-    asked.path = target->path;
-    asked.query = target->query;
-    asked.host = target->host.empty() ? view_of(request[http::field::host]) : target->host;
-    asked.origin = view_of(request[http::field::origin]);
-    asked.fetch_site = view_of(request["Sec-Fetch-Site"]);
-    asked.content_type = view_of(request[http::field::content_type]);
-
-    host::HttpResponse response;
-    if (auto refused = host::refusal_of(asked, {})) {
-        response = std::move(*refused);
-    } else if (const host::ConsoleFile* file = host::console_file(asked.path)) {
-        response = {200, std::string(file->bytes), std::string(file->type)};
-        host::harden(response);
-    } else {
-        const Answer answer =
-            asked.path == std::string(api) + "playground"
-                ? playground(asked.is_post, request.body())
-                : ask_nodes(std::string(asked.path) + (asked.query.empty() ? "" : "?" + std::string(asked.query)),
-                            asked.is_post, request.body());
-        response = {answer.status, answer.body, "application/json"};
-        host::harden(response);
-    }
-    send(response);
-}
-
-ConsoleServer::Answer ConsoleServer::playground(bool is_post, const std::string& body) {
+host::HttpResponse PlaygroundSite::playground(bool is_post, View body) {
     if (is_post) {
         beast::error_code bad;
         const json::value asked = json::parse(body, bad);
-        if (bad || !asked.is_object()) return {400, error_text("the request body is not a JSON object")};
+        if (bad || !asked.is_object()) return error_response(400, "the request body is not a JSON object");
         ConsoleOrder order;
         const json::object& words = asked.get_object();
         for (const auto& [word, node] : {std::pair{"kill", &order.kill}, {"start", &order.start}})
@@ -215,11 +168,10 @@ ConsoleServer::Answer ConsoleServer::playground(bool is_post, const std::string&
         const std::lock_guard lock(lock_);
         orders_.push_back(std::move(order));
     }
-    const std::lock_guard lock(lock_);
-    return {200, facts_};
+    return hardened(200, facts_);
 }
 
-std::string ConsoleServer::ticket_of(std::size_t node, bool is_new) {
+std::string PlaygroundSite::ticket_of(std::size_t node, bool is_new) {
     {
         const std::lock_guard lock(lock_);
         if (const auto known = tickets_.find(node); known != tickets_.end() && !is_new) return known->second;
@@ -235,8 +187,8 @@ std::string ConsoleServer::ticket_of(std::size_t node, bool is_new) {
     return tickets_[node] = link->ticket;
 }
 
-ConsoleServer::Answer ConsoleServer::ask_nodes(const std::string& target, bool is_post, const std::string& body) {
-    const bool is_overview = target == std::string(api) + "overview";
+host::HttpResponse PlaygroundSite::ask_nodes(const std::string& target, bool is_post, const std::string& body) {
+    const bool is_overview = target == "/api/v1/overview";
     std::size_t first = 0;
     {
         const std::lock_guard lock(lock_);
@@ -260,10 +212,18 @@ ConsoleServer::Answer ConsoleServer::ask_nodes(const std::string& target, bool i
             if (found->result() == http::status::forbidden && !is_new) continue;  // it has started again since
             const std::lock_guard lock(lock_);
             asked_ = node;
-            return {found->result_int(), is_overview ? with_playground(found->body()) : found->body()};
+            return hardened(found->result_int(), is_overview ? with_playground(found->body()) : found->body());
         }
     }
-    return {503, error_text("no node is reachable")};
+    return error_response(503, "no node is reachable");
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ConsoleServer>> ConsoleServer::open(const Layout& layout) {
+    auto site = std::make_unique<PlaygroundSite>(layout);
+    if (auto started = site->start(); !started) return started.failure();
+    return std::unique_ptr<ConsoleServer>(std::move(site));
 }
 
 }  // namespace ashlar::cli::play

@@ -21,7 +21,7 @@ namespace ashlar::host {
 namespace {
 
 constexpr std::chrono::milliseconds look_each{250};
-constexpr std::size_t read_bytes = 16 * 1024;
+constexpr std::size_t handshake_read_bytes = 16 * 1024;
 constexpr const char* lost = "the connection was lost during the TLS handshake";
 
 }  // namespace
@@ -91,7 +91,7 @@ void Handshake::read() {
 }
 
 void Handshake::run() {
-    std::array<char, read_bytes> into;
+    std::array<char, handshake_read_bytes> into;
     const ssize_t got = ::recv(socket_->native_handle(), into.data(), into.size(), MSG_DONTWAIT);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return read();
     if (got <= 0) return end("the peer closed the connection during the TLS handshake");

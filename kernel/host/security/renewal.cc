@@ -47,14 +47,6 @@ Duration renewed_before(const Certificate& one) {
     return std::min(most_before, microseconds((one.ends.us - one.begins.us) / 3));
 }
 
-RenewalAdvice::RenewalAdvice(const Config& config) {
-    const Settings& security = config.section("security");
-    const std::string& bundle = security.text("bundle");
-    is_company_ = bundle.empty();
-    files_ = is_company_ ? kit::text(security.text("certificate"), " and ", security.text("key")) : bundle;
-    is_credential_ = (is_company_ ? security.text("key") : bundle).find('/') == std::string::npos;
-}
-
 std::string RenewalAdvice::for_own(const std::string& name) const {
     const std::string made =
         is_company_ ? "have your CA issue a new certificate, and copy it and its private key to "

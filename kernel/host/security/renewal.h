@@ -7,6 +7,7 @@
 
 #include "host/config/config.h"
 #include "host/security/tls_keys.h"
+#include "kit/text.h"
 
 namespace ashlar::host {
 
@@ -20,7 +21,14 @@ Duration renewed_before(const Certificate& one);
 class RenewalAdvice {
 public:
     RenewalAdvice() = default;
-    explicit RenewalAdvice(const Config& config);
+    /// Inline, so that the `ashlar` command can link this class without the configuration reader.
+    explicit RenewalAdvice(const Config& config) {
+        const Settings& security = config.section("security");
+        const std::string& bundle = security.text("bundle");
+        is_company_ = bundle.empty();
+        files_ = is_company_ ? kit::text(security.text("certificate"), " and ", security.text("key")) : bundle;
+        is_credential_ = (is_company_ ? security.text("key") : bundle).find('/') == std::string::npos;
+    }
 
     /// What to do about the certificate of this node, of another, or of a client.
     std::string for_own(const std::string& name) const;
