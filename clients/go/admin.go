@@ -111,10 +111,7 @@ func (c *caller) adminPorts(given string) (out []*node) {
 }
 
 func (c *caller) createTable(l *limit, port *node, name string, how NewTable) (bad *failure, sent bool, err error) {
-	until := time.Now().Add(openingMin)
-	if until.After(l.end) {
-		until = l.end
-	}
+	until := l.after(openingMin)
 	made, why := port.dial(until)
 	if why != nil {
 		return nil, false, why

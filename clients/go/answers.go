@@ -159,10 +159,16 @@ var (
 		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs}
 	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
 		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded}
+	// The error of a whole call has no status, because it is always a failure.
+	storeError = itemLayout{code: storeErrorErrorCode, detail: storeErrorDetail, safe: storeErrorRetrySafe, after: storeErrorRetryAfterMs,
+		landed: storeErrorMayHaveLanded}
 )
 
 func (r *reader) item(at *itemLayout) (f found) {
 	var bad failure
+	if at.status == 0 {
+		f.failure = &bad
+	}
 	landed := -1
 	for id := r.field(); id != 0; id = r.field() {
 		switch id {
@@ -193,32 +199,7 @@ func (r *reader) item(at *itemLayout) (f found) {
 			r.skip()
 		}
 	}
-	bad.landed = landed == 1 || landed < 0 && !bad.safe
-	return f
-}
-
-func (r *reader) storeError() *failure {
-	f, landed := &failure{}, -1
-	for id := r.field(); id != 0; id = r.field() {
-		switch id {
-		case storeErrorErrorCode:
-			f.code = Code(r.i32())
-		case storeErrorDetail:
-			f.detail = r.text()
-		case storeErrorRetrySafe:
-			f.safe = r.flag()
-		case storeErrorRetryAfterMs:
-			f.afterMs = r.i32()
-		case storeErrorMayHaveLanded:
-			landed = 0
-			if r.flag() {
-				landed = 1
-			}
-		default:
-			r.skip()
-		}
-	}
-	f.landed = landed == 1 || landed < 0 && !f.safe // nodes before 0.3.0 do not say it
+	bad.landed = landed == 1 || landed < 0 && !bad.safe // nodes before 0.3.0 do not report it
 	return f
 }
 
@@ -245,7 +226,7 @@ func answer(frame []byte, number int32, good func(r *reader)) (*failure, error) 
 			good(r)
 			done = true
 		case head == 0x80010002 && id == 1 && r.kind == typeStruct:
-			bad = r.storeError()
+			bad = r.item(&storeError).failure
 		case head == 0x80010003 && id == 1 && r.kind == typeString:
 			bad = &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + r.text(), safe: true}
 		default:

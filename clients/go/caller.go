@@ -86,6 +86,14 @@ type limit struct {
 
 func (l *limit) left() time.Duration { return time.Until(l.end) }
 
+// after returns the time when wait has passed, or the end of the call if that comes first.
+func (l *limit) after(wait time.Duration) time.Time {
+	if until := time.Now().Add(wait); until.Before(l.end) {
+		return until
+	}
+	return l.end
+}
+
 // cancelled is the error of a request whose context ended before it was sent, or nil.
 func (l *limit) cancelled() error {
 	if err := l.ctx.Err(); err != nil {
@@ -235,10 +243,7 @@ func (c *caller) try(l *limit, n *node, stay bool, q *request, trace string, out
 	if why := n.turn(l, stay); why != nil {
 		return nil, 0, why
 	}
-	until := time.Now().Add(l.share)
-	if until.After(l.end) {
-		until = l.end
-	}
+	until := l.after(l.share)
 	patience := until
 	if soon := time.Now().Add(glance); c.far.Load() && !n.known.Load() && soon.Before(until) && c.knowsOne() {
 		patience = soon

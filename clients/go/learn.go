@@ -76,10 +76,7 @@ func (c *caller) learn(l *limit, made *connection, epoch int64) error {
 		made.out.i64(ringRequestAddresses, before.addresses)
 	}
 	made.out.end()
-	until := time.Now().Add(c.share(c.options.Timeout))
-	if until.After(l.end) {
-		until = l.end
-	}
+	until := l.after(c.share(c.options.Timeout))
 	var now ring
 	bad, err := made.ask(l.ctx, until, func(r *reader) { now = r.ring() })
 	if err != nil && (l.ctx.Err() != nil || l.left() <= 0) {

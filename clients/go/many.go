@@ -138,9 +138,7 @@ func (t *Table[T]) part(l *limit, call string, id []byte, items []item, write fu
 			if some := time.Duration(random(int64(pause))); some > wait {
 				wait = some
 			}
-			if pause *= 2; pause > pauseMax {
-				pause = pauseMax
-			}
+			pause = shorter(2*pause, pauseMax)
 		}
 		if open = again; len(open) == 0 || l.left() <= wait {
 			return out, nil

@@ -135,10 +135,7 @@ func (n *node) turn(l *limit, stay bool) *lost {
 		return nil
 	}
 	for {
-		left := l.left()
-		if left > slice {
-			left = slice
-		}
+		left := shorter(l.left(), slice)
 		timer := time.NewTimer(left)
 		over := left <= 0
 		select {

@@ -194,9 +194,7 @@ func (s *sending) plan(n *node, bad *setback) {
 		if some := time.Duration(random(int64(s.backoff))); some > bad.wait {
 			bad.wait = some
 		}
-		if s.backoff *= 2; s.backoff > pauseMax {
-			s.backoff = pauseMax
-		}
+		s.backoff = shorter(2*s.backoff, pauseMax)
 	}
 }
 
