@@ -33,6 +33,12 @@ protected:
         State state = ledger_->state();
         state.clean = true;
         state.counter_used = used;
+        replace_ledger(state);
+    }
+    /// Puts another file in place of the ledger, so the new state need not be a legal successor of the old one.
+    void replace_ledger(const State& state) {
+        ASSERT_TRUE(disk_.remove(std::string(Ledger::name)));
+        ledger_ = std::move(*Ledger::open(disk_));
         ASSERT_TRUE(ledger_->store_now(state));
     }
     sim::FaultyDisk disk_;
@@ -79,7 +85,7 @@ TEST_F(Birth, AmongOthersAnUncleanStartIsANewIncarnation) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     ASSERT_TRUE(begin(wanted()));
     EXPECT_EQ(ledger_->state().incarnation, 2u);
 }
@@ -89,7 +95,7 @@ TEST_F(Birth, AmongOthersEveryStartIsAnotherLifeAndTheActorStaysWhereOneOfThemCo
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
     state.addresses = {{NodeId{~std::uint64_t{0}}, "there:7314"}};
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     node::RememberedIdentity past;
     past.life = state.life();
     past.is_answered = past.is_confirmed = true;
@@ -104,7 +110,7 @@ TEST_F(Birth, AmongOthersEveryStartIsAnotherLifeAndTheActorStaysWhereOneOfThemCo
     EXPECT_EQ(ledger_->state().keyed_life(), ledger_->state().life()) << "the older format has no place for another";
     state = ledger_->state();
     state.addresses[0].life = 9;
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     const std::uint32_t keyed = ledger_->state().keyed_life();
     begin_after_stop(6000);
     EXPECT_EQ(ledger_->state().keyed_life(), keyed) << "counters per key go on";
@@ -143,7 +149,7 @@ TEST_F(Birth, AnEngineThatKeepsNothingBeginsWithAGapWhereThereAreOthers) {
     EXPECT_EQ(ledger_->state().incarnation, 1u);
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     stop_clean(20);
     ASSERT_TRUE(begin(wanted()));
     EXPECT_EQ(ledger_->state().gaps, base::TokenRanges{TokenRange{}});
@@ -155,7 +161,7 @@ TEST_F(Birth, AnOlderCopyBeginsWithAGap) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     stop_clean(20);
     node::RememberedIdentity past;
     past.is_answered = true;
@@ -185,7 +191,7 @@ TEST_F(Birth, ALifeIsAboveEveryEarlierOneAndTheLastIsFollowedByNone) {
     ASSERT_TRUE(begin(wanted()));
     State state = ledger_->state();
     state.starts = 0xfffe;
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     std::uint32_t life = 0;
     for (int i = 0; i < 4; ++i) {
         ASSERT_TRUE(begin(wanted()));
@@ -195,7 +201,7 @@ TEST_F(Birth, ALifeIsAboveEveryEarlierOneAndTheLastIsFollowedByNone) {
     state = ledger_->state();
     state.agreed.ring.members.push_back(Member{NodeId{~std::uint64_t{0}}, "dc1", "r", 1});
     state.incarnation = 0xfffd;
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     for (int i = 0; i < 2; ++i) {
         ASSERT_TRUE(begin(wanted()));
         EXPECT_GT(ledger_->state().life(), life);
@@ -224,12 +230,12 @@ TEST_F(Birth, WhereSeveralAreExpectedTheFirstRingIsLeftToThem) {
     State state = ledger_->state();
     state.vote.epoch.value = 1;
     state.vote.voters = 5;
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     auto begun = begin(wanted());
     ASSERT_FALSE(begun) << "it has promised itself to others";
     EXPECT_NE(begun.error().detail.find("cluster.initial_size"), std::string::npos);
     state.vote = Vote{};
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     ASSERT_TRUE(begin(wanted())) << "nobody knows of it yet";
     EXPECT_EQ(ledger_->state().agreed.epoch().value, 1u);
     EXPECT_EQ(ledger_->state().agreed.ring.members[0].node, node);
@@ -242,7 +248,7 @@ TEST_F(Birth, TheReplicatorIsFreeUntilThereAreOthers) {
     ASSERT_TRUE(begin(other));
     State state = ledger_->state();
     state.agreed.ring.members = {Member{NodeId{1}, "dc1", "r", 1}, Member{state.node, "dc1", "r", 1}};
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     ASSERT_TRUE(begin(other));
     auto moved = begin(wanted());
     ASSERT_FALSE(moved);
@@ -257,7 +263,7 @@ TEST_F(Birth, TheReplicatorIsFreeUntilThereAreOthers) {
     EXPECT_EQ(node::replicator_of(ledger_->state(), "l"), "m");
     state = ledger_->state();
     state.agreed.replicator = "l";
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     ASSERT_TRUE(begin(both));
     EXPECT_EQ(node::replicator_of(ledger_->state(), "m"), "l") << "a plan has changed it";
 }
@@ -278,10 +284,10 @@ TEST_F(Birth, ANodeThatWasAloneAndStoredNothingTakesTheNameOfACluster) {
     State state = ledger_->state();
     state.clean = true;
     state.agreed.last_table = 2;
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     EXPECT_FALSE(begin(member)) << "somebody made a table";
     state.agreed.last_table = 1;
-    ASSERT_TRUE(ledger_->store_now(state));
+    replace_ledger(state);
     ASSERT_TRUE(begin(member));
     EXPECT_EQ(ledger_->state().cluster, "shop");
     EXPECT_EQ(ledger_->state().agreed.epoch().value, 0u) << "the first ring is left to three";

@@ -28,14 +28,14 @@ public:
 
 TEST(Placement, KnowsHowFarTheSameNodesOwn) {
     auto ring = std::make_shared<Ring>();
-    for (std::uint64_t owner : {1, 2, 1, 2, 3, 3, 1, 2})
+    for (std::uint64_t owner : {1, 2, 1, 2, 3, 4, 1, 2})
         ring->claims.push_back(Claim{ring->claims.size() << 61, {owner}});
     Neighbours replicator;
     Placement placement(ring, replicator, {}, {});
     auto claims = [](std::uint64_t first, std::uint64_t last) {
         return TokenRange{first << 61, (last << 61) + (~Token{0} >> 3)};
     };
-    // Owners: 12 12 12 23 33 31 12 21.
+    // Owners: 12 12 12 23 34 41 12 21.
     EXPECT_EQ(placement.run(Token{1} << 61), claims(0, 2));
     EXPECT_EQ(placement.run(0), claims(0, 2));
     EXPECT_EQ(placement.run((Token{3} << 61) - 1), claims(0, 2));
