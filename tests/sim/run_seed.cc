@@ -22,7 +22,6 @@ std::string broken_invariant;
 
 template <class Simulation>
 Verdict run_checked(const Plan& plan) {
-    kit::on_broken_invariant = kit::stop_at_invariant;
     // After a failed check the nodes are in the middle of a step and cannot be destroyed safely, so they are leaked.
     Simulation* const simulation = new Simulation(plan);
     if (setjmp(end_of_run) != 0) {

@@ -278,6 +278,39 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedWithWrongClocks,
                                          Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 60}),
                          [](const auto& param) { return std::string(param.param.name); });
 
+struct Stopped {
+    Planted planted;
+    const char* mode;  ///< "single", "cluster" or "serial"
+    const char* invariant;
+};
+
+class PlantedAgainstAnInvariant : public testing::TestWithParam<Stopped> {};
+
+TEST_P(PlantedAgainstAnInvariant, StopsAtThatInvariant) {
+    const auto& [planted, mode, invariant] = GetParam();
+    Plan plan = plan_with(planted.first_seed, planted.sabotage);
+    plan.ignores_invariants = false;
+    plan.cluster = View(mode) != "single";
+    plan.serial = View(mode) == "serial";
+    if (plan.serial) plan.without = {"wrong_clock"};
+    for (; plan.seed < planted.first_seed + 100; ++plan.seed) {
+        const std::string complaint = run(plan).complaint.value_or("");
+        if (complaint.starts_with("invariant violated: ") && complaint.find(invariant) != std::string::npos) return;
+    }
+    FAIL() << "a hundred seeds did not stop at the invariant";
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    All, PlantedAgainstAnInvariant,
+    testing::Values(Stopped{{Sabotage::reuse_counters, "reuse_counters", 1000}, "single", "version counter"},
+                    Stopped{{Sabotage::drop_tombstones, "drop_tombstones", 1000}, "single", "higher sequence number"},
+                    Stopped{{Sabotage::two_on_one_node, "two_on_one_node", 1}, "cluster", "distinct nodes"},
+                    Stopped{{Sabotage::forget_promises, "forget_promises", 7}, "serial", "lease on serial ballots"},
+                    Stopped{{Sabotage::skip_expiry, "skip_expiry", 57}, "serial", "higher sequence number"},
+                    Stopped{{Sabotage::trust_earlier_owners, "trust_earlier_owners", 1}, "serial", "higher epoch"},
+                    Stopped{{Sabotage::forget_purge, "forget_purge", 6}, "serial", "higher epoch"}),
+    [](const auto& param) { return std::string(param.param.planted.name); });
+
 TEST(Simulator, TheSameSeedOfAClusterLeavesTheSameTrace) {
     EXPECT_EQ(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3002, Sabotage::none).trace_hash);
     EXPECT_NE(run_cluster(3002, Sabotage::none).trace_hash, run_cluster(3003, Sabotage::none).trace_hash);
