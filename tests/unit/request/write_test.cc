@@ -219,5 +219,31 @@ TEST(Writing, WhoOwnsNothingOfAKeyDoesNotClaimToHoldWhatItNamed) {
     EXPECT_EQ(cluster.get(1, "key", all).value(), "(2 siblings)");
 }
 
+TEST(Writing, ALateReadOfTheQuorumIsNotMistakenForTheLookup) {
+    TestCluster cluster(3);
+    cluster.hold_back_comparisons();
+    ASSERT_TRUE(cluster.put(1, "key", "old", all).ok());
+    TestNode& coordinator = cluster.at(1);
+    coordinator.engine->needs_disk = true;
+    // The coordinator's own read takes its snapshot and then stalls, so the other two replicas form the quorum.
+    const port::Ticket ticket = coordinator.send(TestNode::order_of(port::Call::remove, "key"));
+    ASSERT_EQ(coordinator.works.size(), 1u);
+    std::deque<TestNode::Waiting> stalled = std::exchange(coordinator.works, {});
+    cluster.hold_back("read_response");
+    cluster.run(milliseconds(200));
+    ASSERT_TRUE(cluster.put(2, "key", "concurrent", all).ok());
+    // The stalled read finishes after the lookup has begun, and before the lookup finishes.
+    cluster.change([&](std::uint32_t, wire::Message& message) {
+        if (std::holds_alternative<wire::ReadResponse>(message) && !stalled.empty()) coordinator.works.swap(stalled);
+    });
+    cluster.let_go();
+    cluster.run(milliseconds(20));
+    const std::optional<Answer> removed = coordinator.take(ticket);
+    ASSERT_TRUE(removed && removed->ok());
+    // An engine may store this entry without joining it, so it must contain everything that the node held.
+    EXPECT_NE(coordinator.engine->last_entry.find("concurrent"), Bytes::npos);
+    EXPECT_EQ(coordinator.engine->last_entry.find("old"), Bytes::npos);
+}
+
 }  // namespace
 }  // namespace ashlar::test

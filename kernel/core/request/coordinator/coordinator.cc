@@ -159,9 +159,11 @@ void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
 void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const LocalReadResult& answer) {
     Operation* op = ops_.find(id);
     if (op == nullptr) return;
-    if (op->stage() == Stage::looking_up || op->stage() == Stage::resending)
+    // This node's part of a quorum read can finish during the lookup that follows it. It shows an older state than the
+    // lookup has recorded, so a version that was built on it could replace a write that arrived in between.
+    if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending))
         versions_.take_held(turn, *op, answer);
-    else if (op->stage() == Stage::reading)
+    else if (!answer.is_lookup && op->stage() == Stage::reading)
         reads_.take(turn, *op, context_.catalogue.self(), answer);
     ops_.park(id);
 }

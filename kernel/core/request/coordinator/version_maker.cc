@@ -132,9 +132,9 @@ void VersionMaker::note_lookup(const port::Turn& turn, Operation& op, const tabl
 void VersionMaker::look_up(const port::Turn& turn, Operation& op, Lookup lookup) {
     const bool may_wait = lookup == Lookup::required;
     if (may_wait) unseen_puts_ = 0;
-    const EntryKey key{op.token, op.table, op.key};
-    if (auto answer = replica_.read(turn, LocalRead{op.id, key, may_wait, true, op.deadline}))
-        return take_held(turn, op, *answer);
+    LocalRead read{op.id, EntryKey{op.token, op.table, op.key}, may_wait, true, op.deadline};
+    read.is_lookup = true;
+    if (auto answer = replica_.read(turn, read)) return take_held(turn, op, *answer);
     if (may_wait) return;
     ++unseen_puts_;
     op.lookup.seen_at = 0;

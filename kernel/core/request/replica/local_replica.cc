@@ -11,13 +11,14 @@ namespace {
 
 /// Of the range, as it was when the read was asked for.
 struct Standing {
-    bool complete = true, returned = false;
+    bool complete = true, returned = false, is_lookup = false;
 };
 
 LocalReadResult answer_of(const Result<Found>& found, const Standing& standing) {
     LocalReadResult answer;
     answer.complete = standing.complete;
     answer.returned = standing.returned;
+    answer.is_lookup = standing.is_lookup;
     if (!found) {
         answer.ok = false;
         answer.error = found.error();
@@ -57,7 +58,7 @@ void LocalReplica::durable(const port::Turn& turn, base::SlotId name, const Resu
 }
 
 std::optional<LocalReadResult> LocalReplica::read(const port::Turn& turn, const LocalRead& ask) {
-    const Standing standing{ask.complete, ask.returned};
+    const Standing standing{ask.complete, ask.returned, ask.is_lookup};
     found_ = engine_.get(ask.key);
     if (!found_ || found_->state != Found::State::needs_disk) return answer_of(found_, standing);
     if (!ask.may_wait) return std::nullopt;
@@ -67,7 +68,7 @@ std::optional<LocalReadResult> LocalReplica::read(const port::Turn& turn, const 
         turn, port::WorkQueue::read, ask.until, std::move(work),
         [this, look_up, name = ask.name, standing](const port::Turn& later, const Result<void>& outcome) {
             if (outcome) return listener_.read_done(later, name, answer_of(look_up->found(), standing));
-            listener_.read_done(later, name, LocalReadResult{false, outcome.error(), {}, standing.complete, 0});
+            listener_.read_done(later, name, answer_of(outcome.error(), standing));
         });
     return std::nullopt;
 }

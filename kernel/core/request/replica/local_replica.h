@@ -21,6 +21,7 @@ struct LocalRead {
     bool complete = true;         ///< passed on to the result: whether this node held the whole range when it was asked
     Instant until = port::never;  ///< no answer is needed afterwards
     bool returned = false;        ///< passed on as `complete` is
+    bool is_lookup = false;       ///< Passed on too, because a read of the same name may still be in progress.
 };
 struct LocalReadResult {
     bool ok = true;
@@ -29,6 +30,7 @@ struct LocalReadResult {
     bool complete = true;    ///< the owner holds the whole range; otherwise its answer does not count
     std::uint64_t hash = 0;  ///< of the entry, if another node sent it; 0: it holds nothing, or the hash is not known
     bool returned = false;   ///< an owner that others may still hold hints for (handoff/awaited_hints.h)
+    bool is_lookup = false;
 };
 /// Whether an owner that holds the entry with hash `held` (0: nothing) needs the joined one. If the joined one shows no
 /// value and the owner holds nothing, it may have purged the tombstone. Then it does not get it again.
