@@ -71,12 +71,14 @@ class Increments(WithSeats):
         def client(number):
             values = []
             while True:
-                options = named(new_id())
+                options = None
                 try:
                     with self.cluster.store(leader) as store:
+                        options = named(new_id())
                         answer = store.increment(IncrementRequest(table="seats", key=b"crowd", amount=1, max=1000, options=options))
                 except (OSError, TTransport.TTransportException, StoreError):
-                    options.repeated = True
+                    if options:  # Only a request that may have been sent is a retry. A key's history depends on first attempts.
+                        options.repeated = True
                     answer = self.seats.ask(others[number % 2], "increment", IncrementRequest(key=b"crowd", amount=1, max=1000, options=options))
                 if answer.outcome != APPLIED:
                     return values
