@@ -23,6 +23,7 @@ def metrics_have(daemon, *lines):
 
 
 class ScalingCluster(unittest.TestCase):
+    long = True
     nodes, dcs = 3, 1
 
     def setUp(self):

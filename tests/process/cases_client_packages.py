@@ -238,6 +238,8 @@ def go_alone():
 
 
 class Packages(Project):
+    long = True
+
     @classmethod
     def setUpClass(cls):
         cls.workspace = Workspace()

@@ -127,6 +127,8 @@ class FewDescriptors(unittest.TestCase):
 
 
 class Strangers(WholeCluster):
+    long = True
+
     def setUp(self):
         """Whatever happens to the ports, clients write and read at two of three meanwhile, without an error."""
         super().setUp()

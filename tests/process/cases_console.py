@@ -133,6 +133,8 @@ class Browsed(Console):
 
 
 class Looking(Browsed):
+    long = True
+
     def test_the_verdict_comes_first_and_a_dead_node_is_found_by_a_click(self):
         browser = self.browser
         browser.open(self.site)
@@ -412,6 +414,8 @@ class Changing(Browsed):
 @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
 class Visiting(unittest.TestCase):
     """`ashlar playground --open`: somebody who has never seen the product."""
+
+    long = True
 
     def visit(self, *words):
         """The playground, a browser, and the link that is open in it."""

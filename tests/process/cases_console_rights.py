@@ -55,6 +55,8 @@ class WithTickets(WithUsers):
 
 @unittest.skipUnless(is_installed(), "chromium-driver is not installed")
 class InABrowser(WithTickets):
+    long = True
+
     def browse(self, user):
         tunnel = Tunnel(self.daemon.http_port, self.tls(user))
         self.addCleanup(tunnel.close)

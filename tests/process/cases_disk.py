@@ -116,6 +116,8 @@ class NearlyFull(unittest.TestCase):
 
 
 class FullDisk(unittest.TestCase):
+    long = True
+
     def test_the_reserve_stops_writes_keeps_reads_and_loses_nothing(self):
         self.fill("8 MiB")
 

@@ -118,6 +118,8 @@ class ChangingCluster(unittest.TestCase):
 
 
 class Elastic(ChangingCluster):
+    long = True
+
     def test_three_nodes_become_six_and_three_again_while_some_are_killed(self):
         traffic = PatientTraffic(self.cluster.stores(0, 0, 1), "grow")
         self.addCleanup(traffic.join)

@@ -150,6 +150,7 @@ def timeless(answer):
 
 
 class Memory(unittest.TestCase):
+    long = True
     maxDiff = None
 
     @classmethod

@@ -48,6 +48,8 @@ def gone(process):
 
 
 class Playground(unittest.TestCase):
+    long = True
+
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)

@@ -9,6 +9,7 @@ TABLES = 100
 
 
 class ManyTables(ChangingCluster):
+    long = True
     nodes = 4
     settings = UNHURRIED  # the default number of partitions
 

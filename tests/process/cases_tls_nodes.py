@@ -105,6 +105,8 @@ class UnderLoad(unittest.TestCase):
 
 
 class Nodes(UnderLoad):
+    long = True
+
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)

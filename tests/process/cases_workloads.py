@@ -20,6 +20,8 @@ def run(script, *options):
 
 
 class Workloads(unittest.TestCase):
+    long = True
+
     def document(self, script, *options):
         ran = run(script, "--json", *options)
         self.assertEqual(ran.returncode, 0, ran.stderr)
