@@ -14,7 +14,6 @@ int main(int count, char** arguments) {
     hold_standard_descriptors();
     std::signal(SIGPIPE, SIG_IGN);
     end_at_interrupt();
-    silence_thrift();
     Output out;
     try {
         if (count > 1 && std::string_view(arguments[1]) == "--complete") return complete(count - 2, arguments + 2, out);

@@ -30,9 +30,9 @@ std::string level_name(std::int32_t level, std::int32_t replicas) {
 
 std::optional<Failure> finish_common(const TypedCommon& typed, Common& out) {
     auto clients = parse_endpoints(typed.endpoints, 7311);
-    if (!clients) return clients.failure();
+    if (!clients) return misused(clients.error().detail);
     auto admin = parse_endpoints(typed.admin, 7312);
-    if (!admin) return admin.failure();
+    if (!admin) return misused(admin.error().detail);
     std::int64_t timeout_ms = usual_time_ms;
     if (!typed.timeout.empty()) {
         timeout_ms = parse_milliseconds(typed.timeout).value_or(0);
@@ -44,12 +44,12 @@ std::optional<Failure> finish_common(const TypedCommon& typed, Common& out) {
     out.clients = {*clients, "--endpoints or ASHLAR_ENDPOINTS", timeout_ms};
     out.admin = {*admin, "--admin or ASHLAR_ADMIN", timeout_ms};
     if (!typed.keys.empty()) {
-        auto read = TlsKeys::read(typed.keys);
+        auto read = TlsKeys::read(typed.keys, tls_option);
         for (Route* route : {&out.clients, &out.admin}) {
             if (read)
                 route->keys = *read;
             else
-                route->keyless = read.failure();
+                route->keyless = misused(read.error().detail);
         }
     }
     out.json = typed.json;

@@ -7,7 +7,7 @@
 #include "arguments/command_words.h"
 #include "arguments/grammar.h"
 #include "connection/connection.h"
-#include "connection/endpoint.h"
+#include "connection/library.h"
 
 namespace ashlar::cli {
 namespace {

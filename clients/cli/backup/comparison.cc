@@ -84,10 +84,8 @@ Result<Done> Comparison::ask(const import::Habits& habits, const std::vector<imp
     thrift::MultiGetRequest request;
     request.__set_table(habits.table);
     for (std::size_t index : open) request.keys.push_back(records[index].key);
-    if (auto ready = endpoints_.ready(); !ready) return ready;
     auto answer = session_.data.ask(Repeat::never, &thrift::AshlarClient::multi_get, request);
     if (!answer) return answer.failure();
-    endpoints_.answered();
     if (answer->items.size() != open.size())
         return failed("the node returned a different number of keys than requested");
     std::vector<std::size_t> failed_keys;
@@ -115,20 +113,20 @@ Result<std::vector<Seen>> Comparison::of(const import::Habits& habits, const std
     std::vector<Seen> out(records.size());
     std::vector<std::size_t> open(records.size());
     std::iota(open.begin(), open.end(), std::size_t{0});
-    Patience patience;
+    Backoff backoff = interruptible_backoff();
     while (!open.empty()) {
         auto done = ask(habits, records, open, out);
         if (!done) {
             const Failure& why = done.failure();
-            const bool passes = is_worth_repeating(why.error_code) || endpoints_.may_go_on(why);
-            if (!passes || !patience.wait(why.retry_after_ms.value_or(0))) return why;
+            const bool passes = is_transient(why.error_code) || why.fails_over;
+            if (!passes || !backoff.wait(why.retry_after_ms.value_or(0))) return why;
             continue;
         }
         for (std::size_t i = 0; i < out.size(); ++i)
             if ((until == Until::same && out[i].held != Held::same) ||
                 (until == Until::there && out[i].held == Held::nothing))
                 open.push_back(i);
-        if (!open.empty() && !patience.wait(0)) break;
+        if (!open.empty() && !backoff.wait(0)) break;
     }
     return out;
 }

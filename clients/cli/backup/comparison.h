@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "connection/patience.h"
+#include "connection/session.h"
 #include "import/batch.h"
 
 namespace ashlar::cli::backup {
@@ -27,7 +27,7 @@ struct Seen {
 
 class Comparison {
 public:
-    explicit Comparison(Session& session) : session_(session), endpoints_(session) {}
+    explicit Comparison(Session& session) : session_(session) {}
 
     /// For some seconds, since a replica may answer that has not heard of a write yet.
     enum class Until { once, there, same };
@@ -42,7 +42,6 @@ private:
 
     Session& session_;
     const import::Batch* written_ = nullptr;
-    Endpoints endpoints_;
 };
 
 }  // namespace ashlar::cli::backup

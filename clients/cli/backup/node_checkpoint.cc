@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "common/signals.h"
-#include "connection/patience.h"
+#include "connection/session.h"
 #include "kit/hash.h"
 #include "kit/text.h"
 
@@ -30,19 +30,14 @@ NodeCheckpoint::NodeCheckpoint(NodeCheckpoint&& other) noexcept
 template <class Answer, class Request>
 Result<Answer> NodeCheckpoint::ask(Link& link, void (Client::*method)(Answer&, const Request&),
                                    const Request& request) const {
-    Patience patience;
-    while (true) {
-        auto answer = link.ask(Repeat::never, method, request);
-        if (answer) return answer;
-        Failure why = answer.failure();
-        const bool passes = why.exit == Exit::unreachable || is_passing(why.error_code);
-        if (passes && patience.wait(why.retry_after_ms.value_or(0))) continue;
-        why.sentence = "node " + node_->status.name + ": " + why.sentence;
-        if (why.unknown_call)
-            why.sentence = "node " + node_->status.name + " runs ashlard " + node_->status.version +
-                           ", which does not support backups: upgrade it, or use ashlar export. Nothing was changed";
-        return why;
-    }
+    auto answer = link.ask(Repeat::never, method, request, retrying());
+    if (answer) return answer;
+    Failure why = answer.failure();
+    why.sentence = "node " + node_->status.name + ": " + why.sentence;
+    if (why.unknown_call)
+        why.sentence = "node " + node_->status.name + " runs ashlard " + node_->status.version +
+                       ", which does not support backups: upgrade it, or use ashlar export. Nothing was changed";
+    return why;
 }
 
 Result<thrift::CheckpointResponse> NodeCheckpoint::tell(const thrift::CheckpointRequest& request) {

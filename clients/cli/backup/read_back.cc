@@ -80,14 +80,8 @@ Result<Done> ReadBack::take_away(const RestoredTable& table, const std::string& 
         request.__set_table(table.name);
         request.__set_key(key);
         request.__set_context(context);
-        Patience patience;
-        while (true) {
-            auto done = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::remove, request);
-            if (done) break;
-            const Failure& why = done.failure();
-            const bool passes = why.exit == Exit::unreachable || is_worth_repeating(why.error_code);
-            if (!passes || !patience.wait(why.retry_after_ms.value_or(0))) return why;
-        }
+        const auto done = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::remove, request, retrying());
+        if (!done) return done.failure();
     }
     return Done{};
 }

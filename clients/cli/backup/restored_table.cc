@@ -1,6 +1,6 @@
 #include "backup/restored_table.h"
 
-#include "connection/pages.h"
+#include "connection/requests.h"
 
 namespace ashlar::cli::backup {
 namespace {
@@ -34,10 +34,8 @@ Result<Done> RestoredTable::look() {
     // With other resolvers, a value with its old time might lose against the one that it is to overwrite.
     habits.keeps_times = resolver == "dotted_version_vector" || resolver == "vector_clock";
     if (!exists) return Done{};
-    thrift::ScanRequest request;
-    request.__set_table(name);
-    request.__set_limit(1);
-    return each_page(session_, request, [&](const thrift::ScanResponse& page) {
+    client::Pages pages(name, {}, {.limit = 1});
+    return each_page(session_, pages, [&](const thrift::ScanResponse& page) {
         has_entries = has_entries || !page.entries.empty();
         return !has_entries;
     });

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "ashlar_constants.h"
-#include "connection/patience.h"
 
 namespace ashlar::cli::bench {
 namespace {
@@ -277,7 +276,7 @@ void Driver::take(std::size_t at, const Answer& answer) {
     using Outcome = History::Outcome;
     Connection& connection = connections_[at];
     Request& request = connection.request;
-    if (!answer.is_done && insists() && is_worth_repeating(answer.error_code)) return lose(at, answer.refusal);
+    if (!answer.is_done && insists() && is_transient(answer.error_code)) return lose(at, answer.refusal);
     if (answer.is_done && workload_.conditional && request.call != Call::scan) contexts_[request.key] = answer.context;
     // A serial table has refused it, since another connection was faster.
     const bool has_lost = answer.error_code == thrift::g_ashlar_constants.ERROR_CONFLICT && !request.context.empty();

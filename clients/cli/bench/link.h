@@ -5,13 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "connection/endpoint.h"
-#include "connection/tls_keys.h"
-
-namespace apache::thrift::transport {
-class TSocket;
-}
-using SSL = struct ssl_st;
+#include "connection/library.h"
 
 namespace ashlar::cli::bench {
 
@@ -19,11 +13,8 @@ class Link {
 public:
     /// Waits until it is open, or `timeout_ms`.
     static Result<std::unique_ptr<Link>> open(const Endpoint& to, std::shared_ptr<const TlsKeys> keys, int timeout_ms);
-    ~Link();
-    Link(const Link&) = delete;
-    Link& operator=(const Link&) = delete;
 
-    int descriptor() const { return descriptor_; }
+    int descriptor() const { return socket_.descriptor(); }
     /// Sends what it can, and the rest with the next flush(). False: the connection is gone.
     bool send(std::string_view bytes);
     bool flush();
@@ -33,13 +24,12 @@ public:
     std::string heard;
 
 private:
-    Link() = default;
+    Link(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, int timeout_ms)
+        : socket_(to, keys, {timeout_ms}) {}
     /// How many of the bytes were sent; below 0: the connection is gone.
     long write(std::string_view bytes);
 
-    std::shared_ptr<apache::thrift::transport::TSocket> socket_;
-    std::shared_ptr<SSL> tls_;
-    int descriptor_ = -1;
+    client::Socket socket_;
     std::string unsent_;
 };
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "connection/endpoint.h"
+#include "connection/library.h"
 
 namespace ashlar::cli::bench {
 

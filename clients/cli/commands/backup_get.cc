@@ -21,13 +21,13 @@ using namespace backup;
 
 constexpr std::size_t shown_most = 240;
 
-struct Answer {
+struct BackedUpKey {
     std::vector<import::Value> values;
     std::vector<Damage> damage;
 };
 
-Result<Answer> look_up(const BackupGet& wanted, const Manifest& manifest, const BackupTable& table,
-                       const std::string& directory) {
+Result<BackedUpKey> look_up(const BackupGet& wanted, const Manifest& manifest, const BackupTable& table,
+                            const std::string& directory) {
     EntryStream::Wanted entries;
     entries.program = daemon_program(wanted.daemon);
     entries.directory = directory;
@@ -35,7 +35,7 @@ Result<Answer> look_up(const BackupGet& wanted, const Manifest& manifest, const 
     entries.key = wanted.key;
     auto stream = EntryStream::open(manifest, entries);
     if (!stream) return stream.failure();
-    Answer out;
+    BackedUpKey out;
     Position at;
     import::Record record;
     while (true) {
@@ -57,7 +57,7 @@ thrift::VersionValue version_of(const import::Value& value) {
     return out;
 }
 
-void print_json(const BackupGet& wanted, const Found& found, const Answer& answer, Session& session) {
+void print_json(const BackupGet& wanted, const Found& found, const BackedUpKey& answer, Session& session) {
     auto document = json_document();
     document["backup"] = found.manifest.id;
     document["cluster"] = found.manifest.cluster;
@@ -78,7 +78,7 @@ void print_json(const BackupGet& wanted, const Found& found, const Answer& answe
 }
 
 /// What reads standard output wants one value, and there is none.
-void print_all(const Answer& answer, Session& session) {
+void print_all(const BackedUpKey& answer, Session& session) {
     auto say = [&out = session.out](std::string_view text) { out.to_terminal() ? out.line(text) : out.remark(text); };
     SideBySide columns({"VALUE", "BYTES", "WRITTEN", "EXPIRES"});
     for (std::size_t i = 0; i < answer.values.size(); ++i) {
@@ -99,7 +99,7 @@ Result<Done> write_file(const std::string& path, const std::string& value) {
 }
 
 /// Why it may be elsewhere.
-Exit report_missing(const BackupGet& wanted, const Found& found, const Answer& answer, Session& session) {
+Exit report_missing(const BackupGet& wanted, const Found& found, const BackedUpKey& answer, Session& session) {
     std::string why = ". An older backup may contain the key (see ashlar backup list)";
     const bool open = std::ranges::find(found.lacks, wanted.table) != found.lacks.end();
     if (open) why = ", which may lack writes to this table" + why;
@@ -109,7 +109,7 @@ Exit report_missing(const BackupGet& wanted, const Found& found, const Answer& a
     return Exit::not_found;
 }
 
-Exit report(const BackupGet& wanted, const Found& found, const Answer& answer, Session& session) {
+Exit report(const BackupGet& wanted, const Found& found, const BackedUpKey& answer, Session& session) {
     const std::vector<import::Value>& values = answer.values;
     if (session.json) print_json(wanted, found, answer, session);
     if (values.empty()) return session.json ? Exit::not_found : report_missing(wanted, found, answer, session);

@@ -222,7 +222,7 @@ std::optional<Failure> finish_etcd(const TypedBench& typed, Bench& out) {
         return misused("--value-bytes must be at most " + std::to_string(bench::etcd_value_bytes_max) + " with --etcd");
     constexpr std::uint16_t etcd_port = 2379;
     auto members = parse_endpoints(typed.etcd, etcd_port);
-    if (!members) return members.failure();
+    if (!members) return misused(members.error().detail);
     out.others = *members;
     out.asks_etcd = true;
     return std::nullopt;
@@ -244,7 +244,7 @@ std::optional<Failure> finish_bench(const TypedBench& typed, Bench& out) {
     if (typed.redis.empty()) return std::nullopt;
     constexpr std::uint16_t redis_port = 6379;
     auto redis = parse_endpoints(typed.redis, redis_port);
-    if (!redis) return redis.failure();
+    if (!redis) return misused(redis.error().detail);
     out.others = *redis;
     return std::nullopt;
 }

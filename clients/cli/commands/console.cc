@@ -17,7 +17,7 @@ Exit run(const ConsoleOpen&, Session& session) {
     const auto answer = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::open_console);
     if (!answer) return session.fail(answer.failure());
     auto page = parse_endpoints(answer->address, 0);
-    if (!page) return session.fail(page.failure());
+    if (!page) return session.fail(misused(page.error().detail));
     Endpoint& at = page->front();
     const std::string asked = session.admin.where().host;
     if (is_any(at.host)) at.host = asked;

@@ -4,7 +4,7 @@
 
 #include "arguments/verb.h"
 #include "common/signals.h"
-#include "connection/pages.h"
+#include "connection/requests.h"
 #include "output/byte_text.h"
 #include "output/entry_line.h"
 #include "output/json_output.h"
@@ -78,13 +78,11 @@ void Exporting::look_at_table() {
 }
 
 Result<Done> Exporting::walk() {
-    thrift::ScanRequest request;
-    request.__set_table(wanted_.table);
-    if (!wanted_.prefix.empty()) request.__set_prefix(wanted_.prefix);
-    request.__set_options(wanted_.options);
-    request.__set_purpose("export");
+    client::Pages pages(wanted_.table, {.prefix = wanted_.prefix}, {});
+    pages.request.__set_options(wanted_.options);
+    pages.request.__set_purpose("export");
     Result<Done> taken = Done{};
-    auto walked = each_page(session_, request, [&](const thrift::ScanResponse& page) {
+    auto walked = each_page(session_, pages, [&](const thrift::ScanResponse& page) {
         taken = take(page);
         return taken && interrupted() == 0 && !session_.out.gone() && session_.out.trouble().empty();
     });

@@ -1,7 +1,7 @@
 #include "commands/increment.h"
 
 #include "ashlar_constants.h"
-#include "connection/write_retries.h"
+#include "connection/requests.h"
 #include "kit/text.h"
 #include "output/json_output.h"
 

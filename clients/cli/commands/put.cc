@@ -5,8 +5,7 @@
 #include "commands/remove_prefix.h"
 #include "commands/settle.h"
 #include "commands/value_source.h"
-#include "connection/crdt_operation.h"
-#include "connection/write_retries.h"
+#include "connection/requests.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -206,6 +205,14 @@ void describe_put(Verb& put) {
     put.check([&](const Common&) { return finish_put(typed, asked); });
 }
 
+/// Splits MAP/NAME into its names.
+std::vector<std::string> field_path(std::string_view field) {
+    std::vector<std::string> out;
+    for (std::size_t at = 0; !field.empty() && at <= field.size(); at += out.back().size() + 1)
+        out.emplace_back(field.substr(at, field.find('/', at) - at));
+    return out;
+}
+
 void describe_update(Verb& update) {
     auto& asked = update.does<Update>(run);
     auto& operation = update.keep<CrdtOperation>();
@@ -214,7 +221,7 @@ void describe_update(Verb& update) {
     const auto at_field = [&operation](const std::string& field) -> std::string {
         // An operation without a field would make the key itself a counter, a set or a register.
         if (field.empty()) return "a field name cannot be empty; omit --field to update the key's own value";
-        operation.at(field);
+        operation.at(field_path(field));
         return "";
     };
     update.option("--field", at_field, "Apply the operations that follow to this map field: NAME or MAP/NAME")
@@ -243,14 +250,14 @@ void describe_update(Verb& update) {
     step("--remove", "Remove an element from a set", [&operation](const std::string& text) { operation.remove(text); });
     step("--assign", "Set the value of a register", [&operation](const std::string& text) { operation.assign(text); });
     step("--clear", "Remove this field from a map, whatever its type", [&operation](const std::string& field) {
-        operation.at(field);
+        operation.at(field_path(field));
         operation.clear();
     });
     update.base64("--context", asked.context,
                   "Remove only what is covered by this causal context from a read (base64)");
     update.request_options(asked.options, Verb::Requests::write_one_key);
     update.check([&](const Common&) -> std::optional<Failure> {
-        if (operation.empty()) return misused("update needs --increment, --add, --remove, --assign or --clear");
+        if (operation.steps() == 0) return misused("update needs --increment, --add, --remove, --assign or --clear");
         asked.operation = operation.bytes();
         if (operation.steps() != 1 || asked.context) asked.amount.reset();
         if (auto bad = finish_ttl(ttl, asked.ttl_s)) return bad;

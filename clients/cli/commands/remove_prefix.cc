@@ -6,8 +6,7 @@
 
 #include "arguments/argument_values.h"
 #include "backup/side_by_side.h"
-#include "connection/patience.h"
-#include "connection/write_retries.h"
+#include "connection/requests.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -37,12 +36,9 @@ Result<Done> remove_listed(const PrefixRemoval& removal, const thrift::ScanEntry
     request.__set_key(entry.key);
     request.__set_context(entry.context);
     request.__set_options(removal.options);
-    for (Patience patience;;) {
-        auto answer = write_with_retries(session, &thrift::AshlarClient::remove, request, Resend::unless_latest_wins);
-        if (answer) return Done{};
-        const auto wait_ms = answer.failure().retry_after_ms;  // as at the limit of a table
-        if (!wait_ms || !patience.wait(*wait_ms)) return answer.failure();
-    }
+    const auto answer = write_with_retries(session, &thrift::AshlarClient::remove, request, Resend::unless_latest_wins,
+                                           retrying(asks_to_wait));
+    return answer ? Result<Done>(Done{}) : answer.failure();
 }
 
 }  // namespace
@@ -50,10 +46,8 @@ Result<Done> remove_listed(const PrefixRemoval& removal, const thrift::ScanEntry
 Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
     if (!removal.sure)
         if (auto named = check_names_group(removal, session); !named) return session.fail(named.failure());
-    thrift::ScanRequest request;
-    request.__set_table(removal.table);
-    removal.keys.fill(request);
-    request.__set_keys_only(true);
+    client::Pages pages(removal.table, removal.keys, {.keys_only = true});
+    thrift::ScanRequest& request = pages.request;
     request.__set_purpose("remove");
     request.__set_options(removal.options);
     // A level for writes only.
@@ -61,9 +55,8 @@ Exit remove_prefix(const PrefixRemoval& removal, Session& session) {
     std::deque<Session> sessions(removal_workers, session);
     std::atomic<std::uint64_t> removed = 0;
     Result<Done> outcome = Done{};
-    const auto walked = each_page(session, request, [&](const thrift::ScanResponse& page) {
+    const auto walked = each_page(session, pages, [&](const thrift::ScanResponse& page) {
         outcome = backup::side_by_side(page.entries.size(), sessions.size(), [&](std::size_t i, std::size_t worker) {
-            if (!removal.keys.holds(page.entries[i].key)) return Result<Done>(Done{});
             auto done = remove_listed(removal, page.entries[i], sessions[worker]);
             if (done) ++removed;
             return done;

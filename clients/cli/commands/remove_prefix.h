@@ -1,7 +1,7 @@
 // remove --prefix: all keys of a group, or of a range in it.
 #pragma once
 
-#include "connection/pages.h"
+#include "connection/requests.h"
 
 namespace ashlar::cli {
 

@@ -1,8 +1,6 @@
 // scan: entries for a person, or as JSON lines with all that is known of each.
-#include <algorithm>
-
 #include "arguments/verb.h"
-#include "connection/pages.h"
+#include "connection/requests.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
 
@@ -43,11 +41,10 @@ void print_entry(const Scan& scan, const thrift::ScanEntry& entry, Session& sess
     session.out.line(line);
 }
 
-Exit count_keys(const Scan& scan, thrift::ScanRequest& request, Session& session) {
-    request.__set_keys_only(true);
+Exit count_keys(const Scan& scan, client::Pages& pages, Session& session) {
     std::int64_t keys = 0;
-    auto walked = each_page(session, request, [&](const thrift::ScanResponse& page) {
-        keys += std::ranges::count_if(page.entries, [&](const auto& entry) { return scan.keys.holds(entry.key); });
+    auto walked = each_page(session, pages, [&](const thrift::ScanResponse& page) {
+        keys += std::ssize(page.entries);
         return true;
     });
     if (!walked) return session.fail(walked.failure());
@@ -63,34 +60,20 @@ Exit count_keys(const Scan& scan, thrift::ScanRequest& request, Session& session
 }
 
 Exit run(const Scan& scan, Session& session) {
-    thrift::ScanRequest request;
-    request.__set_table(scan.table);
-    if (scan.page) request.__set_page(*scan.page);
-    scan.keys.fill(request);
-    if (scan.reverse) request.__set_reverse(true);
-    if (scan.keys_only) request.__set_keys_only(true);
-    request.__set_options(scan.options);
-    if (scan.count) return count_keys(scan, request, session);
-    // The node cuts what is over its page bound; a page never holds more than is still wanted.
-    constexpr std::uint64_t call_max = 1000;
-    std::uint64_t left = scan.limit;
-    request.__set_limit(static_cast<std::int32_t>(std::min(scan.limit, call_max)));
-    std::string next;
+    client::Pages pages(scan.table, scan.keys,
+                        {scan.count ? 0 : scan.limit, scan.reverse, scan.keys_only || scan.count});
+    if (scan.page) pages.request.__set_page(*scan.page);
+    pages.request.__set_options(scan.options);
+    if (scan.count) return count_keys(scan, pages, session);
     bool more = false;
-    auto walked = each_page(session, request, [&](const thrift::ScanResponse& page) {
+    auto walked = each_page(session, pages, [&](const thrift::ScanResponse& page) {
         more = page.__isset.page;
-        next = page.page;
-        for (const auto& entry : page.entries) {
-            if (!scan.keys.holds(entry.key)) continue;
-            print_entry(scan, entry, session);
-            if (left != 0) --left;
-        }
-        if (scan.limit != 0) request.__set_limit(static_cast<std::int32_t>(std::min(left, call_max)));
-        return !session.out.gone() && (scan.limit == 0 || left > 0);
+        for (const auto& entry : page.entries) print_entry(scan, entry, session);
+        return !session.out.gone();
     });
     if (!walked) return session.fail(walked.failure());
     if (more && !session.out.gone()) {
-        session.out.remark("(more keys follow: continue with --page " + to_base64(next) +
+        session.out.remark("(more keys follow: continue with --page " + to_base64(pages.request.page) +
                            ", or use --limit 0 for all)");
     }
     return Exit::ok;

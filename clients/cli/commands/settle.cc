@@ -9,11 +9,7 @@ namespace ashlar::cli {
 namespace {
 
 Exit run_settle(const thrift::SettleRequest& request, Session& session) {
-    const auto answer = session.data.ask(Repeat::elsewhere, [&request](auto& client) {
-        thrift::SettleResponse out;
-        client.settle(out, request);
-        return out;
-    });
+    const auto answer = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::settle, request);
     if (!answer) return session.fail(answer.failure());
     if (session.json) {
         auto document = json_document();

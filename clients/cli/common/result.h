@@ -1,6 +1,6 @@
 // What a step of the command gives: a value, or a failure with the exit code and the sentence it deserves.
 //
-// Nothing here throws; exceptions of Thrift stop in connection.h, those of CLI11 in Grammar::read.
+// Nothing here throws; exceptions of the client library stop in connection.cc, those of CLI11 in Grammar::read.
 #pragma once
 
 #include <cerrno>
@@ -34,7 +34,7 @@ struct Failure {
     std::optional<std::int32_t> retry_after_ms;
     std::optional<thrift::Achieved> achieved;
     bool unknown_call = false;    ///< the server has no such call
-    bool unsure = false;          ///< what was asked for may take effect all the same
+    bool fails_over = false;      ///< the connection broke, and there is another endpoint that is worth trying
     std::string request_id = {};  ///< hex; of a write that may be tried again by it
 };
 

@@ -72,11 +72,12 @@ std::shared_ptr<const TlsKeys> keys_of_node(const std::function<std::string(cons
         return path.empty() || path.find('/') != std::string::npos ? path : "/run/credentials/ashlard.service/" + path;
     };
     const std::string bundle = path_in("security.bundle");
+    using client::KeyPaths;
     const KeyPaths paths = bundle.empty() ? KeyPaths{path_in("security.key"), path_in("security.certificate"),
                                                      path_in("security.authority")}
                                           : KeyPaths{bundle, bundle, bundle};
     if (paths.key.empty()) return nullptr;
-    const auto keys = TlsKeys::read_of_node(paths);
+    const auto keys = TlsKeys::make(paths, tls_option, true);
     return keys ? *keys : nullptr;
 }
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "AshlarAdmin.h"
-#include "connection/endpoint.h"
+#include "connection/library.h"
 
 namespace ashlar::cli::doctor {
 

@@ -4,7 +4,7 @@
 
 #include <boost/json.hpp>
 
-#include "connection/crdt_operation.h"
+#include "connection/library.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -37,7 +37,7 @@ public:
 
 private:
     void close() {
-        if (!at_.empty()) done_.push_back(at_.bytes());
+        if (at_.steps() != 0) done_.push_back(at_.bytes());
         at_ = CrdtOperation();
     }
 

@@ -14,7 +14,7 @@ constexpr std::size_t in_flight_max = 4;
 constexpr std::size_t batch_bytes_min = 4 * 1024, batch_bytes_max = 1024 * 1024;
 constexpr std::chrono::milliseconds quick{250}, slow{1000};
 
-/// Lets the sending half of a call pass through Link::ask, which looks at the status of answers.
+/// Lets the sending half of a call pass through Connection::ask, which looks at the status of answers.
 struct Sent {
     std::int32_t status = 1;
 };
@@ -66,7 +66,6 @@ Result<Done> Pipeline::send(Batch batch) {
     flight.batch.contexts.assign(flight.batch.records.size(), {});
     flight.request_id = new_request_id();
     if (flight.batch.records.empty()) return Done{};
-    if (auto ready = endpoints_.ready(); !ready) return ready;
     const auto request = request_of(flight, all_of(flight.batch));
     flight.awaited = true;
     auto result = session_.data.ask(Repeat::never, [&](auto& client) {
@@ -104,7 +103,7 @@ Result<Done> Pipeline::settle_one() {
 }
 
 Result<Done> Pipeline::lost(const Failure& failure) {
-    if (!endpoints_.may_go_on(failure)) return failure;
+    if (!failure.fails_over) return failure;
     for (Flight& flight : in_flight_) {
         if (!std::exchange(flight.awaited, false)) continue;
         flight.again = all_of(flight.batch);
@@ -135,7 +134,7 @@ Result<Done> Pipeline::receive(Flight& flight) {
 }
 
 Result<Done> Pipeline::refused_whole(Flight& flight, const Which& which, const Failure& failure) {
-    if (!is_worth_repeating(failure.error_code)) return failure;
+    if (!is_transient(failure.error_code)) return failure;
     flight.again = which;
     flight.why = failure.sentence;
     flight.not_before_ms = failure.retry_after_ms.value_or(0);
@@ -143,7 +142,6 @@ Result<Done> Pipeline::refused_whole(Flight& flight, const Which& which, const F
 }
 
 Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::MultiPutResponse& answer) {
-    endpoints_.answered();
     if (answer.items.size() != which.size()) {
         return failed("the node returned results for " + std::to_string(answer.items.size()) + " of " +
                       std::to_string(which.size()) + " records");
@@ -159,7 +157,7 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
             continue;
         }
         std::string example = preview(flight.batch.records[which[i]].key, example_bytes) + ": " + item.detail;
-        if (is_worth_repeating(item.error_code)) {
+        if (is_transient(item.error_code)) {
             flight.again.push_back(which[i]);
             flight.why = item.detail;
             if (item.__isset.retry_after_ms)
@@ -177,22 +175,17 @@ Result<Done> Pipeline::judge(Flight& flight, const Which& which, const thrift::M
 
 /// With nothing else in flight.
 Result<Done> Pipeline::send_again(Flight& flight) {
-    Patience patience;
-    while (!flight.again.empty() && patience.wait(flight.not_before_ms)) {
+    Backoff backoff = interruptible_backoff();
+    while (!flight.again.empty() && backoff.wait(flight.not_before_ms)) {
         const Which which = flight.again;
         const auto request = request_of(flight, which);
-        if (auto ready = endpoints_.ready(); !ready) return ready;
-        auto answer = session_.data.ask(Repeat::never, [&](auto& client) {
-            thrift::MultiPutResponse out;
-            client.multi_put(out, request);
-            return out;
-        });
+        auto answer = session_.data.ask(Repeat::never, &thrift::AshlarClient::multi_put, request);
         auto done = answer ? judge(flight, which, *answer) : refused_whole(flight, which, answer.failure());
-        if (!done && !endpoints_.may_go_on(done.failure())) return done;
+        if (!done && !done.failure().fails_over) return done;
     }
     if (!flight.again.empty() && interrupted() != 0) return failed("interrupted");
     for (std::size_t index : flight.again) {
-        flight.batch.tally.fail("not accepted after " + std::to_string(Patience::attempts_max) + " attempts",
+        flight.batch.tally.fail("not accepted after " + std::to_string(Backoff().attempts) + " attempts",
                                 preview(flight.batch.records[index].key, example_bytes) + ": " + flight.why);
     }
     return Done{};

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "connection/patience.h"
+#include "connection/session.h"
 #include "import/batch.h"
 
 namespace ashlar::cli::import {
@@ -23,7 +23,7 @@ public:
 
     /// `settled` is called for each batch in the order of send().
     Pipeline(Session& session, const Habits& habits, Settled settled)
-        : session_(session), endpoints_(session), habits_(habits), settled_(std::move(settled)) {}
+        : session_(session), habits_(habits), settled_(std::move(settled)) {}
 
     /// What a batch should have at most: it follows the line and the node, so that a slow one is not asked for more
     /// than it can answer in time.
@@ -55,7 +55,6 @@ private:
     Result<Done> send_again(Flight& flight);
 
     Session& session_;
-    Endpoints endpoints_;
     const Habits& habits_;
     Settled settled_;
     std::deque<Flight> in_flight_;

@@ -5,7 +5,6 @@
 
 #include "ashlar_constants.h"
 #include "common/signals.h"
-#include "connection/crdt_operation.h"
 #include "import/merging.h"
 #include "output/byte_text.h"
 
@@ -19,22 +18,19 @@ constexpr std::int64_t left_ttl_s = 60;
 
 Result<bool> Restorer::table_merges() {
     if (merges_) return *merges_;
-    // Every table refuses this operation, but only a CRDT table describes the key in its refusal.
-    CrdtOperation question;
-    question.tell();
+    // Every table refuses the operation `tell`, but only a CRDT table describes the key in its refusal.
     thrift::PutRequest request;
     request.__set_table(habits_.table);
     request.__set_key("-");
-    request.__set_value(question.bytes());
+    request.__set_value(std::string("\315crdt\1\1\0\6", 9));
     request.__set_operation(true);
     request.__set_ttl_s(0);
-    for (Patience patience;;) {
-        const auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::put, request);
-        const Failure why = answer ? failed("the node accepted an operation that it must refuse") : answer.failure();
-        if (why.sentence.find("the key holds ") != std::string::npos) return merges_.emplace(true);
-        if (why.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return merges_.emplace(false);
-        if (!is_passing(why.error_code) || !patience.wait(0)) return why;
-    }
+    const auto is_busy = [](const Fault& fault) { return is_transient(fault.refusal.error_code); };
+    const auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::put, request, retrying(is_busy));
+    const Failure why = answer ? failed("the node accepted an operation that it must refuse") : answer.failure();
+    if (why.sentence.find("the key holds ") != std::string::npos) return merges_.emplace(true);
+    if (why.error_code == thrift::g_ashlar_constants.ERROR_INVALID_REQUEST) return merges_.emplace(false);
+    return why;
 }
 
 Result<bool> Restorer::plan(const Record& record, Course& course, Refusal& why) {
@@ -136,10 +132,9 @@ Restorer::Reply Restorer::receive(thrift::AshlarClient& client, At at) {
 
 Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std::vector<Course*>& courses) {
     struct Replies {
-        std::int32_t status = 1;  // Link::ask looks at it
+        std::int32_t status = 1;  // Connection::ask looks at it
         std::vector<Reply> of;
     };
-    if (auto ready = endpoints_.ready(); !ready) return ready.failure();
     auto replies = session_.data.ask(Repeat::never, [&](auto& client) {
         for (const Course* course : courses) send(client, batch.records[course->index].key, *course);
         Replies out;
@@ -147,13 +142,12 @@ Result<std::vector<Restorer::Reply>> Restorer::ask(const Batch& batch, const std
         return out;
     });
     if (!replies) return replies.failure();
-    endpoints_.answered();
     return std::move(replies->of);
 }
 
 bool Restorer::take(Batch& batch, Course& course, const Reply& reply) {
     const std::int32_t error_code = reply.refusal.error_code;
-    if (is_worth_repeating(error_code)) {
+    if (is_transient(error_code)) {
         course.why = reply.refusal.detail;
         return false;
     }
@@ -209,7 +203,7 @@ Result<Done> Restorer::store(Batch& batch) {
         courses[i].at = At::end;
         batch.tally.refuse(why.reason, preview(batch.records[i].key, example_bytes) + ": " + why.detail);
     }
-    Patience patience;
+    Backoff backoff = interruptible_backoff();
     while (true) {
         std::vector<Course*> open;
         for (Course& course : courses)
@@ -218,7 +212,7 @@ Result<Done> Restorer::store(Batch& batch) {
         if (interrupted() != 0) return failed("interrupted");  // a large set takes many writes
         auto replies = ask(batch, open);
         if (!replies) {
-            if (!endpoints_.may_go_on(replies.failure())) return replies.failure();
+            if (!replies.failure().fails_over) return replies.failure();
             for (Course* course : open) begin_again(*course);
             continue;
         }
@@ -226,15 +220,15 @@ Result<Done> Restorer::store(Batch& batch) {
         std::int64_t not_before_ms = 0;
         for (std::size_t i = 0; i < open.size(); ++i) {
             const thrift::StoreError& refusal = (*replies)[i].refusal;
-            if (is_lasting(refusal.error_code) && !is_worth_repeating(refusal.error_code)) return refused(refusal);
+            if (is_lasting(refusal.error_code) && !is_transient(refusal.error_code)) return refused(refusal);
             if (refusal.__isset.retry_after_ms)
                 not_before_ms = std::max<std::int64_t>(not_before_ms, refusal.retry_after_ms);
             any = take(batch, *open[i], (*replies)[i]) || any;
         }
-        if (any) patience = Patience();
-        if (any || patience.wait(not_before_ms) || interrupted() != 0) continue;
+        if (any) backoff = interruptible_backoff();
+        if (any || backoff.wait(not_before_ms) || interrupted() != 0) continue;
         for (const Course* course : open) {
-            batch.tally.fail("not accepted after " + std::to_string(Patience::attempts_max) + " attempts",
+            batch.tally.fail("not accepted after " + std::to_string(Backoff().attempts) + " attempts",
                              preview(batch.records[course->index].key, example_bytes) + ": " + course->why);
         }
         return Done{};

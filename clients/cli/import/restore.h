@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-#include "connection/patience.h"
+#include "connection/session.h"
 #include "import/batch.h"
 
 namespace ashlar::cli::import {
 
 class Restorer {
 public:
-    Restorer(Session& session, const Habits& habits) : session_(session), endpoints_(session), habits_(habits) {}
+    Restorer(Session& session, const Habits& habits) : session_(session), habits_(habits) {}
 
     static bool is_for(const Record& record) { return record.values.size() > 1 || !record.values.front().kind.empty(); }
     /// Whether the table merges values, where that is known.
@@ -70,7 +70,6 @@ private:
     bool take(Batch& batch, Course& course, const Reply& reply);
 
     Session& session_;
-    Endpoints endpoints_;
     const Habits& habits_;
     std::optional<bool> merges_;
     std::int64_t kept_as_text_ = 0;

@@ -2,7 +2,7 @@
 
 #include "ashlar/version.h"
 #include "ashlar_constants.h"
-#include "connection/patience.h"
+#include "connection/session.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -92,12 +92,11 @@ Result<Done> Target::wait_until_served() {
     thrift::ExistsRequest request;
     request.__set_table(wanted_.table);
     request.__set_key("-");
-    Patience patience;
-    while (true) {
-        auto answer = session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::exists, request);
-        if (answer || answer.failure().error_code != thrift::g_ashlar_constants.ERROR_NOT_FOUND) return Done{};
-        if (!patience.wait(0)) return answer.failure();
-    }
+    const auto is_missing = [](const Fault& fault) { return fault.refusal.error_code == client::api.ERROR_NOT_FOUND; };
+    const auto answer =
+        session_.data.ask(Repeat::elsewhere, &thrift::AshlarClient::exists, request, retrying(is_missing));
+    if (answer || answer.failure().error_code != client::api.ERROR_NOT_FOUND) return Done{};
+    return answer.failure();
 }
 
 std::optional<bool> Target::merges() const {

@@ -14,7 +14,7 @@
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
-#include "connection/endpoint.h"
+#include "connection/library.h"
 #include "host/security/certificate.h"
 #include "host/security/openssl_handle.h"
 #include "output/byte_text.h"

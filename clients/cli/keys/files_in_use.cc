@@ -4,9 +4,8 @@
 #include <map>
 
 #include <openssl/ssl.h>
-#include <thrift/transport/TSocket.h>
 
-#include "connection/tls_socket.h"
+#include "connection/library.h"
 #include "keys/authority_change.h"
 
 namespace ashlar::cli::keys {
@@ -32,19 +31,13 @@ FileUser look_at(const thrift::NodeStanding& node, const std::shared_ptr<const T
         out.trouble = !keys ? "no client certificate is available to connect to it" : "its address is not known yet";
         return out;
     }
-    auto socket = std::make_shared<apache::thrift::transport::TSocket>(at->front().host, at->front().port);
-    socket->setConnTimeout(patience_ms);
-    socket->setRecvTimeout(patience_ms);
-    socket->setSendTimeout(patience_ms);
-    TlsSocket secured(socket, keys);
     try {
-        secured.open();
-        const host::Certificate shown = host::read_certificate(*SSL_get0_peer_certificate(secured.session().get()));
+        const client::Socket socket(at->front(), keys, {patience_ms});
+        const host::Certificate shown = host::read_certificate(*SSL_get0_peer_certificate(socket.tls()));
         out.serial = shown.serial;
         out.issuer = shown.issuer;
         out.until = day_of(shown.ends.us / 1'000'000);
-        secured.close();
-    } catch (const apache::thrift::TException& problem) {
+    } catch (const Fault& problem) {
         out.trouble = node.address + ": " + problem.what();
     }
     return out;
@@ -64,7 +57,7 @@ bool has_last_files(const KeyFolder& folder, const std::vector<IssuedLine>& issu
 Route operator_route(const Session& session, const std::string& directory) {
     Route out = session.admin_route;
     if (out.keys || out.keyless) return out;
-    if (auto read = TlsKeys::read(directory)) out.keys = *read;
+    if (auto read = TlsKeys::read(directory, tls_option)) out.keys = *read;
     return out;
 }
 

@@ -11,6 +11,8 @@
 
 #include "kit/text.h"
 
+#include "kit/quoted_word.h"
+
 namespace ashlar::cli {
 
 /// Both cases; an odd number of digits or any other sign: nothing.
@@ -33,8 +35,7 @@ std::string preview(std::string_view bytes, std::size_t most);
 /// Without blanks around it.
 std::string_view trimmed(std::string_view text);
 
-/// A word of a shell command, whatever is in it.
-std::string quoted_word(std::string_view text);
+using kit::quoted_word;
 
 /// 2024-02-29T12:30:00.000001Z from microseconds since 1970.
 std::string utc_time(std::int64_t microseconds);

@@ -65,7 +65,7 @@ Result<Done> make_keys(const Layout& layout) {
 
 std::shared_ptr<const TlsKeys> operator_keys(const Layout& layout) {
     if (layout.keys.empty()) return nullptr;
-    auto read = TlsKeys::read(layout.keys + operator_folder);
+    auto read = TlsKeys::read(layout.keys + operator_folder, tls_option);
     return read ? *read : nullptr;
 }
 

@@ -12,8 +12,7 @@
 #include <vector>
 
 #include "bench/tally.h"
-#include "connection/endpoint.h"
-#include "connection/tls_keys.h"
+#include "connection/library.h"
 
 namespace ashlar::cli::play {
 

@@ -57,10 +57,10 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
     options.__isset.consistency = level != Level::table_default;
     // One node gets a quarter of the timeout, and is told less so that its own timeout error can still arrive.
     constexpr std::int64_t travel_ms = 100;
-    channel_.connect_ms = std::max<std::int64_t>(options_.timeout.count() / 4, 250) + travel_ms;
+    const std::int64_t share_ms = std::max<std::int64_t>(options_.timeout.count() / 4, 250) + travel_ms;
     const auto once = [&](const std::shared_ptr<Wire>& wire) {
         const auto left = std::chrono::duration_cast<milliseconds>(backoff.deadline - Clock::now());
-        const std::int64_t span_ms = std::min<std::int64_t>(channel_.connect_ms, left.count());
+        const std::int64_t span_ms = std::min<std::int64_t>(share_ms, left.count());
         if (span_ms < 2) throw Fault(Fault::Kind::unreachable, "the timeout expired before the request could be sent");
         options.__set_timeout_ms(static_cast<std::int32_t>(std::max(span_ms - travel_ms, span_ms * 4 / 5)));
         wire->socket.timeout.deadline = backoff.deadline;
@@ -68,7 +68,7 @@ void Call::run(Retries& retries, const std::function<std::int32_t(thrift::Ashlar
         return attempt(client);
     };
     try {
-        channel_.timeout = {channel_.connect_ms, backoff.deadline};
+        channel_.timeout = {share_ms, backoff.deadline};
         channel_.ask(is_read ? Repeat::elsewhere : Repeat::never, once,
                      [&](const Fault& fault) { return go_on(fault, retries); });
     } catch (const Fault& fault) {

@@ -49,10 +49,16 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
     for (std::size_t others = endpoints.size() - 1;; --others) {
         if (!wire_) connect(true);
         wire_->socket.timeout = timeout;
-        auto fault = fault_of([&, received = wire_->received] {
-            if (attempt(wire_) == 0) throw Fault(Fault::Kind::empty, "the response is empty");
-            if (wire_->received != received) losses_ = 0;
+        // The channel lets go of the connection meanwhile, so that an unexpected exception closes it.
+        auto wire = std::move(wire_);
+        auto fault = fault_of([&, received = wire->received] {
+            if (attempt(wire) == 0) throw Fault(Fault::Kind::empty, "the response is empty");
+            if (wire->received != received) losses_ = 0;
         });
+        // After a failure, a response that is still due would be taken for that of the next call.
+        const bool is_in_step =
+            wire->sent == wire->received || (fault && fault->kind == Fault::Kind::refused && repeat == Repeat::answer);
+        if (!fault || is_in_step) wire_ = std::move(wire);
         if (!fault) return;
         fault->node = where();
         const bool is_broken = fault->kind > Fault::Kind::unreachable;
@@ -60,10 +66,7 @@ void Channel::try_nodes(Repeat repeat, const Attempt& attempt) {
         const bool moves_on = others > 0 && Clock::now() < timeout.deadline &&
                               (is_broken ? repeat == Repeat::elsewhere
                                          : repeat != Repeat::answer && may_be_served_elsewhere(fault->refusal));
-        if (is_broken || moves_on)
-            pass_over(fault->what());
-        else if (fault->kind == Fault::Kind::failed || fault->kind == Fault::Kind::empty)
-            close();
+        if (is_broken || moves_on) pass_over(fault->what());
         if (!moves_on) throw *fault;
     }
 }
@@ -74,7 +77,8 @@ void Channel::connect(bool needs_cluster) {
     for (std::size_t i = 0; i < endpoints.size() && (i == 0 || Clock::now() < timeout.deadline); ++i) {
         bool is_usable = true;
         const auto fault = fault_of([&] {
-            wire_ = std::make_shared<Wire>(where(), keys, Socket::Timeout{connect_ms, timeout.deadline});
+            wire_ = std::make_shared<Wire>(where(), keys,
+                                           greet ? Socket::Timeout{timeout.connect_ms, timeout.deadline} : timeout);
             if (greet) is_usable = greet(wire_) || !needs_cluster;
         });
         if (!fault && is_usable) return;

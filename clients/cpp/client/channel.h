@@ -38,8 +38,7 @@ public:
     /// If set, this opens each connection, so that no write goes to a process that hangs. It returns false for a node
     /// that has not joined a cluster, which is then used only if no other node has.
     std::function<bool(const std::shared_ptr<Wire>&)> greet;
-    std::int64_t connect_ms = 0;  ///< the time for each step of connecting and greeting
-    Socket::Timeout timeout;
+    Socket::Timeout timeout;  ///< with `greet`, its `connect_ms` also limits the TLS handshake and the greeting
 
 private:
     void connect(bool needs_cluster);

@@ -22,17 +22,18 @@ public:
 
     bool has_more() const { return has_more_; }
     /// Takes the response to `request`, removes the entries outside the range, and prepares the next request.
-    void advance(thrift::ScanResponse& page) {
+    Result<void> advance(thrift::ScanResponse& page) {
         // Nodes before API version 7 ignore the bounds.
         std::erase_if(page.entries, [this](const thrift::ScanEntry& entry) {
             return entry.key < request.from_key || (request.__isset.to_key && entry.key >= request.to_key);
         });
         if (page.__isset.page && request.__isset.page && request.page == page.page)
-            throw Unavailable("the node returned the same page twice; stopping to avoid an endless loop");
+            return fail(Code::corrupt, "the node returned the same page twice; stopping to avoid an endless loop");
         has_more_ = page.__isset.page && (left_ == 0 || left_ > page.entries.size());
         left_ -= std::min<std::uint64_t>(left_, page.entries.size());
         request.__set_page(page.page);
         request.limit = page_limit();
+        return {};
     }
 
     thrift::ScanRequest request;

@@ -1,6 +1,8 @@
 #include "client/retries.h"
 
-#include <random>
+#include <unistd.h>
+
+#include <system_error>
 #include <thread>
 
 namespace ashlar::client {
@@ -10,8 +12,9 @@ constexpr std::int64_t pause_max_ms = 2000;
 
 /// A seeded generator would repeat its numbers in a forked child, and with them its request IDs.
 std::uint64_t random_number() {
-    thread_local std::random_device device;
-    return std::uint64_t{device()} << 32 | device();
+    std::uint64_t out = 0;
+    if (::getentropy(&out, sizeof out) != 0) throw std::system_error(errno, std::generic_category(), "getentropy");
+    return out;
 }
 
 }  // namespace

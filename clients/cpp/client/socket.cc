@@ -16,8 +16,9 @@ namespace ashlar::client {
 
 // The constructor delegates so that the destructor closes the descriptor if it throws.
 Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, Timeout limit) : Socket() {
-    timeout = limit;
+    timeout = {limit.connect_ms, limit.deadline};
     connect(to);
+    timeout = limit;
     const int yes = 1;
     ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
     if (keys)

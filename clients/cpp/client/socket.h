@@ -19,6 +19,7 @@ public:
     struct Timeout {
         std::int64_t silence_ms = 0;
         Clock::time_point deadline = Clock::time_point::max();
+        std::int64_t connect_ms = silence_ms;  ///< replaces `silence_ms` while the TCP connection is being established
     };
 
     /// Connects to the first address of the host that accepts. This, read() and write() throw a Fault if they fail.

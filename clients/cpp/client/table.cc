@@ -186,7 +186,7 @@ Scan Table::scan(const KeyRange& range, const ScanOptions& options) const {
         while (at->entries.empty() && at->pages.has_more()) {
             Call call(table);
             auto page = call.send(&Client::scan, at->pages.request, Resend::always);
-            at->pages.advance(page);
+            if (const auto advanced = at->pages.advance(page); !advanced) throw Unavailable(advanced.error().detail);
             for (auto one = page.entries.rbegin(); one != page.entries.rend(); ++one) {
                 if (keys_only) one->values.clear();
                 at->entries.push_back(call.entry(std::move(one->key), one->values, std::move(one->context)));

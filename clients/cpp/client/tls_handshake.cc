@@ -96,13 +96,11 @@ std::string handshake_failure(SSL* ssl, int kind, const NodeFlaw& flaw, const st
 /// OpenSSL's own socket BIO writes with write(), which raises SIGPIPE in the application when the node has gone.
 BIO* new_quiet_writer(int descriptor) {
     static const BIO_METHOD* const method = [] {
-        BIO_METHOD* out = BIO_meth_new(BIO_TYPE_SOCKET, "socket without SIGPIPE");
-        BIO_meth_set_create(out, BIO_meth_get_create(BIO_s_socket()));
-        BIO_meth_set_destroy(out, BIO_meth_get_destroy(BIO_s_socket()));
-        BIO_meth_set_ctrl(out, BIO_meth_get_ctrl(BIO_s_socket()));
+        BIO_METHOD* out = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket without SIGPIPE");
+        BIO_meth_set_ctrl(out, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
         BIO_meth_set_write(out, [](BIO* bio, const char* bytes, int size) {
             BIO_clear_retry_flags(bio);
-            const int file = static_cast<int>(BIO_ctrl(bio, BIO_C_GET_FD, 0, nullptr));
+            const int file = static_cast<int>(reinterpret_cast<std::intptr_t>(BIO_get_data(bio)));
             const auto sent = ::send(file, bytes, static_cast<std::size_t>(size), MSG_NOSIGNAL);
             if (sent < 0 && errno == EAGAIN) BIO_set_retry_write(bio);
             return static_cast<int>(sent);
@@ -110,7 +108,9 @@ BIO* new_quiet_writer(int descriptor) {
         return out;
     }();
     BIO* out = BIO_new(method);
-    if (out != nullptr) BIO_set_fd(out, descriptor, BIO_NOCLOSE);
+    if (out == nullptr) throw std::bad_alloc();
+    BIO_set_data(out, reinterpret_cast<void*>(std::intptr_t{descriptor}));  // NOLINT: it is never dereferenced
+    BIO_set_init(out, 1);
     return out;
 }
 

@@ -7,7 +7,7 @@
 #include "arguments/argument_values.h"
 #include "arguments/duration.h"
 #include "ashlar_constants.h"
-#include "connection/endpoint.h"
+#include "connection/library.h"
 #include "import/options.h"
 #include "kit/nearest.h"
 #include "settings/calls.h"
@@ -31,9 +31,7 @@ TEST(Endpoints, MayHaveBlanksBetween) {
 TEST(Endpoints, RefusesWhatIsUnclear) {
     for (const char* bad :
          {"", ",", "a,", ":7000", "a:", "a:0", "a:65536", "a:7x", "::1", "[::1", "[::1]x", "[]:1", "[::1]:"}) {
-        auto read = parse_endpoints(bad, 7311);
-        ASSERT_FALSE(read) << bad;
-        EXPECT_EQ(read.failure().exit, Exit::usage);
+        EXPECT_FALSE(parse_endpoints(bad, 7311)) << bad;
     }
 }
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "connection/crdt_operation.h"
+#include "connection/library.h"
 #include "output/entry_line.h"
 
 namespace ashlar::cli {
@@ -32,9 +32,9 @@ TEST(Merging, ATextBecomesTheOperationsThatMakeIt) {
               (Bytes{operation([](CrdtOperation& to) {
                   to.at(std::vector<std::string>{"n/m"});
                   to.increment(3);
-                  to.at("in/s");
+                  to.at({"in", "s"});
                   to.add("x");
-                  to.at("r");
+                  to.at({"r"});
                   to.assign("v");
               })}));
     for (const auto& [kind, text] : std::vector<std::pair<std::string, std::string>>{{"counter", "x"},

@@ -1,0 +1,18 @@
+// The names of the C++ client library (clients/cpp) that the command uses throughout.
+#pragma once
+
+#include "ashlar/client.h"
+#include "client/channel.h"
+#include "client/retries.h"
+#include "common/result.h"
+
+namespace ashlar::cli {
+
+using client::Backoff, client::Fault, client::is_transient, client::new_request_id, client::Repeat, client::Resend;
+using client::CrdtOperation, client::KeyRange, client::TlsKeys;
+using client::Endpoint, client::is_address, client::parse_endpoints;
+
+/// How messages refer to the setting that names the certificates.
+inline constexpr const char* tls_option = "--tls-dir";
+
+}  // namespace ashlar::cli

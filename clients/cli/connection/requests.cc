@@ -1,0 +1,77 @@
+#include "connection/requests.h"
+
+#include "kit/text.h"
+
+namespace ashlar::cli {
+namespace {
+
+using client::TableKind;
+
+/// Finds out as much about the table as `resend` depends on. Returns nothing if that failed for a transient reason.
+std::optional<TableKind> look_up_kind(Session& session, const thrift::GetRequest& request, Resend resend) {
+    const auto after = [](const Failure& why) {
+        return why.exit == Exit::unreachable || is_transient(why.error_code) ? std::nullopt
+                                                                             : std::optional(TableKind::unknown);
+    };
+    const auto is_serial = is_serial_table(session, request.table);
+    if (!is_serial) return after(is_serial.failure());
+    if (*is_serial || resend == Resend::if_serial) return *is_serial ? TableKind::serial : TableKind::unknown;
+    const auto read = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::get, request);
+    if (!read) return after(read.failure());
+    return read->latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
+}
+
+}  // namespace
+
+Result<Done> each_page(Session& session, client::Pages& pages,
+                       const std::function<bool(const thrift::ScanResponse&)>& take) {
+    while (pages.has_more()) {
+        auto page =
+            session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::scan, pages.request, retrying(asks_to_wait));
+        if (!page) return page.failure();
+        if (const auto advanced = pages.advance(*page); !advanced) return failed(advanced.error().detail);
+        if (!take(*page)) break;
+    }
+    return Done{};
+}
+
+Result<bool> is_serial_table(Session& session, const std::string& table) {
+    const auto ring = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
+    if (!ring) return ring.failure();
+    return std::ranges::any_of(ring->tables, [&table](const auto& one) { return one.name == table && one.serial; });
+}
+
+Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
+                       thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
+                       const std::function<Result<Done>(const GoOn&)>& ask) {
+    // An ID in the library's format was probably printed by an earlier command that got no answer.
+    if (options.request_id.size() == 16 && options.request_id.compare(6, 2, "ms") == 0) options.__set_repeated(true);
+    if (!options.__isset.request_id) options.__set_request_id(new_request_id());
+    thrift::GetRequest read;
+    read.__set_table(table);
+    read.__set_key(key);
+    read.options.__set_timeout_ms(options.timeout_ms);
+    read.__isset.options = true;
+    client::Retries retries{
+        .options = options, .resend = resend, .look_up = [&] { return look_up_kind(session, read, resend); }};
+    Backoff backoff = interruptible_backoff();
+    const auto done = ask([&](const Fault& fault) {
+        if (!retries.doubt && !fault.may_have_landed()) return otherwise && otherwise(fault);
+        if (!retries.doubt)
+            backoff.deadline = client::Clock::now() + std::chrono::milliseconds(session.data_route.timeout_ms);
+        return retries.go_on(fault, backoff);
+    });
+    if (done || !retries.doubt) return done;
+    // A serial table answers a retry with a conflict only if no attempt was applied.
+    const bool is_serial = retries.kind == TableKind::serial;
+    if (is_serial && done.failure().error_code == client::api.ERROR_CONFLICT) return done;
+    Failure out = session.data.explain(*retries.doubt);
+    if (done.failure().sentence != out.sentence)
+        out.sentence += "; the last retry failed with: " + done.failure().sentence;
+    out.request_id = kit::hex(options.request_id);
+    out.sentence += "; to retry it as the same write, add --request-id " + out.request_id;
+    if (is_serial) out.sentence += "; `ashlar settle` with this option tells whether the write was applied";
+    return out;
+}
+
+}  // namespace ashlar::cli

@@ -1,0 +1,41 @@
+// Runs the library's scans and retried writes on the command's connection, and words their outcome.
+#pragma once
+
+#include "client/pages.h"
+#include "connection/session.h"
+
+namespace ashlar::cli {
+
+/// Selects the faults in which the node says when to try again, as it does at a table's rate limit.
+inline bool asks_to_wait(const Fault& fault) {
+    return fault.refusal.__isset.retry_after_ms;
+}
+
+/// Hands each page to `take`, which returns whether to go on.
+Result<Done> each_page(Session& session, client::Pages& pages,
+                       const std::function<bool(const thrift::ScanResponse&)>& take);
+
+/// Asks a node whether the table is serial. False also for a table that does not exist or that the user may not see.
+Result<bool> is_serial_table(Session& session, const std::string& table);
+
+/// Gives `options` a request ID unless it has one, and runs `ask`. After an attempt with an unknown outcome, the write
+/// is retried for one more timeout if `resend` allows it. Until then, `otherwise` decides about retries.
+Result<Done> write_key(Session& session, const std::string& table, const std::string& key,
+                       thrift::RequestOptions& options, Resend resend, const GoOn& otherwise,
+                       const std::function<Result<Done>(const GoOn&)>& ask);
+
+/// The same for one call of the client.
+template <class Response, class Request>
+Result<Response> write_with_retries(Session& session, void (thrift::AshlarClient::*call)(Response&, const Request&),
+                                    Request request, Resend resend, const GoOn& otherwise = {}) {
+    request.__isset.options = true;
+    Result<Response> answer = Response();
+    const auto done =
+        write_key(session, request.table, request.key, request.options, resend, otherwise, [&](const GoOn& go_on) {
+            answer = session.data.ask(Repeat::never, call, request, go_on);
+            return answer ? Result<Done>(Done{}) : answer.failure();
+        });
+    return done ? answer : done.failure();
+}
+
+}  // namespace ashlar::cli
