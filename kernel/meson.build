@@ -2,4 +2,3 @@
 kernel_folders = include_directories('core', '.')
 subdir('core')
 subdir('host')
-subdir('main')

@@ -24,7 +24,7 @@ import time
 from typing import Iterator, Union
 
 TESTED_BOLT = 16
-DAEMON = "kernel/main/ashlard"
+DAEMON = "server/main/ashlard"
 HOT = (DAEMON, "plugins/storage_engine_lsm.so", "plugins/conflict_resolver_dotted_version_vector.so")
 MIX = ("--mix", "read=50,update=30,insert=10,modify=10")
 # Playgrounds, each with its loads. One of four nodes owns only some keys, and forwards writes of the others.

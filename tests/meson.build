@@ -15,7 +15,7 @@ if get_option('b_sanitize') != 'none'
     env: {'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1', 'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:suppressions=@0@/tests/tsan.supp'.format(meson.project_source_root())})
 endif
 # What tools/test runs under ThreadSanitizer, beside the daemon.
-alias_target('threaded', engine_suite, host_server_test, host_security_test, host_http_test, host_machine_test, peers_test,
+alias_target('threaded', engine_suite, host_server_test, host_security_test, server_test, host_machine_test, peers_test,
   thrift_python)
 # What the process tests need.
 alias_target('daemons', ashlard, ashlar_command, plugin_modules, thrift_python, go_program, cpp_program,

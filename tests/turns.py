@@ -17,20 +17,20 @@ import passed
 
 ROOT = passed.ROOT
 PURE = ["interfaces", "plugins", "tests/contract", "tests/sim/faulty_disk.cc"]
-KERNEL = ["kernel/core", "interfaces", "plugins"]
-DAEMON = ["kernel", "interfaces", "plugins", "tests/process"]
+KERNEL = ["kernel/core", "server/planning", "server/inspect", "server/backup", "server/modules", "interfaces", "plugins"]
+DAEMON = ["kernel", "server", "interfaces", "plugins", "tests/process"]
 # Minutes of two cores without ccache, and what it depends on.
 SHARES = {
     "asan-plugins": (4, PURE + ["tests/unit/plugins"]),
     "asan-kernel": (5, [*KERNEL, "tests/unit"]),
-    "asan-host": (6, ["kernel", "interfaces", "clients/cli", "clients/cpp", "tests/unit/host", "tests/unit/cli"]),
+    "asan-host": (6, ["kernel", "server", "interfaces", "clients/cli", "clients/cpp", "tests/unit/host", "tests/unit/server", "tests/unit/cli"]),
     "twin": (3, [*KERNEL, "tests/sim"]),
     "mixed": (10, [*DAEMON, "clients/cli", "clients/cpp", "tests/released"]),
-    "fuzz": (3, ["kernel", "plugins", "interfaces", "tests/fuzz"]),
+    "fuzz": (3, ["kernel", "server", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),
     "tsan": (12, DAEMON),
-    "packages": (6, ["packaging", "clients/cpp", "kernel/main", "tools/package", "tests/process/cases_packages.py"]),
-    "lint": (4, ["kernel", "clients", "plugins", "interfaces"]),
+    "packages": (6, ["packaging", "clients/cpp", "server/main", "tools/package", "tests/process/cases_packages.py"]),
+    "lint": (4, ["kernel", "server", "clients", "plugins", "interfaces"]),
 }
 # Their outcome does not depend on the sources alone, so they are always due, and CI never takes them in turn.
 ON_REQUEST = {"seeds": 25, "frameworks": 8}

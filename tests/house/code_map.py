@@ -2,7 +2,7 @@
 
 usage: code_map.py SOURCE_ROOT
 
-Looks at every table with the columns `File` (relative to kernel/) and `Function` (one or more of `function` and
+Looks at every table with the columns `File` (relative to kernel/, unless it is in server/) and `Function` (one or more of `function` and
 `Class::function`). Prints each miss and exits 1 if there is one, or no such table.
 """
 import pathlib
@@ -56,16 +56,16 @@ def misses(root: pathlib.Path) -> Iterator[str]:
     checked = 0
     for number, name, wanted in rows((root / PAGE).read_text()):
         checked += 1
-        path = root / "kernel" / name
+        path = root / ("" if name.startswith("server/") else "kernel") / name
         if not path.is_file():
-            yield f"{PAGE}:{number}: there is no file kernel/{name}"
+            yield f"{PAGE}:{number}: there is no file {name}"
             continue
         there = functions(path.read_text())
         if not wanted:
-            yield f"{PAGE}:{number}: names no function of kernel/{name}"
+            yield f"{PAGE}:{number}: names no function of {name}"
         for function in wanted:
             if not any(known == function or known.endswith("::" + function) for known in there):
-                yield f"{PAGE}:{number}: kernel/{name} neither defines nor declares {function}"
+                yield f"{PAGE}:{number}: {name} neither defines nor declares {function}"
     if checked == 0:
         yield f"{PAGE}: has no table with the columns `File` and `Function`"
 

@@ -14,7 +14,7 @@ MARKUP = re.compile(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|DOM
 
 
 def main() -> int:
-    pages = pathlib.Path(sys.argv[1]) / "kernel/host/console/pages"
+    pages = pathlib.Path(sys.argv[1]) / "server/console/pages"
     texts = {path.relative_to(pages): path.read_text(encoding="utf-8") for path in pages.rglob("*") if path.is_file()}
     size = sum(len(text.encode()) for text in texts.values())
     bad = [f"{size} bytes in all, at most {BYTES_MAX} are wanted"] if size > BYTES_MAX or not texts else []

@@ -1,18 +1,18 @@
-"""Checks the layers: a module includes only lower layers and itself, and below the host nothing touches the world.
+"""Checks the layers: dependencies only point down, and the deterministic code does not touch the outside world.
 
 usage: layers.py includes SOURCE_ROOT
        layers.py symbols SOURCE_ROOT BUILD_ROOT LIBRARY...
 
-`includes` walks every #include of interfaces/, kernel/ and plugins/. `symbols` asks nm which outside functions the
-kernel and the plugins link against. Both print every violation with its file and exit 1 if there is one.
+`includes` walks every #include of interfaces/, kernel/, server/ and plugins/. `symbols` asks nm which outside functions
+the deterministic libraries link against. Both print every violation with its file and exit 1 if there is one.
 """
 import pathlib
 import re
 import subprocess
 import sys
 
-# The layer of each module of kernel/. A module may include lower layers and its own files, but no other module of its
-# layer.
+# The layer of each module of kernel/core, and of the host and the server. A module may include lower layers and its own
+# files, but no other module of its layer. include_cycles.py checks the directories within a layer.
 LAYERS = {
     "base": 1,
     "wire": 2,
@@ -27,11 +27,12 @@ LAYERS = {
     "handoff": 7,
     "repair": 7,
     "balance": 7,
-    "backup": 7,
     "node": 8,
     "host": 9,
-    "main": 10,
+    "server": 10,
 }
+# The directories of server/ that run inside the node's steps. They follow the rules of the core.
+DETERMINISTIC_IN_SERVER = ("server/planning/", "server/inspect/", "server/backup/", "server/modules/")
 # Standard headers that give access to the world: clocks, threads, files, sockets, random numbers, and libm.
 WORLD = re.compile(
     r"<(chrono|thread|mutex|shared_mutex|condition_variable|future|random|fstream|filesystem|iostream|cstdio|stdio\.h|ctime|time\.h"
@@ -66,24 +67,29 @@ def sources(folder):
     return sorted(p for p in folder.rglob("*") if p.suffix in {".h", ".cc"})
 
 
-def check_kernel(root):
-    for module in LAYERS:
-        if not (root / "kernel" / module).is_dir() and not (root / "kernel/core" / module).is_dir():
-            violation("tests/house/layers.py", f"gives a layer to '{module}', which is no folder of kernel/")
-    for path in sources(root / "kernel"):
-        relative = path.relative_to(root)
-        module = relative.parts[2 if relative.parts[1] == "core" else 1]
+def module_of(path):
+    return path.removeprefix("kernel/").removeprefix("core/").split("/")[0]
+
+
+def check_layers(root):
+    paths = [str(path.relative_to(root)) for path in sources(root / "kernel") + sources(root / "server")]
+    for module in sorted(set(LAYERS) - set(map(module_of, paths))):
+        violation("tests/house/layers.py", f"gives a layer to '{module}', which has no sources")
+    for path in paths:
+        module = module_of(path)
         if module not in LAYERS:
-            violation(relative, f"'{module}' has no layer: give it one in tests/house/layers.py and docs/internals/code.md")
+            violation(path, f"'{module}' has no layer: give it one in tests/house/layers.py and docs/internals/code.md")
             continue
-        for include in includes_of(path):
+        is_deterministic = path.startswith(("kernel/core/", *DETERMINISTIC_IN_SERVER))
+        for include in includes_of(root / path):
             name = include[1:-1]
-            target = name.split("/")[0]
-            if include[0] == '"' and target in LAYERS and target != module and LAYERS[target] >= LAYERS[module]:
-                layers = f"{target} (layer {LAYERS[target]}) is not below {module} (layer {LAYERS[module]})"
-                violation(relative, f"includes {name}: {layers}")
-            if LAYERS[module] < LAYERS["host"] and WORLD.match(include):
-                violation(relative, f"includes {include}: below kernel/host nothing touches the world")
+            target = name.split("/")[0] if include[0] == '"' else None
+            if target in ("..", "kernel", "core", "clients", "plugins", "tests"):
+                violation(path, f"includes {name}: name a header by its module, as in ring/placement.h or host/os/clocks.h")
+            if target in LAYERS and target != module and LAYERS[target] >= LAYERS[module]:
+                violation(path, f"includes {name}: {target} (layer {LAYERS[target]}) is not below {module} (layer {LAYERS[module]})")
+            if is_deterministic and (WORLD.match(include) or (target in ("host", "server") and not name.startswith(DETERMINISTIC_IN_SERVER))):
+                violation(path, f"includes {include}: deterministic code must not use a clock, thread, socket, file or random source")
 
 
 def check_plugins(root):
@@ -127,7 +133,7 @@ def check_symbols(build, libraries):
 def main():
     what, root = sys.argv[1], pathlib.Path(sys.argv[2]).resolve()
     if what == "includes":
-        check_kernel(root)
+        check_layers(root)
         check_plugins(root)
         check_interfaces(root)
     else:

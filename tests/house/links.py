@@ -20,7 +20,7 @@ LINK = re.compile(r"\]\(<?([^)\s>]*)>?(?: \"[^\"]*\")?\)")
 MENTION = re.compile(r"\b(docs/[a-z0-9_/-]+\.md)(?:, \"([^\"\n]+)\")?")
 # Neither KIND/NAME, which stands for many, nor the tag of a release.
 FILE = re.compile(
-    r"`((?:clients|configs|docs|interfaces|kernel|packaging|plugins|tests|tools)/(?!\S*(?:[A-Z]{3}|/v\d))[\w./-]+)`"
+    r"`((?:clients|configs|docs|interfaces|kernel|packaging|plugins|server|tests|tools)/(?!\S*(?:[A-Z]{3}|/v\d))[\w./-]+)`"
 )
 SOURCE = re.compile(r"`((?:[\w-]+/)+[\w-]+\.(?:h|cc|py)|[\w-]+\.(?:h|cc))`")
 TEST = re.compile(r"`([A-Z]\w+\.[A-Z]\w+)`")

@@ -9,11 +9,12 @@ import re
 import sys
 
 # The second describes clusters without machines, and wraps the replicator itself.
-EXCUSED = {"core/ring/machines.cc", "core/balance/ring_simulation.cc"}
+EXCUSED = {"kernel/core/ring/machines.cc", "server/planning/ring_simulation.cc"}
 
-kernel = pathlib.Path(sys.argv[1], "kernel")
-found = [f"kernel/{path.relative_to(kernel)}:{number}: call ring::place_replicas instead"
-         for path in sorted(kernel.rglob("*.[ch]*")) if path.suffix in (".cc", ".h") and str(path.relative_to(kernel)) not in EXCUSED
+root = pathlib.Path(sys.argv[1])
+found = [f"{path.relative_to(root)}:{number}: call ring::place_replicas instead"
+         for top in ("kernel", "server") for path in sorted((root / top).rglob("*.[ch]*"))
+         if path.suffix in (".cc", ".h") and str(path.relative_to(root)) not in EXCUSED
          for number, line in enumerate(path.read_text().splitlines(), 1) if re.search(r"(?i)replicator\w*(\(.*\))?(\.|->)walk\(", line)]
 print("\n".join(found))
 sys.exit(1 if found else 0)

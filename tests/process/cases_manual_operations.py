@@ -162,7 +162,7 @@ class Transcripts(WithWorkspace):
 
 class Quotations(unittest.TestCase):
     def test_the_messages_in_troubleshooting_are_in_the_sources(self):
-        files = [name for top in ("kernel", "plugins") for kind in ("*.cc", "*.h")
+        files = [name for top in ("kernel", "server", "plugins") for kind in ("*.cc", "*.h")
                  for name in glob.glob(os.path.join(ROOT, top, "**", kind), recursive=True)]
         joined = (re.sub(r'"\s*\n\s*"', "", re.sub(r"(?m)^\s*//.*", "", manual.page(name))) for name in files)
         literals = "\n".join(literal for text in joined for literal in re.findall(r'"((?:[^"\\\n]|\\.)*)"', text))

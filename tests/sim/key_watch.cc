@@ -37,6 +37,7 @@ void watch_write(View node, const Write& write) {
         const View name = version.value.substr(0, version.value.find(':'));
         line += kit::text(" ", version.kind == VersionKind::value ? name : View("tombstone"), "@",
                           actor_text(version.dot.actor), ".", version.dot.counter);
+        if (version.expires.us != 0) line += kit::text("(expires ", version.expires.us, ")");
     }
     line += "; context";
     for (kit::ContextCursor seen(context); seen.next();) {

@@ -99,7 +99,7 @@ bool Model::surely_replaced(const WriteRecord& old, const Shown& shown) const {
     return false;
 }
 
-void Model::complain(const Shown& shown, WriteNumber number, const char* what) {
+void Model::complain(const Shown& shown, WriteNumber number, View what) {
     const WriteRecord& write = writes_[number];
     complain_(kit::text(what, ": key ", shown.place, " read ", shown.invoked.us, "..", shown.ended.us, " us, write ",
                         number, " of ", write.invoked.us, "..", write.ended.us, " us, sync ",
@@ -171,9 +171,11 @@ void Model::check_missing(const Shown& shown, WriteNumber number) {
             if (*newer != number && !surely_over(writes_[*newer], write.invoked)) may_explain(*newer);
     }
     if (explained) return;
-    complain(
-        shown, number,
-        is_past_ttl ? "early: a value is gone before its touch allows it" : "lost: an acknowledged value is missing");
+    if (!is_past_ttl) return complain(shown, number, "lost: an acknowledged value is missing");
+    const Lengthened& promise = *std::ranges::find_if(write.lengthened, still_holds);
+    complain(shown, number,
+             kit::text("early: a value is gone before its touch allows it (the touch ended at ", promise.ended.us,
+                       " us and promised ", promise.until.us, ")"));
 }
 
 void Model::check(const Shown& shown) {

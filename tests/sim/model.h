@@ -48,12 +48,12 @@ struct WriteRecord {
     bool sees_all = false;          ///< replaces whatever the node has: overwrite, remove without context
     std::vector<WriteNumber> sees;  ///< what its context covers
     Sync sync = Sync::always;
-    Reach owners;          ///< that surely had it when it was acknowledged
-    Reach read_owners;     ///< of sees_all: that were asked what there is
-    Reach all;             ///< owners of the key
-    RequestId request;     ///< given: the write has a name
-    bool retried = false;  ///< though that was not safe: so it may have been written again
-    bool recorded = false;  ///< whichever node makes it leaves a request record
+    Reach owners;             ///< that surely had it when it was acknowledged
+    Reach read_owners;        ///< of sees_all: that were asked what there is
+    Reach all;                ///< owners of the key
+    RequestId request;        ///< given: the write has a name
+    bool retried = false;     ///< though that was not safe: so it may have been written again
+    bool recorded = false;    ///< whichever node makes it leaves a request record
     WriteNumber follows = 0;  ///< its context came with the answer to that write
     Bytes value;
     Duration ttl{0};
@@ -61,11 +61,11 @@ struct WriteRecord {
     Outcome outcome = Outcome::open;
     Instant invoked;
     Instant ended;
-    bool may_be_lost = false;                ///< a crash came before it had to be durable
-    bool try_may_be_lost = false;            ///< the same of a try that was not acknowledged, and that somebody read
-    std::uint64_t tries_before = 0;          ///< of all writes to its place
-    bool explained = false;                  ///< something may have replaced it for good
-    WallTime expires_from{0};                ///< with a TTL: not before, surely after
+    bool may_be_lost = false;        ///< a crash came before it had to be durable
+    bool try_may_be_lost = false;    ///< the same of a try that was not acknowledged, and that somebody read
+    std::uint64_t tries_before = 0;  ///< of all writes to its place
+    bool explained = false;          ///< something may have replaced it for good
+    WallTime expires_from{0};        ///< with a TTL: not before, surely after
     WallTime expires_until{0};
     std::vector<WriteNumber> seen_by;
     std::vector<Lengthened> lengthened;
@@ -144,7 +144,7 @@ private:
     bool surely_over(const WriteRecord& write, Instant before) const;
     bool is_remembered(const WriteRecord& write) const;
     bool surely_replaced(const WriteRecord& old, const Shown& shown) const;
-    void complain(const Shown& shown, WriteNumber number, const char* what);
+    void complain(const Shown& shown, WriteNumber number, View what);
 
     bool merges_;
     bool several_ = false;  ///< nodes, so that a try may land somewhere long after nobody waits for it

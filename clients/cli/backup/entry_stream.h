@@ -1,4 +1,4 @@
-// The entries of a backup, read by `ashlard --read-backup` (kernel/host/backup/backup_reader.cc has the form).
+// The entries of a backup, read by `ashlard --read-backup` (server/offline/backup_reader.cc has the form).
 //
 // Each key that has a value comes once, in the order of the ring, with what all nodes of the backup have of it.
 #pragma once

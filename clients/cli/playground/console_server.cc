@@ -11,11 +11,11 @@
 #include <boost/beast/http.hpp>
 
 #include "AshlarAdmin.h"
-#include "host/console/console_file.h"
-#include "host/console/request_guard.h"
-#include "host/http/http_server.h"
-#include "host/metrics.h"
+#include "host/metrics/metrics.h"
 #include "kit/text.h"
+#include "server/console/console_file.h"
+#include "server/console/request_guard.h"
+#include "server/http/http_server.h"
 
 namespace ashlar::cli::play {
 namespace {

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "balance/agreement_check.h"
 #include "balance/cut_ring.h"
 #include "balance/named_edits.h"
 #include "balance/named_machines.h"
@@ -140,6 +141,16 @@ void RingMover::take_in(const port::Turn& turn, const RingEdit& edit) {
                                      : "cannot add the nodes that are waiting to join: " + outcome.error().detail);
         },
         {});
+}
+
+Result<void> RingMover::move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const {
+    const AgreementCheck agreement(parts_.changes, parts_.members);
+    if (auto able = agreement.all_can_read({}); !able) return able;
+    RingEdit edit;
+    edit.replication.emplace_back(table, replication);
+    auto wanted = plan_ring(state, edit, parts_.partitioner, parts_.replicators);
+    if (!wanted) return wanted.error();
+    return begin_move(state, *wanted, agreement.may_overtake(edit));
 }
 
 MoveProgress RingMover::progress() const {

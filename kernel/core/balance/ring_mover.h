@@ -48,6 +48,9 @@ public:
     void pump(const port::Turn& turn);
     Instant due() const { return look_at_; }
     MoveProgress progress() const;
+    const Parts& parts() const { return parts_; }
+    /// Edits `state` so that it begins the rebalancing that gives a table these replicas.
+    Result<void> move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const;
 
 private:
     const ledger::Agreed& agreed() const { return parts_.changes.state().agreed; }

@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "balance/cut_ring.h"
-#include "balance/machine_risk.h"
 #include "balance/unserved_table.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
+#include "kit/machine_word.h"
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
+#include "port/machine.h"
 #include "ring/rack_plan.h"
 
 namespace ashlar::balance {
@@ -80,6 +81,26 @@ std::uint64_t name_of(const ledger::Agreed& state, const WantedRing& wanted) {
 }
 
 }  // namespace
+
+Result<void> check_machine_places(std::span<const Member> members, const std::vector<std::string>& machines) {
+    for (const std::string& name : machines) {
+        const std::uint32_t number = port::machine_number(name);
+        const Member* first = nullptr;
+        for (const Member& member : members) {
+            if (member.machine != number) continue;
+            if (first == nullptr) first = &member;
+            if (member.datacentre == first->datacentre && member.rack == first->rack) continue;
+            return fail(
+                Code::invalid_request,
+                kit::text("the nodes of machine ", name, " would be in both ", first->datacentre, "/", first->rack,
+                          " and ", member.datacentre, "/", member.rack,
+                          ". If they run on different machines, give each machine its own node.machine. Otherwise, "
+                          "correct node.rack on the new nodes, or move the existing nodes with --rack ",
+                          kit::machine_word(name), "=RACK"));
+        }
+    }
+    return {};
+}
 
 std::uint32_t neighbours_of(const std::vector<port::Table>& tables) {
     return std::max(count_of(widest_replication(tables)), 1u);

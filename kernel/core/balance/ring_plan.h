@@ -6,6 +6,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,6 +44,17 @@ struct WantedRing {
     std::string usual_replicator{};
     std::vector<std::string> machines{};  ///< as RingEdit::machines
 };
+
+/// A ring with the tables in it, and what places their keys.
+struct PlacedTables {
+    const Ring& ring;
+    const std::vector<port::Table>& tables;
+    const Replicator& replicator;
+};
+
+/// Fails with invalid_request if nodes of one of these machines would stand in different racks: then either a rack is
+/// wrong, or two machines have one name.
+Result<void> check_machine_places(std::span<const Member> members, const std::vector<std::string>& machines);
 
 /// Of the table with most replicas of a key.
 Replication widest_replication(const std::vector<port::Table>& tables);

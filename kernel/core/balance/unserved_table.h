@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "balance/plan_figures.h"
+#include "balance/ring_plan.h"
 
 namespace ashlar::balance {
 

@@ -53,14 +53,13 @@ Node::Components::Components(Parts given)
                   life),
       replica_server(catalogue, fence, engine, works, commits, members, hints, stamps, replica_requests, parts.limits,
                      *parts.meter),
-      key_explain(catalogue, *parts.partitioner, engine, works, members, health),
       consensus(consensus_parts()),
       rights_survey(changes, guard, members, consensus),
       setting_changes(guard, rights_survey, propose()),
       table_changes(catalogue, changes, engine, commits, *parts.log, table_defaults(), parts.engine_is_persistent,
                     setting_changes,
                     [this](ledger::Agreed& state, TableId table, const Replication& replication) {
-                        return ring_changes.move_replicas(state, table, replication);
+                        return ring_mover.move_replicas(state, table, replication);
                     }),
       maintenance(engine, works, parts.limits, *parts.log, catalogue, coordinator.background_pace()),
       joiner(parts.resolvers),
@@ -79,10 +78,6 @@ Node::Components::Components(Parts given)
               return repair::partition_sizes(firsts, forest, engine.table_sizes());
           },
           [this](const TokenRange& partition) { return repair::cuts_within(partition, forest); }),
-      capacity_watch(changes, members, replicators, *parts.log),
-      ring_changes(mover_parts(), ring_mover, load_survey, capacity_watch, guard),
-      checkpoints(engine, parts.engine_name, parts.engine_disk, works, *parts.log, *parts.meter),
-      jobs(catalogue, engine, maintenance, anti_entropy, block_repair, missing, changes),
       saved_trees(parts, forest, works, changes),
       background_pressure(parts.meter->metric(
           "ashlar_background_throttle_percent",

@@ -4,13 +4,10 @@
 //   messages.cc    which one handles an event            node.cc    steps, stop, status
 #pragma once
 
-#include "backup/checkpoints.h"
-#include "balance/capacity_watch.h"
-#include "balance/ring_changes.h"
+#include "balance/ring_mover.h"
 #include "consensus/roster_cluster_view.h"
 #include "handoff/awaited_hints.h"
 #include "node/address_book.h"
-#include "node/admin_jobs.h"
 #include "node/clock_watch.h"
 #include "node/entry_joiner.h"
 #include "node/node.h"
@@ -25,7 +22,6 @@
 #include "repair/hash_tree/write_tracking_engine.h"
 #include "repair/leftovers.h"
 #include "repair/scheduler/anti_entropy.h"
-#include "request/admin/key_explain.h"
 #include "request/admin/table_changes.h"
 #include "request/coordinator/coordinator.h"
 #include "request/replica/replica_server.h"
@@ -54,7 +50,6 @@ struct Node::Components {
     bool lacks_only_what_comes();
     void look_at_disk(const port::Turn& turn);
     void note_disk(const EngineStats& stats);
-    bool has_room_for_backups() const;
     void look_at_ledger(const port::Turn& turn);
     // node.cc
     WallTime read_clock(const Now& now);
@@ -95,7 +90,6 @@ struct Node::Components {
     request::SerialLeader serial_leader;
     request::Coordinator coordinator;
     request::ReplicaServer replica_server;
-    request::KeyExplain key_explain;
     consensus::Consensus consensus;
     request::RightsSurvey rights_survey;
     request::SettingChanges setting_changes;
@@ -108,12 +102,9 @@ struct Node::Components {
     repair::Leftovers leftovers;
     balance::RingMover ring_mover;
     balance::LoadSurvey load_survey;
-    balance::CapacityWatch capacity_watch;
-    balance::RingChanges ring_changes;
-    backup::Checkpoints checkpoints;
-    AdminJobs jobs;
     SavedHashTrees saved_trees;
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
+    std::vector<std::unique_ptr<Module>> modules;  ///< destroyed before the components that they use
 
     ClockWatch clock_watch{parts.limits.clock_skew, *parts.log};
     std::vector<ledger::Gap> newly_missing;  ///< marked with the state that is being stored
@@ -136,11 +127,6 @@ struct Node::Components {
         bool is_stirred = true;     ///< since then something else has happened than reads and writes
         bool has_skipped = false;   ///< since then a turn has ended without them
     } rest;
-    struct SeenRing {
-        Epoch epoch;
-        std::set<NodeId> down;
-        balance::RingView view;
-    } seen_ring;  ///< what Node::ring_view() gave last, and of what
 
 private:
     /// A component that acts when time has passed.

@@ -37,7 +37,7 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
                    [&](const port::LinkLost& lost) {
                        serial_leader.lost(turn, lost.peer);
                        coordinator.lost(turn, lost.peer);
-                       key_explain.lost(turn, lost.peer);
+                       for (const auto& module : modules) module->lost(turn, lost.peer);
                    },
                    [&](const port::WorkDone& done) { works.done(turn, done); },
                    [&](const port::Woken&) { armed = port::never; },
@@ -62,6 +62,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const auto gossip = [&] { (void)members.hear(turn, sender, message); };
     const auto round = [&](const auto& m) { anti_entropy.hear(turn, from, m); };
     const auto round_answer = [&] { anti_entropy.hear_answer(turn, from, message); };
+    const auto pass_on = [&] {
+        for (const auto& module : modules) module->hear(turn, from, message);
+    };
     std::visit(Overloaded{
                    [](const wire::Greeting&) {},  // handled by the host
                    // Clients' requests. Replicas are asked and respond; a write is forwarded to an owner of its key.
@@ -115,8 +118,8 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::GroupResult& m) { round(m); },
                    [&](const wire::GroupResponse&) { round_answer(); },
                    // `ashlar key explain`.
-                   [&](const wire::ExplainRequest& m) { key_explain.hear(turn, from, m); },
-                   [&](const wire::ExplainResponse& m) { key_explain.hear(turn, from, m); },
+                   [&](const wire::ExplainRequest&) { pass_on(); },
+                   [&](const wire::ExplainResponse&) { pass_on(); },
                    // `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },
@@ -135,24 +138,18 @@ void Node::Components::administer(const port::Turn& turn, const port::AdminReque
     const port::Need need = std::visit([](const auto& call) { return call.need(); }, request.call);
     if (auto allowed = guard.admit(turn.now, request.user, need); !allowed)
         return port::refuse(turn, ticket, allowed.error());
-    // Changes of the agreed state are audited with their outcome.
-    const auto audit = [&] { guard.audit().asked(request.user, need.what); };
     std::visit(Overloaded{
                    [&](const port::CreateTable& call) { table_changes.create(turn, request, call); },
                    [&](const port::AlterTable& call) { table_changes.alter(turn, request, call); },
                    [&](const port::DropTable& call) { table_changes.drop(turn, request, call); },
                    [&](const port::AlterCluster& call) { setting_changes.alter_cluster(turn, request, call); },
                    [&](const port::AskUnnamed&) { setting_changes.tell_unnamed(turn, request); },
-                   [&](const port::ChangeRing& call) { ring_changes.handle(turn, request, call.ring); },
-                   [&](const port::Scrub&) { audit(), jobs.scrub(turn, ticket); },
-                   [&](const port::Repair& call) { audit(), jobs.repair(turn, ticket, call); },
-                   [&](const port::CancelJob& call) { audit(), jobs.cancel(turn, ticket, call); },
-                   [&](const port::ExplainKey& call) { key_explain.explain(turn, request, call); },
-                   [&](const port::AskCheckpoint& call) {
-                       if (call.number == 0) audit();
-                       checkpoints.handle(turn, request, call);
+                   [&](const auto&) {
+                       for (const auto& module : modules)
+                           if (module->administer(turn, request)) return;
+                       port::refuse(turn, ticket,
+                                    fail(Code::unsupported, "this node has no module that can " + need.what));
                    },
-                   [&](const port::ReadCheckpoint& call) { checkpoints.read(turn, request, call); },
                },
                request.call);
 }

@@ -5,6 +5,7 @@
 
 #include "kit/text.h"
 #include "node/components.h"
+#include "node/services.h"
 
 namespace ashlar::node {
 namespace {
@@ -24,12 +25,11 @@ void Node::Components::close(const port::Turn& turn) {
     replica_server.close();
     serial_owner.close();
     serial_leader.close();
-    key_explain.close(turn);
+    for (const auto& module : modules) module->close(turn);
     consensus.close(turn, false);
     rights_survey.close(turn);
     hints.stop();
     maintenance.stop();
-    checkpoints.stop();
     anti_entropy.stop(turn);
     range_hashes.stop();
     members.announce_stop(turn);
@@ -115,6 +115,17 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     if (pause) components.set_alarm(turn);
 }
 
+void Node::attach(std::unique_ptr<Module> module) {
+    components_->modules.push_back(std::move(module));
+}
+
+Services Node::services() {
+    Components& c = *components_;
+    return {c.parts,       c.engine,       c.works,        c.changes,     c.guard,
+            c.members,     c.health,       c.catalogue,    c.replicators, c.missing,
+            c.maintenance, c.anti_entropy, c.block_repair, c.ring_mover,  c.load_survey};
+}
+
 const Ring& Node::ring() const {
     return *components_->catalogue.ring();
 }
@@ -178,10 +189,6 @@ Facts Node::facts() const {
                  components.members.used()};
 }
 
-std::vector<port::CapacityAdvice> Node::capacity() const {
-    return components_->capacity_watch.status();
-}
-
 request::RefusedRequests Node::refused() const {
     return request::refused_now(components_->catalogue, components_->health);
 }
@@ -192,22 +199,6 @@ Result<std::vector<ring::Share>> Node::shares(View table) const {
     tables::ServedTable* served = components_->catalogue.find(table);
     if (served == nullptr) return fail(Code::not_found, kit::text("there is no table '", table, "'"));
     return ring::shares_of(*served->placement);
-}
-
-const balance::RingView& Node::ring_view() const {
-    std::set<NodeId> down;
-    for (const Member& member : ring().members)
-        if (components_->members.state(member.node) == PeerState::down) down.insert(member.node);
-    const ledger::Agreed& agreed = components_->changes.state().agreed;
-    Components::SeenRing& seen = components_->seen_ring;
-    if (seen.epoch != agreed.epoch() || seen.down != down)
-        seen = {agreed.epoch(), down,
-                balance::ring_view(agreed, components_->replicators, components_->members.self().datacentre, down)};
-    return seen.view;
-}
-
-std::vector<AdminJob> Node::jobs() const {
-    return components_->jobs.all();
 }
 
 }  // namespace ashlar::node

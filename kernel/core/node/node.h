@@ -18,13 +18,12 @@
 #include "ashlar/partitioner.h"
 #include "ashlar/replicator.h"
 #include "ashlar/storage_engine.h"
-#include "balance/ring_view.h"
 #include "consensus/consensus.h"
 #include "handoff/hints.h"
 #include "ledger/ledger.h"
 #include "member/members.h"
-#include "node/admin_job.h"
 #include "node/first_start.h"
+#include "node/module.h"
 #include "port/effects.h"
 #include "port/event.h"
 #include "port/limits.h"
@@ -82,6 +81,8 @@ struct Facts {
     member::Resolvers resolvers_used;       ///< those of all tables
 };
 
+struct Services;
+
 class Node {
 public:
     explicit Node(Parts parts);
@@ -90,6 +91,10 @@ public:
     Node& operator=(const Node&) = delete;
 
     void step(const Now& now, const port::Event& event, port::Effects& effects);
+
+    /// Adds a module, which the node then owns. Call this before the first step.
+    void attach(std::unique_ptr<Module> module);
+    Services services();
 
     /// For what the host answers by itself, and for what it knows of certificates.
     access::Guard& guard();
@@ -102,18 +107,12 @@ public:
     /// The address for clients of a node; empty: not known.
     std::string_view clients_at(NodeId node) const;
     Facts facts() const;
-    /// How many nodes are needed, by the default rules: one for each data centre.
-    std::vector<port::CapacityAdvice> capacity() const;
     /// What this node's engine holds of each table.
     std::optional<TableSizes> table_sizes() const;
     /// Which requests are refused now because too few nodes are up. Walks the whole ring.
     request::RefusedRequests refused() const;
     /// The share of each member in a table. Fails with unavailable before there is a ring, or with not_found.
     Result<std::vector<ring::Share>> shares(View table) const;
-    /// The ring as people look at it. Walks all of it when the epoch or who is down has changed since the last call.
-    const balance::RingView& ring_view() const;
-    /// Running jobs of operators, and the last finished ones, by number.
-    std::vector<AdminJob> jobs() const;
 
 private:
     struct Components;

@@ -9,7 +9,7 @@
 namespace ashlar::node {
 namespace {
 
-/// Older formats are checked where a move begins (balance/ring_changes.h).
+/// Older formats are checked where a move begins (server/planning/ring_changes.h).
 constexpr std::uint8_t protocol_least = 5;
 
 }  // namespace

@@ -49,8 +49,6 @@ const Node::Components::Timer Node::Components::timers[] = {
          at.guard.audit().pump(turn.now.steady);
      },
      [](const Components& at) { return std::min(at.rights_survey.due(), at.guard.audit().due()); }, false},
-    {[](Components& at, const port::Turn& turn) { at.capacity_watch.pump(turn); },
-     [](const Components& at) { return at.capacity_watch.due(); }, false},
     {[](Components& at, const port::Turn& turn) { at.leftovers.pump(turn); },
      [](const Components& at) { return at.leftovers.due(); }, false},
     {[](Components& at, const port::Turn& turn) { at.hints.pump(turn); },
@@ -71,13 +69,18 @@ const Node::Components::Timer Node::Components::timers[] = {
      [](const Components& at) { return at.commits.due(); }, true, true},
     {[](Components& at, const port::Turn& turn) { at.coordinator.pump(turn); },
      [](const Components& at) { return at.coordinator.due(); }, true, true},
-    {[](Components& at, const port::Turn& turn) { at.key_explain.pump(turn); },
-     [](const Components& at) { return at.key_explain.due(); }},
     {[](Components& at, const port::Turn& turn) { at.older_copy.pump(turn); }, nullptr, false},
     {[](Components& at, const port::Turn& turn) { at.block_repair.pump(turn); },
      [](const Components& at) { return at.block_repair.due(); }, false},
-    {[](Components& at, const port::Turn& turn) { at.checkpoints.pump(turn, !at.has_room_for_backups()); },
-     [](const Components& at) { return at.checkpoints.due(); }, false},
+    {[](Components& at, const port::Turn& turn) {
+         for (const auto& module : at.modules) module->pump(turn);
+     },
+     [](const Components& at) {
+         Instant first = port::never;
+         for (const auto& module : at.modules) first = std::min(first, module->due());
+         return first;
+     },
+     false},
     {[](Components& at, const port::Turn& turn) { at.maintenance.pump(turn); },
      [](const Components& at) { return at.maintenance.due(); }},
 };
@@ -213,12 +216,6 @@ void Node::Components::note_disk(const EngineStats& stats) {
     const EngineFigures figures = parts.engine->figures();
     self.disk_free_bytes = figures.disk_free_bytes;
     if (figures.disk_nearly_full && stats.writable) self.disk = wire::DiskRoom::little;
-}
-
-bool Node::Components::has_room_for_backups() const {
-    const wire::RosterEntry& self = members.self();
-    const bool is_known = self.disk_free_bytes != 0;
-    return self.disk != wire::DiskRoom::none && (!is_known || self.disk_free_bytes >= parts.limits.backup_room_bytes);
 }
 
 /// Without the ledger's file no start accepts the engine's data. Do not wait for a clean stop to write it again.

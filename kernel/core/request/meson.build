@@ -1,5 +1,5 @@
 kernel_sources += files(
-  'admin/key_explain.cc', 'admin/key_lookup.cc', 'admin/refused_requests.cc', 'admin/rights_check.cc',
+  'admin/refused_requests.cc', 'admin/rights_check.cc',
   'admin/rights_survey.cc', 'admin/setting_changes.cc', 'admin/table_changes.cc',
   'coordinator/admission.cc', 'coordinator/coordinator.cc', 'coordinator/datacentre_relay.cc',
   'coordinator/forward_messages.cc', 'coordinator/forwarded_writes.cc', 'coordinator/forwarder.cc',

@@ -56,7 +56,7 @@ struct KeptHints {
 inline constexpr std::size_t kept_hints_max = 8;
 /// Most bytes of ClientTimes::reads and writes.
 inline constexpr std::size_t client_times_max = 32;
-/// How long the requests of clients to a node took in the last seconds, as host/console/client_times.h writes it.
+/// How long the requests of clients to a node took in the last seconds, as server/console/client_times.h writes it.
 struct ClientTimes {
     std::string reads, writes;  ///< empty: there were none
     std::uint32_t failed = 0;

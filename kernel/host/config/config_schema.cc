@@ -5,8 +5,8 @@
 #include <deque>
 #include <functional>
 
+#include "host/config/limits.h"
 #include "host/config/setting_value.h"
-#include "host/startup/setup.h"
 
 namespace ashlar::host {
 namespace {

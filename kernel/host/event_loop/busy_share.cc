@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <fstream>
 
-#include "host/startup/cgroup.h"
+#include "host/os/cgroup.h"
 
 namespace ashlar::host {
 namespace {

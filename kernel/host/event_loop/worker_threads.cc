@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "host/event_loop/clocks.h"
+#include "host/os/clocks.h"
 #include "port/turn.h"
 
 namespace ashlar::host {

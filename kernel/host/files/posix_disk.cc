@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "host/event_loop/clocks.h"
 #include "host/files/posix_file.h"
+#include "host/os/clocks.h"
 #include "kit/text.h"
 
 namespace ashlar::host {

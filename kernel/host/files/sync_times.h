@@ -6,7 +6,7 @@
 #include <atomic>
 
 #include "ashlar/types.h"
-#include "host/latency_buckets.h"
+#include "host/metrics/latency_buckets.h"
 
 namespace ashlar::host {
 

@@ -12,8 +12,8 @@
 
 #include <boost/json.hpp>
 
-#include "host/event_loop/clocks.h"
 #include "host/files/descriptor.h"
+#include "host/os/clocks.h"
 #include "kit/quoted_name.h"
 #include "kit/text.h"
 

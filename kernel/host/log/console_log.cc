@@ -10,10 +10,10 @@
 #include <atomic>
 #include <mutex>
 
-#include "host/event_loop/clocks.h"
 #include "host/log/audit_file.h"
 #include "host/log/journal.h"
 #include "host/log/log_writer.h"
+#include "host/os/clocks.h"
 #include "kit/text.h"
 
 namespace ashlar::host {

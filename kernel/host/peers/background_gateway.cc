@@ -14,8 +14,8 @@
 #include <climits>
 #include <cstddef>
 
-#include "host/event_loop/clocks.h"
 #include "host/net/bound_port.h"
+#include "host/os/clocks.h"
 #include "host/peers/zmq_socket.h"
 #include "host/security/node_proof.h"
 #include "kit/text.h"

@@ -17,11 +17,11 @@
 #include <string>
 #include <vector>
 
+#include "host/config/limits.h"
 #include "host/net/listen_address.h"
 #include "host/peers/background_relay.h"
 #include "host/peers/peer_context.h"
 #include "host/peers/peer_error_log.h"
-#include "host/peers/peer_limits.h"
 #include "host/security/port_security.h"
 
 namespace ashlar::host {

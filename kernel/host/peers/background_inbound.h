@@ -15,10 +15,10 @@
 #include <memory>
 #include <string>
 
+#include "host/config/limits.h"
 #include "host/peers/background_gateway.h"
 #include "host/peers/peer_context.h"
 #include "host/peers/peer_error_log.h"
-#include "host/peers/peer_limits.h"
 #include "host/peers/zmq_socket.h"
 
 namespace ashlar::host {

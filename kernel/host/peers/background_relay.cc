@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "host/event_loop/clocks.h"
+#include "host/os/clocks.h"
 #include "kit/text.h"
 
 namespace ashlar::host {

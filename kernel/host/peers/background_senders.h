@@ -13,11 +13,11 @@
 #include <string>
 #include <vector>
 
+#include "host/config/limits.h"
 #include "host/net/dns_resolver.h"
 #include "host/peers/background_gateway.h"
 #include "host/peers/peer_context.h"
 #include "host/peers/peer_error_log.h"
-#include "host/peers/peer_limits.h"
 #include "host/peers/zmq_socket.h"
 #include "wire/frame.h"
 

@@ -7,7 +7,7 @@
 #include <charconv>
 #include <fstream>
 
-#include "host/startup/cgroup.h"
+#include "host/os/cgroup.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -21,7 +21,7 @@ constexpr std::uint64_t own_bytes = 96 * mebibyte;
 constexpr std::uint64_t tls_connection_bytes = 22 * 1024;
 constexpr std::uint64_t handshakes_bytes = 32 * mebibyte;
 
-/// What one of threads.io has received for the loop, in the three batches that they exchange (host/server/io_thread.h).
+/// What one of threads.io has received for the loop, in the three batches that they exchange (host/api/io_thread.h).
 constexpr std::uint64_t io_thread_bytes = 8 * mebibyte;
 
 /// Settings of storage engines that allow memory, and how many times. An engine of another maker counts if it uses the

@@ -53,14 +53,14 @@ Result<Written> read_written(const Flags& flags) {
     return out;
 }
 
-/// The directory with the plugins of this ashlard: in its build directory if it runs there (BUILD/kernel/main), else
+/// The directory with the plugins of this ashlard: in its build directory if it runs there (BUILD/server/main), else
 /// where it lies from here in an installation, which may have been moved, else where it was to be installed.
 std::string own_plugins() {
     const std::filesystem::path installed = ASHLAR_PLUGIN_DIRECTORY;
     std::error_code unknown;
     const auto folder = std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path();
     if (unknown) return installed;
-    const bool is_built = folder.filename() == "main" && folder.parent_path().filename() == "kernel";
+    const bool is_built = folder.filename() == "main" && folder.parent_path().filename() == "server";
     const auto found = is_built ? folder.parent_path().parent_path() / "plugins"
                                 : folder / installed.lexically_relative(ASHLAR_PROGRAM_DIRECTORY);
     return std::filesystem::is_directory(found, unknown) ? found.lexically_normal() : installed;

@@ -10,12 +10,9 @@
 
 #include "host/config/config.h"
 #include "host/config/flags.h"
+#include "host/config/limits.h"
 #include "host/net/listen_address.h"
-#include "host/peers/peer_limits.h"
 #include "host/plugins/plugin_registry.h"
-#include "host/server/listener_limits.h"
-#include "host/thrift/request_options.h"
-#include "port/limits.h"
 
 namespace ashlar::host {
 
@@ -56,15 +53,5 @@ std::string cluster_parts(const Setup& setup, const std::string& replicator);
 std::string cluster_settings(const Setup& setup, PluginKind kind, const std::string& name);
 /// The same of the partitioner and the replicator.
 std::string cluster_settings(const Setup& setup, const std::string& replicator);
-
-/// The structs whose members are settings, as the operator wrote them. Rows in config_schema.cc name the members.
-struct ConfiguredLimits : port::Limits, ListenerLimits, PeerLimits, DeadlineRules {};
-ConfiguredLimits configured_limits(const Config& config);
-// The same for each component, where one limit bounds another.
-port::Limits node_limits(const Config& config);
-ListenerLimits client_limits(const Config& config);
-ListenerLimits admin_limits(const Config& config);
-PeerLimits peer_limits(const Config& config);
-DeadlineRules deadline_rules(const Config& config);
 
 }  // namespace ashlar::host

@@ -5,8 +5,8 @@
 
 #include "host/config/setting_value.h"
 #include "host/net/own_address.h"
+#include "host/os/cores.h"
 #include "host/plugins/plugin_module.h"
-#include "host/startup/cores.h"
 #include "kit/text.h"
 #include "port/request.h"
 

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "ashlar/result.h"
+#include "host/config/limits.h"
 #include "port/request.h"
 
 namespace ashlar::host {
@@ -24,11 +25,6 @@ struct RequestOptions {
     std::int64_t touch_s = 0;
     bool strict = false;  ///< the earlier name of the next one, which could only say yes
     std::optional<bool> owners_only;
-};
-
-struct DeadlineRules {
-    Duration usual = seconds(5);
-    Duration longest = seconds(60);
 };
 
 Result<void> apply_options(const RequestOptions& options, const DeadlineRules& rules, Instant now,

@@ -3,12 +3,12 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "host/admin/method_kinds.h"
 #include "host/thrift/client_codec.h"
 #include "host/thrift/hot_codec.h"
 #include "kit/cluster_settings.h"
 #include "kit/setting_text.h"
 #include "kit/table_settings.h"
+#include "server/admin_api/method_kinds.h"
 
 using namespace ashlar;
 using namespace ashlar::host;

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "backup/checkpoints.h"
-#include "backup/entry_file.h"
+#include "server/backup/checkpoints.h"
+#include "server/backup/entry_file.h"
 #include "test_node.h"
 
 namespace ashlar::test {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "backup/merged_replicas.h"
+#include "server/backup/merged_replicas.h"
 
 namespace ashlar::test {
 namespace {

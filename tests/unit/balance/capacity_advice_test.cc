@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "balance/capacity_advice.h"
+#include "server/planning/capacity_advice.h"
 
 namespace ashlar::balance {
 namespace {

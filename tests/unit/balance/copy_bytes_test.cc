@@ -1,5 +1,5 @@
 // How much data a plan moves: each table counts as its size, and each member says what it has.
-#include "balance/copy_bytes.h"
+#include "server/planning/copy_bytes.h"
 
 #include <gtest/gtest.h>
 

@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <numeric>
 
-#include "balance/plan_figures.h"
 #include "balance/ring_plan.h"
 #include "datacentre_aware.h"
 #include "equal_partitions.h"
 #include "ordered.h"
+#include "server/planning/plan_figures.h"
 
 namespace ashlar::balance {
 namespace {

@@ -1,11 +1,11 @@
 // Shares of data: by tokens where it lies evenly, else by what the partitions hold.
-#include "balance/data_spread.h"
+#include "server/planning/data_spread.h"
 
 #include <gtest/gtest.h>
 
-#include "balance/claim_loads.h"
-#include "balance/only_copies.h"
 #include "datacentre_aware.h"
+#include "server/planning/claim_loads.h"
+#include "server/planning/only_copies.h"
 
 namespace ashlar::balance {
 namespace {

@@ -1,5 +1,5 @@
 // Groups that are too hot or too large: how they are found, and how they are named.
-#include "balance/group_notes.h"
+#include "server/planning/group_notes.h"
 
 #include <gtest/gtest.h>
 

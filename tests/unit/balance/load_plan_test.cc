@@ -1,12 +1,12 @@
 // Plans that move load: what counts say of claims, and when requests or full disks are worth a move.
-#include "balance/load_plan.h"
+#include "server/planning/load_plan.h"
 
 #include <gtest/gtest.h>
 
-#include "balance/plan_figures.h"
 #include "datacentre_aware.h"
 #include "equal_partitions.h"
 #include "partitioner/rings.h"
+#include "server/planning/plan_figures.h"
 
 namespace ashlar::balance {
 namespace {

@@ -1,7 +1,7 @@
 // Where machines run several nodes, the advice counts and names whole machines.
 #include <gtest/gtest.h>
 
-#include "balance/capacity_advice.h"
+#include "server/planning/capacity_advice.h"
 
 namespace ashlar::balance {
 namespace {

@@ -1,10 +1,10 @@
 // Replicas stay in different racks while a cluster grows and shrinks, also where the replicator knows nothing of racks.
 #include <gtest/gtest.h>
 
-#include "balance/rack_risk.h"
 #include "equal_partitions.h"
 #include "partitioner/rings.h"
 #include "ring/rack_plan.h"
+#include "server/planning/rack_risk.h"
 #include "simple.h"
 
 namespace ashlar::balance {

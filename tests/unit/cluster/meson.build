@@ -1,5 +1,5 @@
 # Nodes in a cluster of their own, compiled once for all that put a kernel there.
-cluster_deps = [kernel, faulty_disk,
+cluster_deps = [operator_modules, faulty_disk,
   plugin_cores['storage_engine/memory'], plugin_cores['conflict_resolver/crdt'],
   plugin_cores['conflict_resolver/dotted_version_vector'], plugin_cores['conflict_resolver/serial'],
   plugin_cores['conflict_resolver/last_write_wins'], plugin_cores['replicator/datacentre_aware']]

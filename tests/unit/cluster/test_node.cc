@@ -113,6 +113,7 @@ void TestNode::restart() {
     }
     parts.past = past;
     node = std::make_unique<node::Node>(parts);
+    modules.emplace(*node);
 }
 
 void TestNode::step(const port::Event& event) {

@@ -21,6 +21,7 @@
 #include "port/turn.h"
 #include "scripted_engine.h"
 #include "serial.h"
+#include "server/modules/operator_modules.h"
 #include "test_parts.h"
 
 namespace ashlar::test {
@@ -135,6 +136,7 @@ public:
     std::unique_ptr<ScriptedEngine> engine;
     std::unique_ptr<ledger::Ledger> ledger;
     std::unique_ptr<node::Node> node;
+    std::optional<server::OperatorModules> modules;
     node::RememberedIdentity past;  ///< for the next start
     struct Waiting {
         port::WorkQueue lane;

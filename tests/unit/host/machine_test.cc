@@ -15,11 +15,11 @@
 #include "host/files/data_directory.h"
 #include "host/log/console_log.h"
 #include "host/log/log_writer.h"
-#include "host/metrics.h"
+#include "host/metrics/metrics.h"
 #include "host/net/bound_port.h"
-#include "host/startup/ready_file.h"
 #include "kit/text.h"
 #include "scratch.h"
+#include "server/main/ready_file.h"
 
 namespace {
 

@@ -80,17 +80,17 @@ TEST(NodeCluster, WritesGoOnWithOneOwnerCutOffAndItIsOwedThem) {
 TEST(NodeCluster, TheRingIsWalkedAgainOnlyWhenItOrWhoIsDownHasChanged) {
     TestCluster cluster(3);
     cluster.run(seconds(1));
-    const auto shares = [&] { return &*cluster.at(1).node->ring_view().held.begin(); };
+    const auto shares = [&] { return &*cluster.at(1).modules->ring_view.get().held.begin(); };
     const auto* before = shares();
-    EXPECT_EQ(cluster.at(1).node->ring_view().may_lose.nodes, 1u);
+    EXPECT_EQ(cluster.at(1).modules->ring_view.get().may_lose.nodes, 1u);
     cluster.run(seconds(1));
     EXPECT_EQ(shares(), before);
     cluster.lose({3});
     cluster.run(seconds(20));
-    EXPECT_EQ(cluster.at(1).node->ring_view().may_lose.nodes, 0u);
+    EXPECT_EQ(cluster.at(1).modules->ring_view.get().may_lose.nodes, 0u);
     cluster.bring_back(3);
     cluster.run(seconds(20));
-    EXPECT_EQ(cluster.at(1).node->ring_view().may_lose.nodes, 1u);
+    EXPECT_EQ(cluster.at(1).modules->ring_view.get().may_lose.nodes, 1u);
 }
 
 TEST(NodeCluster, AStandInKeepsAHintForAnOwnerThatIsDown) {

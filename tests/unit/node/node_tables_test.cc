@@ -367,7 +367,7 @@ TEST(NodeErrands, AScrubIsFollowedByItsNumberUntilItEnds) {
     ASSERT_TRUE(answer.ok());
     ASSERT_NE(answer.job, 0u);
     stage.settle();
-    auto jobs = stage.node->jobs();
+    auto jobs = stage.modules->jobs->all();
     ASSERT_EQ(jobs.size(), 1u);
     EXPECT_EQ(jobs[0].number, answer.job);
     EXPECT_EQ(jobs[0].state, node::AdminJob::State::done);
@@ -381,8 +381,8 @@ TEST(NodeErrands, AScrubIsCancelledBetweenItsSlices) {
     ASSERT_TRUE(begun && begun->job != 0);
     request.call = port::CancelJob{begun->job};
     EXPECT_TRUE(stage.administer(request).ok());
-    ASSERT_EQ(stage.node->jobs().size(), 1u);
-    EXPECT_EQ(stage.node->jobs()[0].state, node::AdminJob::State::cancelled);
+    ASSERT_EQ(stage.modules->jobs->all().size(), 1u);
+    EXPECT_EQ(stage.modules->jobs->all()[0].state, node::AdminJob::State::cancelled);
 }
 
 TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
@@ -391,7 +391,7 @@ TEST(NodeErrands, AScrubHasALedgerThatRotsWrittenAnew) {
     auto scrub = [&] {
         stage.administer(request);
         stage.settle();
-        return stage.node->jobs().back().scrub.bad;
+        return stage.modules->jobs->all().back().scrub.bad;
     };
     EXPECT_TRUE(scrub().empty());
     const std::map<std::string, std::function<void()>> harms{
@@ -420,7 +420,7 @@ TEST(NodeErrands, AScrubTellsThatTheLedgerCannotBeWrittenAnew) {
     port::AdminRequest request{port::Scrub{}};
     stage.administer(request);
     stage.settle();
-    auto healing = [&] { return stage.node->jobs().front().scrub.bad.at(0).healing; };
+    auto healing = [&] { return stage.modules->jobs->all().front().scrub.bad.at(0).healing; };
     EXPECT_EQ(healing(), node::Healing::kept);
     EXPECT_NE(stage.node->facts().problem.find("ledger (the node metadata file) is damaged"), std::string::npos);
     stage.disk.heal();
@@ -445,7 +445,7 @@ TEST(NodeErrands, RefuseWhatCannotBegin) {
     request.call = port::CancelJob{7};
     ASSERT_TRUE(why());
     EXPECT_EQ(why()->error.code, Code::not_found);
-    EXPECT_TRUE(stage.node->jobs().empty());
+    EXPECT_TRUE(stage.modules->jobs->all().empty());
 }
 
 }  // namespace

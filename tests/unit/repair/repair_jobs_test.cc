@@ -21,7 +21,7 @@ TEST(ExchangeOrders, AnOrderGoesOnThoughTheEpochChangesMeanwhile) {
     cluster.run(seconds(30));
     ASSERT_TRUE(stage.take(made)->table);
     const std::uint64_t number = stage.take(begun)->job;
-    for (const node::AdminJob& job : stage.node->jobs()) {
+    for (const node::AdminJob& job : stage.modules->jobs->all()) {
         if (job.number != number) continue;
         EXPECT_EQ(job.state, node::AdminJob::State::done) << job.error.detail;
         EXPECT_EQ(job.repair.partitions_failed, 0u) << job.repair.problem;
@@ -45,7 +45,7 @@ node::AdminJob ended_by(TestCluster& cluster, port::AdminCall end) {
     cluster.run(seconds(1));
     cluster.let_go();
     cluster.run(seconds(10));
-    for (const node::AdminJob& job : stage.node->jobs())
+    for (const node::AdminJob& job : stage.modules->jobs->all())
         if (job.number == number) return job;
     return {};
 }
@@ -90,7 +90,7 @@ TEST(ExchangeOrders, AVerifyOfManyTablesAsksLittleAndCountsEachPartition) {
     const port::Ticket begun = stage.ask(verify);
     cluster.run(seconds(5));
     const std::uint64_t number = stage.take(begun)->job;
-    for (const node::AdminJob& job : stage.node->jobs()) {
+    for (const node::AdminJob& job : stage.modules->jobs->all()) {
         if (job.number != number) continue;
         EXPECT_EQ(job.state, node::AdminJob::State::done) << job.error.detail;
         EXPECT_EQ(job.repair.partitions, 8u * (tables + 1));

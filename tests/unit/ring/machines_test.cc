@@ -5,13 +5,13 @@
 
 #include <set>
 
-#include "balance/machine_risk.h"
 #include "datacentre_aware.h"
 #include "equal_partitions.h"
 #include "ledger/agreed_machines.h"
 #include "partitioner/rings.h"
 #include "port/machine.h"
 #include "ring/rack_plan.h"
+#include "server/planning/machine_risk.h"
 #include "simple.h"
 
 namespace ashlar::ring {

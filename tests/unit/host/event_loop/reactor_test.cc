@@ -9,7 +9,7 @@
 #include <string>
 #include <thread>
 
-#include "host/event_loop/clocks.h"
+#include "host/os/clocks.h"
 
 namespace ashlar::host {
 namespace {

@@ -6,7 +6,7 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "host/event_loop/clocks.h"
+#include "host/os/clocks.h"
 #include "port/turn.h"
 
 namespace ashlar::host {

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "host/metrics.h"
+#include "host/metrics/metrics.h"
 #include "kit/text.h"
 
 namespace ashlar::host {

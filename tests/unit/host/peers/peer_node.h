@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/seeded_random.h"
-#include "host/metrics.h"
+#include "host/metrics/metrics.h"
 #include "host/peers/background_transport.h"
 #include "host/peers/request_transport.h"
 

@@ -4,8 +4,8 @@
 #include <boost/asio/write.hpp>
 #include <thread>
 
-#include "host/http/http_server.h"
-#include "host/metrics.h"
+#include "host/metrics/metrics.h"
+#include "server/http/http_server.h"
 #include "tls_client.h"
 
 namespace ashlar::host {

@@ -1,0 +1,130 @@
+#include "host/api/client_handler.h"
+
+#include "host/thrift/hot_codec.h"
+#include "kit/text.h"
+
+namespace ashlar::host {
+namespace {
+
+void refuse_now(Connection& from, const ReplyTo& to, Error error) {
+    port::Failure failure;
+    failure.error = std::move(error);
+    from.answer_now([&](Bytes& out) { encode_refusal(to, failure, out); });
+}
+
+Error too_many_items() {
+    return fail(Code::invalid_request, kit::text("the request contains a list of more than ", container_max,
+                                                 " items: split it into several requests"));
+}
+
+/// Nothing for hello and ring.
+std::optional<port::Call> call_of(ClientMethod method) {
+    constexpr int first = static_cast<int>(ClientMethod::get);
+    static_assert(static_cast<int>(port::Call::get) == 0 &&
+                  static_cast<int>(port::Call::increment) == static_cast<int>(ClientMethod::increment) - first);
+    if (method < ClientMethod::get || ClientMethod::increment < method) return std::nullopt;
+    return static_cast<port::Call>(static_cast<int>(method) - first);
+}
+
+}  // namespace
+
+bool ClientHandler::take(Connection& from, View payload) {
+    auto head = read_head(payload);
+    if (!head || head->type != message_call) return false;
+    ClientMethod method = client_method(head->method);
+    ReplyTo to{head->format, head->number, method_name(method)};
+    bool by_hand = head->format == WireFormat::binary;
+    switch (method) {
+        case ClientMethod::get:
+            if (by_hand) return take_hot(from, *head, port::Call::get, to);
+            break;
+        case ClientMethod::put:
+            if (by_hand) return take_hot(from, *head, port::Call::put, to);
+            break;
+        case ClientMethod::remove:
+            if (by_hand) return take_hot(from, *head, port::Call::remove, to);
+            break;
+        case ClientMethod::exists:
+            if (by_hand) return take_hot(from, *head, port::Call::exists, to);
+            break;
+        case ClientMethod::hello:
+            return take_hello(from, payload, to);
+        case ClientMethod::ring:
+            return take_ring(from, payload, to);
+        case ClientMethod::unknown:
+            from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
+            return true;
+        default:
+            break;
+    }
+    return take_any(from, payload, method, to);
+}
+
+bool ClientHandler::take_hot(Connection& from, const MessageHeader& head, port::Call call, const ReplyTo& to) {
+    port::Request node_request;
+    RequestOptions options;
+    if (!decode_hot(call, head.body, node_request, options)) return false;
+    hand_over(from, to, options, {}, node_request);
+    return true;
+}
+
+bool ClientHandler::take_any(Connection& from, View payload, ClientMethod method, const ReplyTo& to) {
+    ParsedRequest parsed;
+    ReadOutcome outcome = parse_request(method, to.format, payload, parsed);
+    if (outcome == ReadOutcome::malformed) return false;
+    if (outcome == ReadOutcome::too_many) parsed.verdict = too_many_items();
+    hand_over(from, to, parsed.options, parsed.verdict, parsed.node_request);
+    return true;
+}
+
+void ClientHandler::hand_over(Connection& from, const ReplyTo& to, const RequestOptions& options, Result<void> verdict,
+                              port::Request& node_request) {
+    const Instant now = sink_.now().steady;
+    if (verdict) verdict = apply_options(options, rules_, now, node_request);
+    if (!verdict) {
+        calls_.requests().answered(node_request.call, node_request.consistency.level, result_of(verdict.error().code),
+                                   now);
+        return refuse_now(from, to, verdict.error());
+    }
+    node_request.user = &from.user();
+    node_request.ticket = calls_.open(from, to, node_request, now);
+    sink_.step(&node_request);
+}
+
+bool ClientHandler::refuse_call(Connection& from, View beginning, const Error& why) {
+    const auto head = read_head(beginning);
+    if (!head || head->type != message_call) return false;
+    const ClientMethod method = client_method(head->method);
+    if (method == ClientMethod::unknown) return false;
+    const Instant now = sink_.now().steady;
+    if (const auto call = call_of(method))
+        calls_.requests().answered(*call, Level::table_default, result_of(why.code), now);
+    refuse_now(from, {head->format, head->number, method_name(method)}, why);
+    return true;
+}
+
+void ClientHandler::forget(port::Ticket ticket) {
+    if (const PendingCall* call = calls_.find(ticket)) calls_.answered(*call, result_disconnected);
+    calls_.close(ticket);
+}
+
+bool ClientHandler::take_hello(Connection& from, View payload, const ReplyTo& to) {
+    ParsedHello hello;
+    if (parse_hello(to.format, payload, hello) != ReadOutcome::fine) return false;
+    HelloFacts facts = info_.hello();
+    facts.user = info_.rights(from.user());
+    from.answer_now([&](Bytes& out) { encode_hello(to, facts, out); });
+    return true;
+}
+
+bool ClientHandler::take_ring(Connection& from, View payload, const ReplyTo& to) {
+    KnownRing known;
+    if (parse_ring(to.format, payload, known) != ReadOutcome::fine) return false;
+    from.answer_now([&](Bytes& out) {
+        encode_ring(to, info_.ring(), info_.addresses(), info_.hello().partitioner, info_.tables(from.user()), known,
+                    out);
+    });
+    return true;
+}
+
+}  // namespace ashlar::host

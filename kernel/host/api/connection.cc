@@ -1,0 +1,386 @@
+#include "host/api/connection.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "host/api/listener.h"
+#include "host/net/bound_port.h"
+#include "host/thrift/message_header.h"
+#include "kit/text.h"
+#include "port/turn.h"
+
+namespace ashlar::host {
+namespace {
+
+/// If the client has not read this many bytes of replies, no more of its requests are read.
+constexpr std::size_t unsent_pause = 1 << 20;
+/// Requests of one connection that are served before others have their turn.
+constexpr std::size_t requests_in_a_row = 32;
+/// Larger buffers are freed once they are empty.
+constexpr std::size_t keep_bytes = 64 * 1024;
+/// A connection that is idle for this long frees its buffers.
+constexpr Duration buffers_rest = seconds(1);
+/// Before each frame.
+constexpr std::size_t prefix_bytes = 4;
+
+/// Many client libraries send the length of a frame separately. Their system then holds back the rest until the length
+/// is acknowledged, and ours delays acknowledgements by 40 ms in the hope of a reply to attach them to.
+void acknowledge_now(int descriptor) {
+    const int now = 1;
+    (void)::setsockopt(descriptor, IPPROTO_TCP, TCP_QUICKACK, &now, sizeof now);
+}
+
+void free_buffer(Bytes& buffer) {
+    Bytes().swap(buffer);
+}
+
+}  // namespace
+
+Connection::Connection(Listener& listener, boost::asio::ip::tcp::socket socket)
+    : listener_(listener), new_socket_(std::move(socket)), socket_(listener.shared().reactor, *this) {
+    boost::system::error_code gone;
+    address_ = remote_address(new_socket_, gone);
+    user_.address = address_.to_string();
+    moments_.active = listener_.shared().reactor.now().steady;
+}
+
+void Connection::socket_ready(std::uint32_t events) {
+    const std::shared_ptr<Connection> self = shared_from_this();
+    if ((events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0) is_.hung_up = true;
+    if ((events & EPOLLOUT) != 0 && is_.writing) {
+        is_.writing = false;
+        touch();
+    }
+    if ((events & ~std::uint32_t{EPOLLOUT}) == 0) return;
+    is_.arrived = true;
+    if (is_.reading) read_ready();
+}
+
+std::uint64_t Connection::open_slot(port::Ticket ticket) {
+    slots_.push_back(Slot{ticket, false, {}});
+    return first_slot_ + slots_.size() - 1;
+}
+
+Bytes& Connection::slot_buffer(std::uint64_t slot) {
+    return slot == first_slot_ ? out_ : slots_[static_cast<std::size_t>(slot - first_slot_)].reply;
+}
+
+void Connection::finish_slot(std::uint64_t slot) {
+    Slot& finished = slots_[static_cast<std::size_t>(slot - first_slot_)];
+    finished.ready = true;
+    slot_bytes_ += finished.reply.size();
+    if (slot == first_slot_) {
+        slots_.pop_front();
+        ++first_slot_;
+        for (; !slots_.empty() && slots_.front().ready; slots_.pop_front(), ++first_slot_) {
+            slot_bytes_ -= slots_.front().reply.size();
+            out_ += slots_.front().reply;
+        }
+    }
+    touch();
+}
+
+void Connection::touch() {
+    if (is_.dirty) return;
+    is_.dirty = true;
+    listener_.at_turn_end(shared_from_this());
+}
+
+bool Connection::may_take() const {
+    return !is_.closed && slots_.size() < listener_.limits().pipeline_depth && out_.size() - sent_ < unsent_pause;
+}
+
+void Connection::await_input() {
+    if (is_.reading || is_.closed || is_.ended || !is_watched() || !may_take()) return;
+    if (is_.behind) return go_on();
+    // Over the memory budget, a partly received request is not read on. Its time-out frees the memory.
+    if (listener_.shared().budget.met() && !in_.empty()) return;
+    is_.reading = true;
+    if (!is_.arrived) return;
+    listener_.shared().reactor.post([self = shared_from_this()] {
+        if (self->is_.reading && self->is_.arrived && !self->is_.closed) self->read_ready();
+    });
+}
+
+void Connection::read_ready() {
+    is_.reading = false;
+    if (threaded_ != nullptr) return read_inbox();
+    if (is_.tls_ended) return end_of_input();
+    Bytes& scratch = listener_.scratch();
+    ssize_t n = ::recv(socket_.get(), scratch.data(), scratch.size(), MSG_DONTWAIT);
+    // Fewer bytes than asked for: there are no more, and the next ones are announced.
+    is_.arrived = is_.hung_up || n == static_cast<ssize_t>(scratch.size()) || (n < 0 && errno == EINTR);
+    if (n < 0 && (errno == EAGAIN || errno == EINTR)) return await_input();
+    if (n < 0) return close(CloseReason::error);
+    if (n == 0) return end_of_input();
+    moments_.active = listener_.shared().reactor.now().steady;
+    listener_.received(static_cast<std::size_t>(n));
+    take_bytes(View(scratch.data(), static_cast<std::size_t>(n)));
+}
+
+void Connection::take_bytes(View received) {
+    TlsSession::Plain plain;
+    if (tls_) {
+        Bytes& scratch = listener_.plain_scratch();
+        plain = tls_->read(received, scratch);
+        if (plain.failed) {
+            listener_.tell(*this, tls_->why());
+            return close(CloseReason::tls_failed);
+        }
+        received = View(scratch.data(), plain.bytes);
+    }
+    consume(received);
+    account();
+    // The end is taken as the socket's would be: behind the requests that came with it.
+    if (plain.ended) is_.tls_ended = is_.arrived = true;
+    await_input();
+}
+
+/// Queues itself after the handlers that are ready.
+void Connection::go_on() {
+    if (is_.going_on) return;
+    is_.going_on = true;
+    listener_.shared().reactor.post([self = shared_from_this()] {
+        self->is_.going_on = false;
+        if (self->is_.closed) return;
+        self->consume({});
+        self->account();
+        self->await_input();
+    });
+}
+
+void Connection::consume(View received) {
+    if (is_.refused) return;
+    if (unwanted_ != 0) {
+        const std::size_t passed = std::min(unwanted_, received.size());
+        unwanted_ -= passed;
+        received.remove_prefix(passed);
+        if (unwanted_ != 0) return;
+        is_.frame_open = false;
+    }
+    if (in_.empty()) {
+        std::size_t taken = take_frames(received);
+        if (is_.closed) return;
+        in_.assign(received.substr(taken));
+    } else {
+        in_.append(received);
+        std::size_t taken = take_frames(in_);
+        if (is_.closed) return;
+        in_.erase(0, taken);
+    }
+    if (in_.empty() && in_.capacity() > keep_bytes) free_buffer(in_);
+}
+
+std::size_t Connection::take_frames(View data) {
+    std::size_t taken = 0;
+    const Reactor& reactor = listener_.shared().reactor;
+    is_.behind = false;
+    if (user_.expires.us != 0 && user_.expires <= listener_.shared().reactor.now().wall) security_changed();
+    for (std::size_t n = 0; taken < data.size(); ++n) {
+        if (!may_take() || n == requests_in_a_row || (n != 0 && reactor.full())) {
+            is_.behind = true;
+            return taken;
+        }
+        View rest = data.substr(taken);
+        FrameCut cut = cut_frame(rest, listener_.limits().frame_bytes);
+        // The fifth byte tells a message from noise long before the frame is complete.
+        bool noise =
+            rest.size() > 4 && static_cast<std::uint8_t>(rest[4]) != 0x80 && static_cast<std::uint8_t>(rest[4]) != 0x82;
+        if (cut.state == FrameCut::State::refused || noise) {
+            if (!is_.first_taken && begins_tls(rest)) listener_.refuse_tls(*this, descriptor());
+            close(CloseReason::malformed);
+            return taken;
+        }
+        const bool has_header = rest.size() >= prefix_bytes + header_bytes_max;
+        if (refusal_ && (has_header || cut.state == FrameCut::State::whole))
+            return taken + refuse_all(rest, cut.frame_bytes);
+        if (cut.state == FrameCut::State::too_long && has_header) {
+            const std::size_t passed = pass_over(rest, cut.frame_bytes, too_long(cut.frame_bytes - prefix_bytes));
+            taken += passed;
+            if (passed == 0) return taken;
+            continue;
+        }
+        if (cut.state == FrameCut::State::partial || cut.state == FrameCut::State::too_long) {
+            if (!is_.frame_open) moments_.frame_began = moments_.active;
+            is_.frame_open = true;
+            acknowledge_now(descriptor());
+            return taken;
+        }
+        is_.frame_open = false;
+        taken += cut.frame_bytes;
+        if (!listener_.shared().handler.take(*this, cut.payload)) {
+            close(CloseReason::malformed);
+            return taken;
+        }
+        is_.first_taken = true;
+    }
+    return taken;
+}
+
+Error Connection::too_long(std::size_t bytes) const {
+    return fail(Code::invalid_request,
+                kit::text("the request has ", bytes, " bytes, but the limit is ", listener_.limits().frame_bytes,
+                          " (limits.frame_bytes): split it into smaller requests"));
+}
+
+/// Answers a request that is not served. Its bytes are read, or the client could not get to the answer, but not kept.
+/// Gives how many of them are here; 0: it was no request.
+std::size_t Connection::pass_over(View frame, std::size_t frame_bytes, const Error& why) {
+    if (!listener_.shared().handler.refuse_call(*this, frame.substr(prefix_bytes), why)) {
+        close(CloseReason::malformed);
+        return 0;
+    }
+    is_.first_taken = true;
+    const std::size_t here = std::min(frame_bytes, frame.size());
+    unwanted_ = frame_bytes - here;
+    is_.frame_open = unwanted_ != 0;
+    moments_.frame_began = moments_.active;
+    return here;
+}
+
+/// Answers the first call with the reason, and ends the connection once the client has read it.
+std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
+    if (pass_over(frame, frame_bytes, *refusal_) == 0) return 0;
+    listener_.tell(*this, refusal_->detail);
+    is_.refused = true;
+    is_.frame_open = false;
+    return frame.size();
+}
+
+void Connection::end_of_input() {
+    // A thread may bring the end in the same turn as the request, before the refusal has left.
+    if (is_.refused && slots_.empty() && (threaded_ == nullptr || out_.empty())) return close(CloseReason::refused);
+    is_.ended = true;
+    // The client closed its sending side: answer its pending requests, then close.
+    if (is_quiet()) return close(CloseReason::by_peer);
+    touch();
+}
+
+void Connection::turn_ended() {
+    is_.dirty = false;
+    if (is_.closed) return;
+    if (!is_.writing) send();
+    if (is_.closed) return;
+    account();
+    if (is_.ended && is_quiet()) return close(CloseReason::by_peer);
+    if (listener_.shared().budget.met() && out_.size() - sent_ + slot_bytes_ > keep_bytes)
+        return close(CloseReason::buffers_full);
+    await_input();
+}
+
+/// The replies since the last time become records.
+bool Connection::encrypt() {
+    if (encrypted_ == out_.size()) return true;
+    Bytes& records = listener_.records_scratch();
+    records.clear();
+    if (!tls_->write(View(out_).substr(encrypted_), records)) return false;
+    out_.replace(encrypted_, Bytes::npos, records);
+    encrypted_ = out_.size();
+    return true;
+}
+
+void Connection::send() {
+    if (threaded_ != nullptr && !send_to_thread()) return await_output();
+    if (threaded_ == nullptr && tls_ && !encrypt()) return close(CloseReason::tls_failed);
+    while (sent_ < out_.size()) {
+        ssize_t n = ::send(socket_.get(), out_.data() + sent_, out_.size() - sent_, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (n < 0 && errno == EINTR) continue;
+        if (n < 0 && errno == EAGAIN) return await_output();
+        if (n < 0) return close(CloseReason::error);
+        sent_ += static_cast<std::size_t>(n);
+        listener_.sent(static_cast<std::size_t>(n));
+        moments_.active = listener_.shared().reactor.now().steady;
+    }
+    sent_ = encrypted_ = 0;
+    out_.clear();
+    if (is_.refused && slots_.empty()) end_refused();
+    if (out_.capacity() > keep_bytes) free_buffer(out_);
+}
+
+/// Closing at once could take back the refusal: what the client still sends must be read first.
+void Connection::end_refused() {
+    moments_.frame_began = listener_.shared().reactor.now().steady;
+    if (threaded_ != nullptr) return threaded_->shut_down();
+    if (tls_) say_end(*tls_, socket_.get());
+    (void)::shutdown(socket_.get(), SHUT_WR);
+}
+
+void Connection::await_output() {
+    // Frees the space of what was sent.
+    if (sent_ > out_.size() / 2) {
+        out_.erase(0, sent_);
+        encrypted_ -= std::min(encrypted_, sent_);
+        sent_ = 0;
+    }
+    is_.writing = true;
+    if (threaded_ != nullptr) threaded_->await_drained();
+    moments_.stuck_since = listener_.shared().reactor.now().steady;
+}
+
+Instant Connection::silent_since() const {
+    const bool quiet = is_quiet() && !is_.frame_open;
+    return quiet ? moments_.active : port::never;
+}
+
+void Connection::sweep(Instant now, Duration stood) {
+    for (Instant* since : {&moments_.frame_began, &moments_.stuck_since}) *since = std::min(*since + stood, now);
+    const ListenerLimits& limits = listener_.limits();
+    const bool quiet = is_quiet();
+    // From here on the client's time runs, if it does not read what its thread holds.
+    if (!is_.writing && unsent_in_thread() != 0) await_output();
+    if ((handshake_ || (is_.refused && quiet)) && now - moments_.frame_began > limits.handshake)
+        return close(handshake_ ? CloseReason::handshake_timeout : CloseReason::refused);
+    if (handshake_) return;
+    // Requests are refused from the moment of a revocation on (access/guard.h). This ends hello and ring, too.
+    if (tls_ && judged_by_ != listener_.shared().security->revocations_changed()) security_changed();
+    close_before_expiry();
+    if (is_.closed) return;
+    // The client's time does not run while this node leaves the socket unread.
+    if (is_.frame_open && !is_.reading && !listener_.shared().budget.met()) moments_.frame_began = now;
+    // Connection pools connect long before the first request, so only a request that has begun has a time limit.
+    if (is_.frame_open && !is_.first_taken && now - moments_.frame_began > limits.handshake)
+        return close(CloseReason::handshake_timeout);
+    if (is_.frame_open && now - moments_.frame_began > limits.frame) return close(CloseReason::frame_timeout);
+    if (is_.writing && now - moments_.stuck_since > limits.frame) return close(CloseReason::reply_timeout);
+    if (quiet && !is_.frame_open && now - moments_.active > limits.idle) return close(CloseReason::idle);
+    if (quiet && in_.empty() && now - moments_.active > buffers_rest) {
+        free_buffer(in_);
+        free_buffer(out_);
+    }
+    account();
+    await_input();
+}
+
+void Connection::account() {
+    if (is_.closed) return;
+    std::size_t held = in_.capacity() + out_.capacity() + slot_bytes_ + inbox_.bytes.size() + unsent_in_thread();
+    std::size_t& used = listener_.shared().budget.used;
+    used = used - accounted_ + held;
+    accounted_ = held;
+}
+
+void Connection::close(CloseReason why) {
+    if (is_.closed) return;
+    is_.closed = true;
+    for (const Slot& slot : slots_)
+        if (!slot.ready && slot.ticket.value != 0) listener_.shared().handler.forget(slot.ticket);
+    if (handshake_) handshake_->abandon();
+    const bool with_notice = tls_ && !is_.refused && out_.empty();
+    if (threaded_ != nullptr)
+        std::exchange(threaded_, nullptr)->close(with_notice);
+    else if (with_notice)
+        say_end(*tls_, socket_.get());
+    boost::system::error_code ignored;
+    new_socket_.close(ignored);
+    socket_.close();
+    listener_.shared().budget.used -= accounted_;
+    accounted_ = 0;
+    listener_.closed(*this, why);
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,77 @@
+// The calls that wait for the node's answer, by the ticket that the node knows them by. Loop only.
+//
+// Shared by all ports. A call is removed when it is answered or when its connection closes, whichever is first. A later
+// answer is dropped.
+#pragma once
+
+#include "base/slab.h"
+#include "host/api/request_metrics.h"
+#include "host/thrift/reply_to.h"
+#include "port/admin_calls.h"
+#include "port/request.h"
+
+namespace ashlar::host {
+
+class Connection;
+
+/// Encodes the node's answer to an admin call, so that the kernel need not know the methods of the admin API.
+class AnswerEncoder {
+public:
+    /// Appends a whole frame to `out`.
+    virtual void tell(const ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const = 0;
+
+protected:
+    ~AnswerEncoder() = default;
+};
+
+/// Who asks the node and is no connection of Thrift: the console. Called once for each call. Views are valid during it.
+class Asker {
+public:
+    virtual void told(port::Ticket ticket, const port::Reply& reply) = 0;
+    virtual void told(port::Ticket ticket, const port::Failure& failure) = 0;
+    virtual void told(port::Ticket ticket, const port::AdminAnswer& answer) = 0;
+
+protected:
+    ~Asker() = default;
+};
+
+struct PendingCall {
+    Connection* connection = nullptr;
+    Asker* asker = nullptr;  ///< instead of a connection
+    std::uint64_t slot = 0;
+    ReplyTo to;
+    const AnswerEncoder* method = nullptr;  ///< of an operator's call
+    // Of a client's request:
+    bool is_request = false;
+    port::Call call = port::Call::get;
+    Level level = Level::table_default;
+    Instant began{};
+    void clear() { *this = PendingCall{}; }
+};
+
+class PendingCalls {
+public:
+    port::Ticket open(Connection& connection, const ReplyTo& to, const AnswerEncoder& method);
+    /// A client's request, which is counted with its result.
+    port::Ticket open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant now);
+    port::Ticket open(Asker& asker);
+    /// The call, or nullptr if it was removed.
+    PendingCall* find(port::Ticket ticket) { return calls_.find(slot_of(ticket)); }
+    void close(port::Ticket ticket) { calls_.give_back(slot_of(ticket)); }
+    /// Counts a client's request whose answer is known; it still has to be closed.
+    void answered(const PendingCall& call, RequestResult result) {
+        if (call.is_request) requests_.answered(call.call, call.level, result, call.began);
+    }
+    std::size_t count() const { return calls_.used(); }
+    RequestMetrics& requests() { return requests_; }
+
+private:
+    PendingCall& add(Connection& connection, const ReplyTo& to, port::Ticket& ticket);
+    static base::SlotId slot_of(port::Ticket ticket) {
+        return {static_cast<std::uint32_t>(ticket.value), static_cast<std::uint32_t>(ticket.value >> 32)};
+    }
+    base::Slab<PendingCall> calls_;
+    RequestMetrics requests_;
+};
+
+}  // namespace ashlar::host

@@ -1,0 +1,35 @@
+#include "host/os/cgroup.h"
+
+#include <filesystem>
+#include <fstream>
+
+namespace ashlar::host {
+
+std::vector<std::string> cgroup_directories(const std::string& root, const std::string& controller) {
+    std::vector<std::string> out;
+    std::ifstream groups(root + "/proc/self/cgroup");
+    // HIERARCHY:CONTROLLERS:GROUP; version 2 has the hierarchy 0.
+    for (std::string line; std::getline(groups, line);) {
+        const std::size_t first = line.find(':');
+        const std::size_t second = line.find(':', first + 1);
+        if (first == std::string::npos || second == std::string::npos) continue;
+        const std::string controllers = line.substr(first + 1, second - first - 1);
+        // Several may share a tree, as "cpu,cpuacct" do. It is mounted by their names, in any order, and has a link for
+        // each.
+        if (!controllers.empty() && ("," + controllers + ",").find("," + controller + ",") == std::string::npos)
+            continue;
+        std::string mount = root + "/sys/fs/cgroup";
+        std::error_code unknown;
+        if (!controllers.empty())
+            mount += "/" + (std::filesystem::exists(mount + "/" + controller, unknown) ? controller : controllers);
+        for (std::string group = line.substr(second + 1);;) {
+            if (group == "/") group.clear();
+            out.push_back(mount + group);
+            if (group.empty()) break;
+            group.resize(group.rfind('/') == std::string::npos ? 0 : group.rfind('/'));
+        }
+    }
+    return out;
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,44 @@
+#include "host/os/process_limits.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <initializer_list>
+
+namespace ashlar::host {
+
+void hold_standard_descriptors() {
+    for (int number = STDIN_FILENO; number <= STDERR_FILENO; ++number) {
+        if (::fcntl(number, F_GETFD) >= 0) continue;
+        // open() returns the lowest free number, which is this one. No O_CLOEXEC: child processes inherit standard
+        // descriptors.
+        if (::open("/dev/null", O_RDWR) < 0) (void)::open("/", O_PATH);
+    }
+}
+
+void ignore_stray_signals() {
+    // SIGHUP only until the event loop handles it.
+    for (int number : {SIGPIPE, SIGHUP, SIGXFSZ, SIGTTOU, SIGUSR1, SIGUSR2}) (void)::signal(number, SIG_IGN);
+}
+
+std::size_t raise_descriptor_limit() {
+    rlimit limit{};
+    ::getrlimit(RLIMIT_NOFILE, &limit);
+    limit.rlim_cur = limit.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+    ::getrlimit(RLIMIT_NOFILE, &limit);
+    return static_cast<std::size_t>(limit.rlim_cur);
+}
+
+void forbid_core_dumps() {
+    rlimit limit{};
+    ::getrlimit(RLIMIT_CORE, &limit);
+    // Too little for any dump. Where a program takes the dumps through a pipe, Linux ignores a limit of 0 and heeds 1.
+    limit.rlim_cur = std::min<rlim_t>(1, limit.rlim_max);
+    ::setrlimit(RLIMIT_CORE, &limit);
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,173 @@
+#include "host/runtime/node_host.h"
+
+#include "ashlar/version.h"
+#include "host/os/clocks.h"
+#include "host/security/key_files.h"
+#include "host/startup/advertised.h"
+#include "host/startup/data_check.h"
+#include "kit/text.h"
+
+namespace ashlar::host {
+namespace {
+
+/// The client addresses of the ring's members, in the ring's order. This node takes the requests for members that it
+/// has not heard from since its start.
+std::vector<std::string> reachable_addresses(const node::Node& node, NodeId self) {
+    std::vector<std::string> out;
+    for (const Member& member : node.ring().members) {
+        const std::string_view address = node.clients_at(member.node);
+        out.emplace_back(address.empty() ? node.clients_at(self) : address);
+    }
+    return out;
+}
+
+UserFacts user_facts(const ledger::Agreed& state, const port::User& user) {
+    UserFacts out{user.name(), {}, state.settings.named_only, state.settings.tables_named_only};
+    const kit::Rights everywhere = access::granted(state, user, nullptr);
+    if (everywhere != kit::right::none) out.rights.emplace_back("", kit::rights_text(everywhere));
+    for (const port::Table& table : state.tables)
+        if (const kit::Rights more = access::granted(state, user, &table) & ~everywhere; more != kit::right::none)
+            out.rights.emplace_back(table.name, kit::rights_text(more));
+    return out;
+}
+
+}  // namespace
+
+NodeHost::NodeHost(Setup& setup, PluginSet& plugins, DataDirectory& directory, ledger::Ledger& ledger, Reactor& reactor,
+                   PortSecurity& security, ConsoleLog& log, Meter& meter, Random& random)
+    : setup_(setup),
+      plugins_(plugins),
+      directory_(directory),
+      ledger_(ledger),
+      reactor_(reactor),
+      security_(security),
+      log_(log),
+      meter_(meter),
+      random_(random) {}
+
+Result<void> NodeHost::bind(std::function<void(Instant)> answered) {
+    auto clients_at = clients_.bind(setup_.clients);
+    if (!clients_at) return clients_at.error();
+    clients_at_ = std::move(*clients_at);
+    // This runs after the listeners have sent the replies of the turn, so the latencies include the sending.
+    reactor_.at_turn_end([this, answered = std::move(answered)] {
+        if (!calls_.requests().any_answered()) return;
+        const Instant now = steady_now();
+        answered(now);
+        calls_.requests().end_turn(now);
+    });
+    return transports_.bind();
+}
+
+Result<void> NodeHost::start(const Start& start) {
+    if (auto found = find_identity(start); !found) return found;
+    if (auto opened = open_engine(); !opened) return opened;
+    return make_node(start);
+}
+
+Result<void> NodeHost::serve() {
+    return clients_.serve(static_cast<std::size_t>(config_.section("threads").integer("io")));
+}
+
+void NodeHost::security_changed() {
+    access_.security_changed();
+    transports_.security_changed();
+    clients_.security_changed();
+}
+
+void NodeHost::limits_changed() {
+    clients_.limit(client_limits(config_));
+    handler_.set_rules(deadline_rules(config_));
+    budget_.limit = static_cast<std::size_t>(config_.section("limits").integer("buffer_bytes"));
+}
+
+/// Checks the configuration against the ledger, and makes the ledger at the first start.
+Result<void> NodeHost::find_identity(const Start& start) {
+    if (setup_.clustered) start.progress("looking for a local address with a route to the other nodes");
+    find_own_address(setup_, log_);
+    auto self = identity(setup_, ledger_, clients_at_);
+    if (!self) return self.error();
+    self_ = std::move(*self);
+    if (security_.keys())
+        if (auto own = check_owner(config_, *security_.keys(), self_.name); !own) return own;
+    self_.replicators = plugins_.replicators();
+    for (const std::string& unused :
+         {unused_ring_setting(setup_, ledger_, plugins_.partitioner()), unused_replicator(setup_, ledger_)})
+        if (!unused.empty()) log_.write(LogLevel::warn, unused);
+    if (auto whole = check_metadata_present(ledger_, plugins_.engine_keeps(), *directory_.engine); !whole) return whole;
+    const std::string earlier = ledger_.has_state() ? ledger_.state().cluster : self_.cluster;
+    if (auto prepared = node::prepare(ledger_, self_, random_, plugins_.partitioner()); !prepared) return prepared;
+    if (earlier != self_.cluster)
+        log_.write(LogLevel::info, kit::text("this data directory belonged to cluster ", earlier,
+                                             " but holds no data: starting as a new node in cluster ", self_.cluster));
+    return {};
+}
+
+Result<void> NodeHost::open_engine() {
+    if (auto there = check_engine(ledger_, plugins_.engine_keeps(), *directory_.engine); !there) return there;
+    if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made;
+    return trees_.take(ledger_.state(), plugins_.engine_keeps() == node::EngineKeeps::all);
+}
+
+/// Begins a new incarnation, later than any that the other members remember, and announces it.
+Result<void> NodeHost::make_node(const Start& start) {
+    if (setup_.clustered) start.progress("checking this node's identity with the other nodes");
+    auto past = transports_.check_identity(ledger_.state(), clients_at_);
+    if (!past) return past.error();
+    if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
+    const node::EngineKeeps keeps = plugins_.engine_keeps();
+    if (auto begun = node::start_incarnation(ledger_, keeps, node::lease_block, *past); !begun) return begun.error();
+    node::Parts parts;
+    parts.past = std::move(*past);
+    plugins_.fill(parts);
+    parts.engine_disk = directory_.engine.get();
+    parts.ledger = &ledger_;
+    parts.engine_is_persistent = keeps == node::EngineKeeps::all;
+    parts.trees = keeps == node::EngineKeeps::all ? &trees_ : nullptr;
+    parts.log = &log_;
+    parts.meter = &meter_;
+    parts.random = &random_;
+    parts.limits = node_limits(config_);
+    parts.identity = self_;
+    parts.cluster = transports_.rules();
+    parts.consensus.replace_dead_node_after = config_.section("cluster").duration("replace_dead_node_after");
+    parts.self = transports_.self(ledger_.state(), clients_at_);
+    parts.self.http_at = start.http_at(parts.self.clients_at);
+    if (auto served = transports_.serve(parts.self, loop_); !served) return served;
+    parts.past.duplicate_at = transports_.duplicate_at();
+    node_ = std::make_unique<node::Node>(std::move(parts));
+    loop_.set_node(*node_);
+    access_.serve(node_->guard(), [this] { transports_.security_changed(); });
+    return {};
+}
+
+ClientInfo NodeHost::client_info() const {
+    ClientInfo out;
+    out.hello = [this, limits = node_limits(config_)] {
+        HelloFacts facts;
+        facts.server_version = ASHLAR_VERSION;
+        facts.cluster = ledger_.state().cluster;
+        facts.origin = ledger_.state().agreed.origin;
+        facts.node = kit::hex16(ledger_.state().node.value);
+        facts.epoch = node_->ring().epoch;
+        facts.entry_bytes_max = limits.entry_bytes;
+        facts.batch_max = limits.batch_items;
+        facts.page_max = limits.page_entries;
+        facts.frame_bytes_max = static_cast<std::uint32_t>(client_limits(config_).frame_bytes);
+        facts.partitioner = config_.section("partitioner").text("use");
+        return facts;
+    };
+    out.ring = [this]() -> const Ring& { return node_->ring(); };
+    out.addresses = [this] { return reachable_addresses(*node_, ledger_.state().node); };
+    out.rights = [this](const port::User& user) { return user_facts(ledger_.state().agreed, user); };
+    out.tables = [this](const port::User& user) {
+        std::vector<const port::Table*> visible;
+        for (const port::Table& table : ledger_.state().agreed.tables)
+            if ((!table.group_by.empty() || table.is_serial()) && node_->guard().may_see(user, table))
+                visible.push_back(&table);
+        return visible;
+    };
+    return out;
+}
+
+}  // namespace ashlar::host

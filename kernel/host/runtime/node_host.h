@@ -1,0 +1,90 @@
+// Runs a node on this machine: its engine, its event loop, the transports to other nodes and the port for clients.
+//
+// This is a complete store without `server/`. Call bind(), start() and serve() in this order on the main thread, and
+// then run the loop. Modules may be attached to the node between start() and serve().
+#pragma once
+
+#include "host/api/client_handler.h"
+#include "host/api/listener.h"
+#include "host/files/data_directory.h"
+#include "host/runtime/node_access.h"
+#include "host/runtime/peer_transports.h"
+#include "host/startup/plugin_set.h"
+
+namespace ashlar::host {
+
+class NodeHost {
+public:
+    struct Start {
+        WallTime written{0};  ///< when the data directory was last written before this start
+        /// Is told what the start is waiting for.
+        std::function<void(std::string)> progress = [](const std::string&) {};
+        /// Returns the HTTP address that the node announces, given the address for its clients.
+        std::function<std::string(const std::string&)> http_at = [](const std::string&) { return std::string(); };
+    };
+
+    /// All arguments must outlive the host.
+    NodeHost(Setup& setup, PluginSet& plugins, DataDirectory& directory, ledger::Ledger& ledger, Reactor& reactor,
+             PortSecurity& security, ConsoleLog& log, Meter& meter, Random& random);
+
+    /// Binds the ports, so that a port in use prevents the start before any data changes. `answered` is called at the
+    /// end of each turn in which requests were answered, before they are counted.
+    Result<void> bind(std::function<void(Instant)> answered = [](Instant) {});
+    /// Establishes the node's identity, opens the engine and creates the node.
+    Result<void> start(const Start& start);
+    Result<void> serve();
+    void stop_accepting() { clients_.stop_accepting(); }
+    /// Applies a new security mode or new certificates to the open connections.
+    void security_changed();
+    /// Applies the limits of a reloaded configuration.
+    void limits_changed();
+
+    /// Empty before start().
+    const std::unique_ptr<node::Node>& node() const { return node_; }
+    /// Does not change after start(), so any thread may read it.
+    const std::string& name() const { return self_.name; }
+    const std::string& clients_at() const { return clients_at_; }
+    NodeLoop& loop() { return loop_; }
+    PendingCalls& calls() { return calls_; }
+    const PeerTransports& transports() const { return transports_; }
+
+private:
+    Result<void> find_identity(const Start& start);
+    Result<void> open_engine();
+    Result<void> make_node(const Start& start);
+    ClientInfo client_info() const;
+
+    Setup& setup_;
+    const Config& config_ = setup_.config;
+    PluginSet& plugins_;
+    DataDirectory& directory_;
+    ledger::Ledger& ledger_;
+    Reactor& reactor_;
+    PortSecurity& security_;
+    ConsoleLog& log_;
+    Meter& meter_;
+    Random& random_;
+    std::string clients_at_;
+    node::Identity self_;
+
+    // The order of the following members matters. They are destroyed in reverse order, and those that act at the end of
+    // a turn do so in the order in which they were constructed.
+
+    /// Handlers add calls and the loop answers them, so the calls outlive both.
+    PendingCalls calls_;
+    repair::TreeFile trees_{*directory_.own};
+    /// Outlives the loop, whose worker threads must end before their work is destroyed.
+    std::unique_ptr<node::Node> node_;
+    /// Precedes everything that sends, so that the node has produced the replies and messages of a turn by then.
+    NodeLoop loop_{reactor_, ReplyWriter(calls_),
+                   static_cast<std::uint32_t>(config_.section("threads").integer("read"))};
+    /// Precedes the transports, which must never listen to a revoked node.
+    NodeAccess access_{reactor_, security_, ledger_, config_, log_};
+    PeerTransports transports_{{reactor_, loop_, random_, meter_, log_}, setup_, security_};
+    /// The handler and the budget outlive the listener, which closes its connections when it is destroyed.
+    ClientHandler handler_{calls_, loop_, client_info(), deadline_rules(config_)};
+    BufferBudget budget_{static_cast<std::size_t>(config_.section("limits").integer("buffer_bytes"))};
+    Listener clients_{{reactor_, handler_, budget_, meter_, log_, &security_}, "clients", client_limits(config_)};
+};
+
+}  // namespace ashlar::host

@@ -1,0 +1,45 @@
+#include "server/admin_api/admin_handler.h"
+
+#include "host/thrift/client_codec.h"
+#include "host/thrift/hot_codec.h"
+#include "kit/text.h"
+#include "server/admin_api/admin_method.h"
+
+namespace ashlar::host {
+
+bool AdminHandler::take(Connection& from, View payload) {
+    const auto head = read_head(payload);
+    if (!head || head->type != message_call) return false;
+    const AdminMethod* method = admin_method(head->method);
+    if (method == nullptr) {
+        from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
+        return true;
+    }
+    const ReplyTo to{head->format, head->number, method->name};
+    Taken taken = method->take(to, payload, {info_, from.user()});
+    if (taken.read == ReadOutcome::malformed) return false;
+    if (taken.read == ReadOutcome::too_many)
+        taken.verdict = fail(Code::invalid_request,
+                             kit::text("the request contains a list of more than ", container_max, " items"));
+    if (!taken.verdict) return refuse_call(from, payload, taken.verdict.error());
+    if (!taken.for_node) {
+        from.answer_now([&](Bytes& out) { out += taken.reply; });
+        return true;
+    }
+    const port::AdminRequest request{std::move(*taken.for_node), sink_.now().steady + taken.time,
+                                     calls_.open(from, to, *method), from.user()};
+    sink_.step(&request);
+    return true;
+}
+
+bool AdminHandler::refuse_call(Connection& from, View beginning, const Error& why) {
+    const auto head = read_head(beginning);
+    const AdminMethod* method = head && head->type == message_call ? admin_method(head->method) : nullptr;
+    if (method == nullptr) return false;
+    port::Failure failure;
+    failure.error = why;
+    from.answer_now([&](Bytes& out) { encode_refusal({head->format, head->number, method->name}, failure, out); });
+    return true;
+}
+
+}  // namespace ashlar::host

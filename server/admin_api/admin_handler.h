@@ -1,0 +1,28 @@
+// Handles the calls of the admin API: finds the method (admin_method.h), which answers at once or has a call for the
+// node. Loop only.
+#pragma once
+
+#include "host/api/connection.h"
+#include "host/api/event_sink.h"
+#include "host/api/frame_handler.h"
+#include "host/api/pending_calls.h"
+#include "server/status/admin_info.h"
+
+namespace ashlar::host {
+
+class AdminHandler final : public FrameHandler {
+public:
+    AdminHandler(PendingCalls& calls, EventSink& sink, AdminInfo looks)
+        : calls_(calls), sink_(sink), info_(std::move(looks)) {}
+
+    bool take(Connection& from, View payload) override;
+    bool refuse_call(Connection& from, View beginning, const Error& why) override;
+    void forget(port::Ticket ticket) override { calls_.close(ticket); }
+
+private:
+    PendingCalls& calls_;
+    EventSink& sink_;
+    AdminInfo info_;
+};
+
+}  // namespace ashlar::host

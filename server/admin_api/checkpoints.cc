@@ -1,0 +1,62 @@
+// The methods by which a backup reads this node: checkpoint, read_checkpoint.
+#include "kit/hash.h"
+#include "server/admin_api/method_kinds.h"
+
+namespace ashlar::host {
+namespace {
+
+Result<port::AdminCall> checkpoint_call(const thrift::CheckpointRequest& asked) {
+    if (asked.__isset.checkpoint && asked.checkpoint < 1)
+        return out_of_range("checkpoint", asked.checkpoint, "omit it to create a checkpoint");
+    return port::AdminCall(port::AskCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.files_after,
+                                               asked.remove, asked.remove && asked.complete, asked.count});
+}
+
+void tell_checkpoint(const port::Checkpoint& checkpoint, thrift::CheckpointResponse& told) {
+    told.checkpoint = static_cast<std::int64_t>(checkpoint.number);
+    told.ready = checkpoint.ready;
+    told.form = checkpoint.form;
+    for (const port::CheckpointFile& from : checkpoint.files) {
+        thrift::CheckpointFile& file = told.files.emplace_back();
+        file.name = from.name;
+        file.bytes = static_cast<std::int64_t>(from.bytes);
+        file.mark = kit::hex16(from.mark);
+    }
+    told.more = checkpoint.more;
+    told.__set_engine(std::string(checkpoint.engine));
+    if (checkpoint.count == nullptr) return;
+    told.__isset.count = true;
+    told.count.done = checkpoint.count->done;
+    for (const auto& [id, entries] : checkpoint.count->entries) {
+        thrift::CheckpointTable& table = told.count.tables.emplace_back();
+        table.id = static_cast<std::int32_t>(id.value);
+        table.entries = static_cast<std::int64_t>(entries);
+    }
+    told.count.damaged_blocks = static_cast<std::int64_t>(checkpoint.count->damaged_blocks);
+    told.count.damage = checkpoint.count->damage;
+}
+
+Result<port::AdminCall> piece_call(const thrift::ReadCheckpointRequest& asked) {
+    if (asked.checkpoint < 1)
+        return out_of_range("checkpoint", asked.checkpoint, "it must be the number of an existing checkpoint");
+    if (asked.offset < 0) return out_of_range("offset", asked.offset, "it must be 0 or more");
+    if (asked.bytes < 1) return out_of_range("bytes", asked.bytes, "it must be 1 or more");
+    return port::AdminCall(port::ReadCheckpoint{static_cast<std::uint64_t>(asked.checkpoint), asked.file,
+                                                static_cast<std::uint64_t>(asked.offset),
+                                                static_cast<std::uint32_t>(asked.bytes)});
+}
+
+void tell_piece(const port::CheckpointPiece& piece, thrift::ReadCheckpointResponse& told) {
+    told.content = piece.bytes;
+    told.checksum = kit::hex16(kit::hash64(piece.bytes));
+}
+
+constexpr AskedOfNode checkpoint_method{"checkpoint", &Api::checkpoint, &checkpoint_call, &tell_checkpoint};
+constexpr AskedOfNode piece_method{"read_checkpoint", &Api::read_checkpoint, &piece_call, &tell_piece};
+constexpr const AdminMethod* checkpoint_list[] = {&checkpoint_method, &piece_method};
+
+}  // namespace
+
+const AdminMethods checkpoint_methods = checkpoint_list;
+
+}  // namespace ashlar::host

@@ -1,0 +1,125 @@
+// The two kinds of admin methods. Their requests and responses are Thrift's generated structs, and follow from the
+// method of its interface:
+//
+//   constexpr AnsweredHere config{"config", &Api::config, kit::right::status, "see the configuration", &tell_config};
+//   constexpr AskedOfNode repair{"repair", &Api::repair, &repair_call, &tell_job};
+//
+// A call for the node names its right itself (port/admin_calls.h).
+#pragma once
+
+#include <type_traits>
+
+#include "AshlarAdmin.h"
+#include "ashlar_constants.h"
+#include "host/thrift/struct_codec.h"
+#include "kit/text.h"
+#include "server/admin_api/admin_method.h"
+
+namespace ashlar::host {
+
+using Api = thrift::AshlarAdminIf;
+
+inline Error out_of_range(View what, std::int64_t given, View allowed) {
+    return fail(Code::invalid_request, kit::text(what, " is ", given, "; ", allowed));
+}
+
+/// `(1: Request request)`, as every method has it.
+template <class Request>
+struct Arguments {
+    Request request;
+    void read(apache::thrift::protocol::TProtocol* in) {
+        namespace protocol = apache::thrift::protocol;
+        const protocol::TInputRecursionTracker depth(*in);
+        std::string field;
+        protocol::TType type{};
+        std::int16_t number = 0;
+        in->readStructBegin(field);
+        while (in->readFieldBegin(field, type, number), type != protocol::T_STOP) {
+            number == 1 && type == protocol::T_STRUCT ? request.read(in) : in->skip(type);
+            in->readFieldEnd();
+        }
+        in->readStructEnd();
+    }
+};
+
+/// The result of a method that has succeeded.
+template <class Response>
+struct Success {
+    Response response;
+    Success() { response.status = thrift::g_ashlar_constants.STATUS_OK; }
+    void write(apache::thrift::protocol::TProtocol* out) const {
+        out->writeStructBegin("result");
+        out->writeFieldBegin("success", apache::thrift::protocol::T_STRUCT, 0);
+        response.write(out);
+        out->writeFieldEnd();
+        out->writeFieldStop();
+        out->writeStructEnd();
+    }
+};
+
+/// Only looks at this node.
+template <class Request, class Response>
+class AnsweredHere final : public AdminMethod {
+public:
+    using Act = Result<void> (*)(const Asking&, const Request&, Response&);
+    /// `what`: as in port::Need.
+    constexpr AnsweredHere(View called, void (Api::*)(Response&, const Request&), kit::Rights right, View what,
+                           std::type_identity_t<Act> act)
+        : AdminMethod(called), right_(right), what_(what), act_(act) {}
+
+    Taken take(const ReplyTo& to, View payload, const Asking& asking) const override {
+        Arguments<Request> asked;
+        Taken out{read_args(to.format, payload, asked)};
+        if (out.read != ReadOutcome::fine) return out;
+        Success<Response> told;
+        out.verdict = asking.node.admit(asking.user, {right_, std::string(what_)});
+        if (out.verdict) out.verdict = act_(asking, asked.request, told.response);
+        if (out.verdict) write_message(to, message_reply, told, out.reply);
+        return out;
+    }
+
+private:
+    kit::Rights right_;
+    View what_;
+    Act act_;
+};
+
+/// Through a step of the node, which answers then or later.
+template <class Request, class Response, class Answer>
+class AskedOfNode final : public AdminMethod {
+public:
+    /// `usual`: the time for a request without timeout_ms. A change waits for a few syncs and votes; long work only
+    /// begins within it.
+    constexpr AskedOfNode(View called, void (Api::*)(Response&, const Request&),
+                          Result<port::AdminCall> (*call)(const Request&), void (*fill)(const Answer&, Response&),
+                          Duration usual = seconds(10))
+        : AdminMethod(called), call_(call), fill_(fill), usual_(usual) {}
+
+    Taken take(const ReplyTo& to, View payload, const Asking&) const override {
+        Arguments<Request> asked;
+        Taken out{read_args(to.format, payload, asked)};
+        if (out.read != ReadOutcome::fine) return out;
+        out.time = usual_;
+        if constexpr (requires { asked.request.timeout_ms; }) {
+            const std::int32_t ms = asked.request.timeout_ms;
+            if (asked.request.__isset.timeout_ms) out.time = milliseconds(ms);
+            if (out.time.us <= 0 || ms > 60'000) out.verdict = out_of_range("timeout_ms", ms, "it must be 1 to 60000");
+        }
+        Result<port::AdminCall> call = call_(asked.request);
+        if (!call) out.verdict = call.error();
+        if (out.verdict) out.for_node = std::move(*call);
+        return out;
+    }
+    void tell(const ReplyTo& to, const port::AdminAnswer& answer, Bytes& out) const override {
+        Success<Response> told;
+        fill_(std::get<Answer>(answer), told.response);
+        write_message(to, message_reply, told, out);
+    }
+
+private:
+    Result<port::AdminCall> (*call_)(const Request&);
+    void (*fill_)(const Answer&, Response&);
+    Duration usual_;
+};
+
+}  // namespace ashlar::host

@@ -1,0 +1,92 @@
+#include "server/console/key_json.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <ctime>
+
+#include "kit/text.h"
+#include "member/down_verdict.h"
+#include "server/status/names.h"
+
+namespace ashlar::host {
+namespace {
+
+namespace json = boost::json;
+using Replica = port::ExplainedReplica;
+
+/// 2026-12-22T09:20:01.604Z
+std::string time_text(WallTime wall) {
+    const std::time_t second = wall.us / 1'000'000;
+    std::tm parts{};
+    ::gmtime_r(&second, &parts);
+    std::array<char, 32> text{};
+    const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &parts);
+    const std::string ms = std::to_string(1000 + wall.us / 1000 % 1000).substr(1);
+    return std::string(text.data(), size) + ms + "Z";
+}
+
+std::string name_in(const port::Explanation& explanation, NodeId node) {
+    const auto found = std::ranges::find(explanation.replicas, node, &Replica::node);
+    return found == explanation.replicas.end() || found->name.empty() ? kit::hex16(node.value) : found->name;
+}
+
+bool has(const Replica& replica, const port::ExplainedVersion& version) {
+    return std::ranges::any_of(replica.entry.versions, [&](const auto& own) { return own.dot == version.dot; });
+}
+
+json::object version_json(const port::ExplainedVersion& version, const port::Explanation& explanation,
+                          const std::vector<FoundValue>& values) {
+    json::object out{{"what", host::name_of(version.kind)},
+                     {"value_bytes", version.bytes},
+                     {"writer", version.writer.empty() ? kit::hex16(version.dot.actor.node.value) : version.writer},
+                     {"written", time_text(version.wall)},
+                     {"dot", kit::text(kit::hex16(version.dot.actor.node.value), ":", version.dot.actor.incarnation,
+                                       ":", version.dot.counter)}};
+    const auto value = std::ranges::find(values, version.hash, &FoundValue::hash);
+    if (version.kind == VersionKind::value && value != values.end()) out["value"] = value->begin;
+    json::array held_by;
+    for (const Replica& replica : explanation.replicas)
+        if (has(replica, version)) held_by.emplace_back(replica.name);
+    out["held_by"] = std::move(held_by);
+    return out;
+}
+
+json::object replica_json(const Replica& replica, const port::Explanation& explanation) {
+    json::array owes;
+    for (const NodeId owner : replica.owes) owes.emplace_back(name_in(explanation, owner));
+    json::object out{{"name", replica.name},
+                     {"rank", replica.rank},
+                     {"owner", replica.owner},
+                     {"state", member::name_of(replica.state)},
+                     {"said", host::name_of(replica.said)},
+                     {"lacks", replica.lacks},
+                     {"outdated", replica.outdated},
+                     {"owes", std::move(owes)}};
+    if (replica.stands_in_for.value != 0) out["stands_in_for"] = name_in(explanation, replica.stands_in_for);
+    return out;
+}
+
+}  // namespace
+
+json::object key_json(const port::Explanation& explanation, const std::string& key,
+                      const std::vector<FoundValue>& values) {
+    json::array versions, replicas;
+    for (const port::ExplainedVersion& version : explanation.joined.versions)
+        versions.push_back(version_json(version, explanation, values));
+    for (const Replica& replica : explanation.replicas)
+        // A stand-in that has nothing tells nothing.
+        if (replica.owner || replica.said == Replica::Said::entry || !replica.owes.empty())
+            replicas.push_back(replica_json(replica, explanation));
+    return {{"table", explanation.table_name},
+            {"key", key},
+            {"resolver", explanation.resolver},
+            {"token", kit::hex16(explanation.token)},
+            {"partition_first", kit::hex16(explanation.partition.first)},
+            {"partition_last", kit::hex16(explanation.partition.last)},
+            {"owners", explanation.owners},
+            {"versions", std::move(versions)},
+            {"replicas", std::move(replicas)}};
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,44 @@
+// The console's calls to the node, each with what to do with its answer. Loop only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <variant>
+
+#include "host/api/event_sink.h"
+#include "host/api/pending_calls.h"
+
+namespace ashlar::host {
+
+class NodeCalls final : public Asker {
+public:
+    /// What the node said; valid during the call.
+    using Told = std::variant<const port::Failure*, const port::Reply*, const port::AdminAnswer*>;
+    using Then = std::function<void(const Told&)>;
+
+    NodeCalls(PendingCalls& calls, EventSink& node) : calls_(calls), node_(node) {}
+
+    /// `then` may be called before this returns.
+    void ask(port::AdminRequest request, Then then);
+    void ask(port::Request request, Then then);
+    std::size_t under_way() const { return waiting_.size(); }
+
+    void told(port::Ticket ticket, const port::Reply& reply) override { pass(ticket, &reply); }
+    void told(port::Ticket ticket, const port::Failure& failure) override { pass(ticket, &failure); }
+    void told(port::Ticket ticket, const port::AdminAnswer& answer) override { pass(ticket, &answer); }
+    /// nullptr: the node said something else.
+    template <class Answer>
+    static const Answer* answer_in(const Told& told) {
+        const auto* answer = std::get_if<const port::AdminAnswer*>(&told);
+        return answer == nullptr ? nullptr : std::get_if<Answer>(*answer);
+    }
+
+private:
+    void pass(port::Ticket ticket, const Told& told);
+
+    PendingCalls& calls_;
+    EventSink& node_;
+    std::map<port::Ticket, Then> waiting_;
+};
+
+}  // namespace ashlar::host

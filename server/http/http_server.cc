@@ -1,0 +1,121 @@
+#include "server/http/http_server.h"
+
+#include <algorithm>
+#include <boost/asio/error.hpp>
+#include <chrono>
+
+#include "host/net/bound_port.h"
+#include "host/net/port_counters.h"
+#include "server/http/http_connection.h"
+
+namespace ashlar::host {
+namespace {
+
+constexpr std::chrono::milliseconds tick_each{250};
+
+}  // namespace
+
+HttpServer::HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits limits, PortSecurity* security)
+    : reactor_(reactor),
+      pages_(std::move(pages)),
+      limits_(limits),
+      security_(security),
+      accepted_(PortCounters(meter, "http").accepted()),
+      refused_(PortCounters(meter, "http").refused("connections")),
+      failed_(PortCounters(meter, "http").accept_failed()),
+      open_(PortCounters(meter, "http").open()),
+      acceptor_(reactor.io()),
+      ticker_(reactor.io()) {}
+
+HttpServer::~HttpServer() {
+    const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
+    for (const auto& connection : all) connection->close();
+}
+
+Bytes& HttpServer::plain_scratch() {
+    constexpr std::size_t read_most = 16 * 1024;
+    if (plain_scratch_.empty()) plain_scratch_.resize(read_most + TlsSession::more_room);
+    return plain_scratch_;
+}
+
+Result<std::string> HttpServer::bind(const ListenAddress& address) {
+    return bind_port(acceptor_, address, "http");
+}
+
+Result<void> HttpServer::serve() {
+    if (auto listening = listen_port(acceptor_, "http"); !listening) return listening;
+    accept();
+    tick();
+    return {};
+}
+
+HttpPort HttpServer::release() {
+    boost::system::error_code ignored;
+    HttpPort out;
+    out.protocol = acceptor_.local_endpoint(ignored).protocol();
+    out.socket = FileDescriptor(acceptor_.release(ignored));
+    return out;
+}
+
+Result<void> HttpServer::take(HttpPort port) {
+    boost::system::error_code error;
+    acceptor_.assign(port.protocol, port.socket.get(), error);
+    if (error) return fail(Code::io, "cannot continue listening for http: " + error.message());
+    port.socket.release();
+    accept();
+    tick();
+    return {};
+}
+
+void HttpServer::accept() {
+    accepting_ = true;
+    acceptor_.async_accept([this](const boost::system::error_code& error, boost::asio::ip::tcp::socket socket) {
+        accepting_ = false;
+        if (!acceptor_.is_open()) return;
+        if (error && error != boost::asio::error::connection_aborted) {
+            // Most likely there is no free descriptor: the next tick tries again.
+            failed_.add();
+            return;
+        }
+        if (!error) admit(std::move(socket));
+        accept();
+    });
+}
+
+void HttpServer::admit(boost::asio::ip::tcp::socket socket) {
+    if (connections_.size() >= limits_.connections && !make_room()) return refused_.add();
+    accepted_.add();
+    if (security_ != nullptr) security_->accepted();
+    connections_.push_back(std::make_shared<HttpConnection>(*this, std::move(socket)));
+    open_.set(static_cast<std::int64_t>(connections_.size()));
+    const std::shared_ptr<HttpConnection> connection = connections_.back();
+    connection->start();
+}
+
+/// False: every connection has a request under way.
+bool HttpServer::make_room() {
+    const auto oldest = std::ranges::min_element(connections_, {}, [](const auto& one) { return one->idle_since(); });
+    if ((*oldest)->idle_since() == HttpConnection::busy) return false;
+    const std::shared_ptr<HttpConnection> connection = *oldest;
+    connection->close();
+    return true;
+}
+
+void HttpServer::closed(HttpConnection& connection) {
+    if (security_ != nullptr) security_->closed(connection.peer());
+    std::erase_if(connections_, [&](const auto& one) { return one.get() == &connection; });
+    open_.set(static_cast<std::int64_t>(connections_.size()));
+}
+
+void HttpServer::tick() {
+    ticker_.expires_after(tick_each);
+    ticker_.async_wait([this](const boost::system::error_code& error) {
+        if (error) return;
+        const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
+        for (const auto& connection : all) connection->sweep(now());
+        if (!accepting_ && acceptor_.is_open()) accept();
+        tick();
+    });
+}
+
+}  // namespace ashlar::host

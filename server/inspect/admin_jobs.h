@@ -1,0 +1,73 @@
+// Starts, follows and cancels the jobs of operators on this node.
+//
+// A request is answered with the job's number at once; all() tells its progress. The last 32 finished jobs are
+// remembered until the process ends. Fails with overloaded if 32 are running. Loop only.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "access/guard.h"
+#include "ledger/changes.h"
+#include "node/module.h"
+#include "repair/bad_block_repair.h"
+#include "repair/engine_maintenance.h"
+#include "repair/scheduler/anti_entropy.h"
+#include "server/inspect/admin_job.h"
+#include "tables/catalogue.h"
+
+namespace ashlar::node {
+
+class AdminJobs final : public Module {
+public:
+    static constexpr std::size_t remembered = 32;
+
+    AdminJobs(tables::Catalogue& catalogue, StorageEngine& engine, repair::EngineMaintenance& maintenance,
+              repair::AntiEntropy& anti_entropy, const repair::BadBlockRepair& healing,
+              const tables::MissingRanges& missing, ledger::Changes& changes, access::Guard& guard)
+        : catalogue_(catalogue),
+          engine_(engine),
+          maintenance_(maintenance),
+          anti_entropy_(anti_entropy),
+          block_repair_(healing),
+          missing_(missing),
+          changes_(changes),
+          guard_(guard) {}
+
+    bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    /// Running and remembered jobs, by number.
+    std::vector<AdminJob> all() const;
+
+private:
+    struct Kept {
+        AdminJob job;
+        std::uint64_t request = 0;              ///< repair, verify: the number that anti-entropy gave it
+        std::shared_ptr<const ScrubWork> work;  ///< scrub: while it runs
+    };
+    void scrub(const port::Turn& turn, port::Ticket ticket);
+    void repair(const port::Turn& turn, port::Ticket ticket, const port::Repair& asked);
+    void cancel(const port::Turn& turn, port::Ticket ticket, const port::CancelJob& asked);
+    Result<repair::RepairRequest> request_of(const port::Repair& asked) const;
+    std::uint64_t elsewhere(const repair::RepairRequest& request) const;
+    void check_ledger(const port::Turn& turn, std::uint64_t number, const Result<void>& scrubbed);
+    Kept* begin(const port::Turn& turn, port::Ticket ticket, AdminJob::Kind kind);
+    Kept* find(std::uint64_t number);
+    /// What happens to a bad block's tokens, as of now. `leaving`: the blocks about to be discarded.
+    Healing fate(const BadBlock& block, const std::set<repair::BadBlockRepair::Name>& to_discard) const;
+    void end(const port::Turn& turn, Kept& kept, const Result<void>& outcome);
+
+    tables::Catalogue& catalogue_;
+    StorageEngine& engine_;
+    repair::EngineMaintenance& maintenance_;
+    repair::AntiEntropy& anti_entropy_;
+    const repair::BadBlockRepair& block_repair_;
+    const tables::MissingRanges& missing_;
+    ledger::Changes& changes_;
+    access::Guard& guard_;
+    std::deque<Kept> kept_;   ///< sorted by number
+    std::uint64_t last_ = 0;  ///< the last number used
+};
+
+}  // namespace ashlar::node

@@ -1,0 +1,183 @@
+// The daemon: reads the command line and the configuration, loads plugins, and runs the node (running_node.h).
+//
+// Exit status: 0 after a clean stop, 1 if it cannot start or run, 2 for a bad configuration or command line, 75 if it
+// cannot start now and may later, as with a full disk.
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ashlar/version.h"
+#include "base/seeded_random.h"
+#include "host/config/manual.h"
+#include "host/files/data_directory.h"
+#include "host/log/console_log.h"
+#include "host/log/journal.h"
+#include "host/os/clocks.h"
+#include "host/os/cores.h"
+#include "host/os/process_limits.h"
+#include "host/security/key_files.h"
+#include "host/startup/data_check.h"
+#include "host/startup/descriptor_shares.h"
+#include "host/startup/memory_need.h"
+#include "host/startup/plugin_set.h"
+#include "host/startup/setup.h"
+#include "kit/text.h"
+#include "server/main/ready_file.h"
+#include "server/main/running_node.h"
+#include "server/offline/backup_reader.h"
+#include "server/offline/hand_over.h"
+#include "server/offline/ring_simulator.h"
+#include "server/offline/setup_json.h"
+#include "server/systemd/service_manager.h"
+
+namespace {
+
+using namespace ashlar;
+using namespace ashlar::host;
+
+std::uint64_t random_seed() {
+    std::uint64_t seed = 0;
+    if (::getrandom(&seed, sizeof seed, 0) != sizeof seed) std::abort();
+    return seed;
+}
+
+int refuse_config(const Error& error, ServiceManager* service = nullptr) {
+    print_lines(LogLevel::error, error.detail);
+    if (service != nullptr) service->status("cannot start: " + error.detail);
+    return 2;
+}
+
+/// Says why the node does not serve, and whether it is worth a new try soon.
+int refuse_start(const Error& error, ConsoleLog& log, ServiceManager& service) {
+    const bool may_pass = error.code == Code::no_space || error.code == Code::overloaded ||
+                          error.code == Code::unavailable || error.code == Code::timed_out;
+    log.last_word(LogLevel::error, "cannot serve: " + error.detail);
+    service.status(kit::text(may_pass ? "cannot start yet, will retry: " : "cannot start: ", error.detail));
+    if (!may_pass) return 1;
+    // systemd gives up on a service that ends again and again at once. What passes must not keep a node down for good.
+    constexpr unsigned pause_s = 30;
+    if (service.is_present()) ::sleep(pause_s);
+    return EX_TEMPFAIL;
+}
+
+/// Reports what a start would refuse, without changing anything.
+int check(const Setup& setup, PluginSet& plugins) {
+    std::vector<std::string> warnings = setup.warnings;
+    const auto fits = check_data(setup, plugins, warnings);
+    for (const std::string& warning : warnings) std::fprintf(stderr, "warning: %s\n", warning.c_str());
+    if (!fits) return refuse_config(fits.error());
+    std::puts("ok");
+    return 0;
+}
+
+int start(const Flags& flags) {
+    const bool checks = flags.act == Flags::Act::check_config;
+    ReadyFile ready_file(checks ? std::string() : flags.ready_file);
+    std::optional<ServiceManager> service;
+    if (!checks) service.emplace();
+    auto setup = read_setup(flags);
+    if (!setup) return refuse_config(setup.error(), service ? &*service : nullptr);
+    // Before the first thread.
+    const std::string cores_note = checks ? "" : bind_to_cores(setup->config.section("node").text("cores"));
+    const std::size_t descriptors = raise_descriptor_limit();
+    const DescriptorShares shares = share_descriptors(setup->config, descriptors, setup->clustered);
+    auto meter = std::make_shared<Metrics>();
+    ConsoleLog log(log_level_of(setup->config.section("log").text("level")), meter);
+    base::SeededRandom random(random_seed());
+    std::optional<DataDirectory> directory;
+    auto plugins = PluginSet::make(*setup, log, *meter, random);
+    if (!plugins) return refuse_config(plugins.error(), service ? &*service : nullptr);
+    auto keys = read_own_keys(setup->config, setup->config.section("node").text("name"),
+                              checks ? KeyUse::check : KeyUse::serve);
+    if (checks && !keys && keys.error().code == Code::not_found)
+        setup->warnings.push_back(keys.error().detail);
+    else if (!keys)
+        return refuse_config(keys.error(), service ? &*service : nullptr);
+    if (keys && *keys && setup->clustered)
+        if (std::string note = owner_note(setup->config, **keys); !note.empty()) setup->warnings.push_back(note);
+    if (checks) return check(*setup, **plugins);
+
+    for (const std::string& warning : setup->warnings) log.write(LogLevel::warn, warning);
+    if (setup->is_open_to_others())
+        log.write(LogLevel::warn,
+                  "listening on a non-loopback address without encryption or authentication, because "
+                  "listen.insecure_without_tls is set");
+    for (const std::string& note :
+         {shares.note, cores_note,
+          memory_note(memory_needed(setup->config, setup->clustered), memory_share(setup->config))})
+        if (!note.empty()) log.write(LogLevel::warn, note);
+    ::umask(0077);
+    auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,
+                        ready_file, *keys});
+    return ended ? 0 : refuse_start(ended.error(), log, *service);
+}
+
+int print_setup(const Flags& flags) {
+    const auto setup = read_setup(flags);
+    if (!setup) return refuse_config(setup.error());
+    // Who may not read the keys can still see the settings.
+    const auto keys = read_keys(setup->config, KeyUse::check);
+    std::puts(setup_json(*setup, keys && *keys ? keys->get() : nullptr, wall_now()).c_str());
+    return 0;
+}
+
+/// For the service and the container, which begin as root.
+int give(const Flags& flags) {
+    const auto setup = read_setup(flags);
+    if (!setup) return 2;  // the start that follows names the mistake
+    ::umask(0022);         // the node must get through the directories above its own
+    const auto given = hand_over(setup->config, flags.user);
+    if (!given) std::fprintf(stderr, "ashlard: %s\n", given.error().detail.c_str());
+    return given ? 0 : 1;
+}
+
+/// Prints what `make` makes of the whole schema. Returns 1, with a message, if a part of the schema was not found.
+int print_whole(const Flags& flags, std::string (*make)(const ConfigSchema&)) {
+    std::string missing;
+    std::fputs(make(whole_schema(flags, missing)).c_str(), stdout);
+    if (missing.empty()) return 0;
+    std::fprintf(stderr, "ashlard: %s\n", missing.c_str());
+    return 1;
+}
+
+}  // namespace
+
+int main(int count, char** arguments) {
+    hold_standard_descriptors();
+    ignore_stray_signals();
+    auto flags = parse_flags({arguments + 1, arguments + count});
+    if (!flags) {
+        ServiceManager service;
+        return refuse_config(flags.error(), &service);
+    }
+    switch (flags->act) {
+        case Flags::Act::help:
+            std::fputs(usage, stdout);
+            return 0;
+        case Flags::Act::version:
+            std::puts("ashlard " ASHLAR_VERSION);
+            return 0;
+        case Flags::Act::explain:
+            return print_whole(*flags, manual);
+        case Flags::Act::print_default_config:
+            return print_whole(*flags, default_config);
+        case Flags::Act::read_backup:
+            return read_backup(*flags);
+        case Flags::Act::simulate_ring:
+            return simulate_ring(*flags);
+        case Flags::Act::config_json:
+            return print_setup(*flags);
+        case Flags::Act::give_to:
+            return give(*flags);
+        case Flags::Act::serve:
+        case Flags::Act::check_config:
+            break;
+    }
+    return start(*flags);
+}

@@ -1,0 +1,300 @@
+#include "server/main/running_node.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+
+#include "ashlar/version.h"
+#include "host/files/last_written.h"
+#include "host/os/clocks.h"
+#include "host/os/process_limits.h"
+#include "host/runtime/node_host.h"
+#include "host/security/key_watch.h"
+#include "host/security/renewal.h"
+#include "host/startup/config_reload.h"
+#include "kit/text.h"
+#include "node/services.h"
+#include "server/admin_api/admin_handler.h"
+#include "server/main/startup_report.h"
+#include "server/monitoring/monitoring_port.h"
+#include "server/status/node_info.h"
+#include "server/systemd/service_report.h"
+#include "server/systemd/start_progress.h"
+
+namespace ashlar::host {
+namespace {
+
+using Keys = std::shared_ptr<const TlsKeys>;
+
+/// Takes the mode and keys of the configuration for new connections.
+void secure(PortSecurity& security, const Config& config, Keys keys) {
+    const Settings& wanted = config.section("security");
+    security.use(security_mode_of(wanted.text("mode")), std::move(keys), RenewalAdvice(config));
+    if (security.mode() == SecurityMode::required && wanted.text("core_dumps") == "no") forbid_core_dumps();
+}
+
+/// The parts that come before all others: they answer health checks while the data is read, which may take minutes.
+struct StartingNode {
+    explicit StartingNode(const Process& given) : process(given) {}
+    /// Opens the port for monitoring, the data directory and the ledger.
+    Result<void> open();
+
+    const Process& process;
+    const Instant began = steady_now();
+    StartProgress progress{process.meter, process.service};
+    Reactor reactor;
+    PortSecurity security{reactor, process.log};
+    MonitoringPort http{process.setup, reactor, process.meter, process.log, security};
+    WallTime written{0};  ///< when the data was written last, before this start touched it
+    std::unique_ptr<ledger::Ledger> ledger;
+};
+
+Result<void> StartingNode::open() {
+    const std::string& data = process.setup.config.section("node").text("data_directory");
+    progress.enter("loading the data in " + data);
+    secure(security, process.setup.config, process.keys);
+    const auto answers = http.open([this] { return progress.sentence(); });
+    written = last_written(data);
+    auto opened = DataDirectory::open(data, process.open_files);
+    // Another process with this data directory has the port, too, and is what the operator must hear of.
+    if (!opened) return opened.error();
+    if (!answers) return answers;
+    DataDirectory& directory = process.directory.emplace(std::move(*opened));
+    directory.engine->tell_size(process.meter.metric("ashlar_disk_size_bytes",
+                                                     "Size of the data disk, excluding the space reserved for root."));
+    auto read = ledger::Ledger::open(*directory.own);
+    if (!read) return read.error();
+    ledger = std::move(*read);
+    return {};
+}
+
+/// A NodeHost with everything that operators need around it. The members are destroyed in reverse order.
+class RunningNode {
+public:
+    explicit RunningNode(StartingNode& start) : start_(start) {}
+    Result<void> run();
+
+private:
+    // The steps of run(), in their order.
+    Result<void> bind_ports();
+    void watch_signals();
+    Result<void> serve_ports();
+    Result<void> tell_ready();
+
+    AdminInfo for_operators();
+    std::string health() const;
+    KeyWatch::Handlers on_renewal();
+    ConfigReload::Handlers on_reload();
+    // Both return what is new about the keys, for the log.
+    std::string use_keys(Keys keys);
+    std::string use_settings(Keys keys);
+
+    StartingNode& start_;
+    const Process& process_ = start_.process;
+    Setup& setup_ = process_.setup;
+    const Config& config_ = setup_.config;
+    ConsoleLog& log_ = process_.log;
+    Metrics& meter_ = process_.meter;
+    Reactor& reactor_ = start_.reactor;
+    PortSecurity& security_ = start_.security;
+    ledger::Ledger& ledger_ = *start_.ledger;
+
+    std::string admin_at_;
+    const LastStop last_stop_ = last_stop(ledger_);
+    std::string mistake_;  ///< in the configuration, since a reload
+    Meter::Counter& refused_reloads_ = meter_.metric(
+        "ashlar_reloads_refused_total",
+        "Configuration reloads that were rejected because of an error. A restart would fail with the same error.");
+
+    NodeHost host_{setup_, process_.plugins, *process_.directory, ledger_, reactor_, security_,
+                   log_,   meter_,           process_.random};
+    NodeLoop& loop_ = host_.loop();
+    std::optional<server::OperatorModules> modules_;
+    NodeInfo info_{setup_,
+                   ledger_,
+                   host_.node(),
+                   modules_,
+                   meter_,
+                   host_.transports(),
+                   loop_,
+                   loop_.now().steady,
+                   loop_.sync_times(),
+                   security_,
+                   log_};
+    // The handler and the budget outlive the listener, which closes its connections when it is destroyed.
+    AdminHandler admin_handler_{host_.calls(), loop_, for_operators()};
+    /// A separate budget: operators must be able to connect when clients have used up theirs.
+    BufferBudget admin_budget_{16 << 20};
+    Listener admin_{
+        {reactor_, admin_handler_, admin_budget_, meter_, log_, &security_}, "admin", admin_limits(config_)};
+    /// Tells systemd how the node is, from the loop: one that is stuck tells nothing, and is started again.
+    ServiceReport report_{reactor_, process_.service, [this] { return health(); }};
+    // These two change the parts above while the node runs, so they end first.
+    KeyWatch renewals_{reactor_, log_, on_renewal()};
+    ConfigReload reload_{reactor_, process_.flags, setup_, process_.descriptors, log_, on_reload()};
+};
+
+Result<void> RunningNode::run() {
+    // A port that is taken refuses the start before the data is changed.
+    if (auto bound = bind_ports(); !bound) return bound;
+    const NodeHost::Start start{start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
+                                [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); }};
+    if (auto started = host_.start(start); !started) return started;
+    modules_.emplace(*host_.node());
+    loop_.on_busy([this] { return start_.http.client_times(loop_.now().steady); });
+    watch_signals();
+    renewals_.begin();
+    if (auto served = serve_ports(); !served) return served;
+    if (auto told = tell_ready(); !told) {
+        if (told.error().code != Code::no_space) return told;
+        log_.write(LogLevel::error,
+                   "the node is serving, but the ready file could not be written: " + told.error().detail);
+    }
+    report_.ready();
+    loop_.run();
+    log_.write(LogLevel::info, "stopped");
+    return {};
+}
+
+Result<void> RunningNode::bind_ports() {
+    if (auto bound = host_.bind([this](Instant now) { start_.http.note_traffic(now); }); !bound) return bound;
+    auto admin_at = admin_.bind(setup_.admin);
+    if (!admin_at) return admin_at.error();
+    admin_at_ = std::move(*admin_at);
+    return {};
+}
+
+void RunningNode::watch_signals() {
+    loop_.delay_stop(config_.section("node").duration("stop_delay"), [this] {
+        log_.write(LogLevel::info, kit::text("stopping in ", config_.entry("node.stop_delay").text,
+                                             " (node.stop_delay); send another signal to skip the delay"));
+    });
+    loop_.on_stop([this] {
+        report_.stopping();
+        log_.write(LogLevel::info, "stopping: closing the ports and syncing all data to disk");
+        host_.stop_accepting();
+        admin_.stop_accepting();
+        process_.ready_file.remove();
+    });
+    loop_.on_end([this] {
+        log_.write(LogLevel::warn, "second stop signal: exiting immediately");
+        (void)log_.drain(seconds(1));
+    });
+    loop_.on_hangup([this] {
+        process_.service.reloading();
+        reload_.begin();
+    });
+}
+
+Result<void> RunningNode::serve_ports() {
+    const ledger::State& state = ledger_.state();
+    log_.always({{"node", state.name}, {"cluster", state.cluster}});
+    if (const std::string& path = config_.section("security").text("audit_file"); !path.empty())
+        log_.audit_to(path, state.name);
+    log_.write(LogLevel::info,
+               kit::text("ashlard " ASHLAR_VERSION ": node ", state.name, " (", kit::hex16(state.node.value),
+                         ") of cluster ", state.cluster, ", incarnation ", state.incarnation, ", ",
+                         state.agreed.tables.size(), " tables in ", config_.section("node").text("data_directory")));
+    if (auto served = host_.serve(); !served) return served;
+    if (auto served = admin_.serve(); !served) return served;
+    if (auto served = start_.http.serve(info_, host_.calls(), [this] { return loop_.is_stopping(); }); !served)
+        return served;
+    log_.write(LogLevel::info, start_line(last_stop_, state.incarnation, host_.node()->facts().engine,
+                                          host_.node()->services().engine.figures(), steady_now() - start_.began));
+    return {};
+}
+
+/// Writes the ready line to standard output and to the ready file. The queued log lines are written first, so that a
+/// program that waits for the ready line finds the log complete.
+Result<void> RunningNode::tell_ready() {
+    const std::string line = kit::text("ready: clients ", host_.clients_at(), " admin ", admin_at_,
+                                       host_.transports().told(), start_.http.told());
+    constexpr Duration patience = seconds(1);
+    (void)log_.drain(patience);
+    pollfd out{STDOUT_FILENO, POLLOUT, 0};
+    // The node must not wait for a standard output that nobody reads.
+    int able = -1;
+    do able = ::poll(&out, 1, static_cast<int>(patience.us / 1000));
+    while (able < 0 && errno == EINTR);
+    if (able == 1) {
+        std::printf("%s\n", line.c_str());
+        std::fflush(stdout);
+    } else {
+        log_.write(LogLevel::warn, "standard output is not being read, so the ready line is logged instead: " + line);
+    }
+    return process_.ready_file.write(line);
+}
+
+AdminInfo RunningNode::for_operators() {
+    AdminInfo out = admin_info(info_);
+    out.open_console = [this](const port::User& user) { return start_.http.open_console(user); };
+    return out;
+}
+
+std::string RunningNode::health() const {
+    return health_line(info_) + (mistake_.empty() ? "" : "; a restart would fail: " + mistake_);
+}
+
+KeyWatch::Handlers RunningNode::on_renewal() {
+    return {.reader = [this]() -> std::function<Result<Keys>()> {
+                if (security_.mode() == SecurityMode::off) return {};
+                // A copy, since a reload may change the configuration while the keys are read.
+                return [this, config = config_] { return read_own_keys(config, host_.name()); };
+            },
+            .in_use = [this] { return security_.keys(); },
+            .changed =
+                [this](Keys keys) {
+                    log_.write_fields(LogLevel::info,
+                                      "loaded the renewed certificate files: " + use_keys(std::move(keys)),
+                                      {{"audit", "config"}});
+                }};
+}
+
+ConfigReload::Handlers RunningNode::on_reload() {
+    return {.read_keys = [this](const Config& config) { return read_own_keys(config, host_.name()); },
+            .changed = [this](Keys keys) { return use_settings(std::move(keys)); },
+            .ended =
+                [this](const std::string& mistake) {
+                    mistake_ = mistake;
+                    if (!mistake.empty()) refused_reloads_.add();
+                    report_.ready();
+                }};
+}
+
+std::string RunningNode::use_keys(Keys keys) {
+    KeyChange change;
+    if (keys && security_.keys()) change = change_of(*security_.keys(), *keys, RenewalAdvice(config_));
+    secure(security_, config_, std::move(keys));
+    host_.security_changed();
+    admin_.security_changed();
+    if (!change.lost.empty()) log_.write(LogLevel::warn, change.lost);
+    return change.told;
+}
+
+std::string RunningNode::use_settings(Keys keys) {
+    renewals_.forget();
+    std::string told = use_keys(std::move(keys));
+    log_.set_least(log_level_of(config_.section("log").text("level")));
+    host_.limits_changed();
+    admin_.limit(admin_limits(config_));
+    return told;
+}
+
+}  // namespace
+
+Result<void> serve(const Process& process) {
+    StartingNode starting(process);
+    if (auto opened = starting.open(); !opened) return opened;
+    return RunningNode(starting).run();
+}
+
+Result<Keys> read_own_keys(const Config& config, const std::string& node, KeyUse use) {
+    auto keys = read_keys(config, use);
+    if (!keys || !*keys) return keys;
+    if (auto own = check_owner(config, **keys, node); !own) keys = own.error();
+    return keys;
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,33 @@
+#include "server/modules/operator_modules.h"
+
+#include "node/services.h"
+#include "server/backup/checkpoints.h"
+#include "server/inspect/key_explain.h"
+#include "server/planning/ring_changes.h"
+
+namespace ashlar::server {
+namespace {
+
+template <class Module, class... Arguments>
+Module& attach(node::Node& node, Arguments&... arguments) {
+    auto module = std::make_unique<Module>(arguments...);
+    Module& attached = *module;
+    node.attach(std::move(module));
+    return attached;
+}
+
+}  // namespace
+
+OperatorModules::OperatorModules(node::Node& node)
+    : ring_view(node.services().changes, node.services().members, node.services().replicators) {
+    const node::Services at = node.services();
+    auto& watch = attach<balance::CapacityWatch>(node, at.changes, at.members, at.replicators, *at.parts.log);
+    capacity = &watch;
+    attach<balance::RingChanges>(node, at.ring_mover, at.load_survey, watch, at.guard);
+    attach<request::KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
+    attach<backup::Checkpoints>(node, at);
+    jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
+                                    at.missing, at.changes, at.guard);
+}
+
+}  // namespace ashlar::server

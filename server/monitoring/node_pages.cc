@@ -1,0 +1,96 @@
+#include "server/monitoring/node_pages.h"
+
+#include <algorithm>
+
+#include "kit/text.h"
+#include "server/monitoring/fixed_pages.h"
+#include "server/monitoring/metrics_page.h"
+
+namespace ashlar::host {
+namespace {
+
+constexpr Duration made_for = milliseconds(100);
+constexpr unsigned unavailable = 503;
+
+/// Asked once: the two clocks drift apart, and a start that moves looks like a restart.
+WallTime started(const Now& now, Instant at) {
+    return now.wall + (at - now.steady);
+}
+
+}  // namespace
+
+Readiness readiness_of(const StatusFacts& status, bool stopping) {
+    if (stopping) return {false, "this node is stopping"};
+    if (status.ring->epoch.value == 0) return {false, "this node has not joined a ring yet: " + status.problem};
+    if (!status.serves_requests) return {false, status.problem};
+    std::size_t members = 0;
+    std::size_t up = 0;
+    std::uint32_t missing_milli = 0;
+    for (const NodeStatus& node : status.nodes) {
+        if (node.entry.node == status.node) missing_milli = node.entry.refilling_milli;
+        members += node.member ? 1 : 0;
+        up += node.member && node.state != PeerState::down ? 1 : 0;
+    }
+    if (2 * up < members && !status.refused_tables.empty())
+        return {false,
+                kit::text("this node can reach only ", up, " of ", members, " nodes; ", status.verdict.sentence)};
+    if (missing_milli != 0)
+        return {false, kit::text("this node is being rebuilt from the other replicas, and ", (missing_milli + 9) / 10,
+                                 " % of the data remains to be synchronised. Keep the other nodes running")};
+    return {true, "the node is serving requests"};
+}
+
+NodePages::NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping)
+    : node_(node),
+      info_(admin_info(node)),
+      requests_(requests),
+      stopping_(std::move(stopping)),
+      started_(started(node.clock.now(), node.started)) {}
+
+template <class Make>
+const HttpResponse& NodePages::recent(Made& made, Make make) {
+    const Instant now = node_.clock.now().steady;
+    if (made.until <= now) made = {make(), now + made_for};
+    return made.page;
+}
+
+std::optional<HttpResponse> NodePages::refusal(const HttpRequest& request) const {
+    if (request.path != "/metrics") return std::nullopt;
+    const auto allowed = info_.admit(*request.user, {kit::right::status, "read /metrics"});
+    if (allowed) return std::nullopt;
+    return HttpResponse{403, allowed.error().detail + "\n"};
+}
+
+HttpResponse NodePages::page(View path) {
+    if (path == "/metrics") return recent(metrics_, [this] { return metrics(); });
+    if (path == "/ready") return recent(ready_, [this] { return ready(); });
+    return fixed_page(path);
+}
+
+HttpResponse NodePages::metrics() {
+    StatusFacts status = info_.status(true);
+    for (const auto& [name, value] : status.engine.facts) status.counters.push_back(node_.meter.figure(name, value));
+    const std::optional<TableSizes> sizes = info_.table_sizes();
+    const MetricsFacts facts{status,
+                             requests_,
+                             info_.tables(),
+                             sizes,
+                             node_.setup.config.section("limits").integer("hint_bytes"),
+                             readiness_of(status, stopping_()).ready,
+                             started_,
+                             process_figures(descriptors_),
+                             node_.syncs.so_far()};
+    return {200, metrics_page(facts), metrics_type};
+}
+
+HttpResponse NodePages::ready() const {
+    const StatusFacts status = info_.status(false);
+    Readiness found = readiness_of(status, stopping_());
+    // This page needs no certificate, and these reasons may name tables.
+    if (!found.ready && info_.state().agreed.settings.named_only &&
+        (!status.refused_tables.empty() || !status.problem.empty()))
+        found.reason = "run `ashlar status` to see why";
+    return {found.ready ? 200 : unavailable, kit::text(found.ready ? "ready: " : "not ready: ", found.reason, "\n")};
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,55 @@
+// The pages /metrics, /health and /ready of a node. Loop only.
+//
+// A page is made at most ten times a second, and otherwise served as it was, so that no number of requests for it slows
+// down clients.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "server/http/http_server.h"
+#include "server/monitoring/process_figures.h"
+#include "server/status/node_info.h"
+
+namespace ashlar::host {
+
+/// Whether the node can answer clients now, and why or why not.
+struct Readiness {
+    bool ready = false;
+    std::string reason;
+};
+
+/// A node is not ready while it stops, is outside the ring, cannot reach most members, or is being rebuilt. Load
+/// balancers ask in order to route requests, and rolling restarts ask before they stop the next replica.
+Readiness readiness_of(const StatusFacts& status, bool stopping);
+
+class NodePages {
+public:
+    /// What `node` refers to must outlive the pages. `stopping`: whether the node was asked to stop.
+    NodePages(const NodeInfo& node, const RequestMetrics& requests, std::function<bool()> stopping);
+
+    /// Nothing: who asks may see it.
+    std::optional<HttpResponse> refusal(const HttpRequest& request) const;
+    HttpResponse page(View path);
+
+private:
+    struct Made {
+        HttpResponse page;
+        Instant until{0};
+    };
+    template <class Make>
+    const HttpResponse& recent(Made& made, Make make);
+    HttpResponse metrics();
+    HttpResponse ready() const;
+
+    const NodeInfo node_;
+    AdminInfo info_;
+    const RequestMetrics& requests_;
+    std::function<bool()> stopping_;
+    const WallTime started_;
+    DescriptorCount descriptors_;
+    Made metrics_;
+    Made ready_;
+};
+
+}  // namespace ashlar::host

@@ -1,0 +1,71 @@
+#include "server/monitoring/process_figures.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <charconv>
+
+#include "host/files/descriptor.h"
+
+namespace ashlar::host {
+namespace {
+
+constexpr const char* descriptor_directory = "/proc/self/fd";
+
+/// The second number of /proc/self/statm, in pages.
+std::uint64_t resident_pages() {
+    const FileDescriptor file(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC));
+    char text[128];
+    const ssize_t size = file.is_open() ? ::read(file.get(), text, sizeof text) : -1;
+    const View all(text, size > 0 ? static_cast<std::size_t>(size) : 0);
+    const std::size_t space = all.find(' ');
+    std::uint64_t pages = 0;
+    if (space != View::npos) (void)std::from_chars(all.data() + space + 1, all.data() + all.size(), pages);
+    return pages;
+}
+
+std::uint64_t listed_descriptors() {
+    DIR* directory = ::opendir(descriptor_directory);
+    if (directory == nullptr) return 0;
+    std::uint64_t entries = 0;
+    while (::readdir(directory) != nullptr) ++entries;
+    ::closedir(directory);
+    return entries - 3;  // `.`, `..` and the directory itself
+}
+
+}  // namespace
+
+std::uint64_t DescriptorCount::now() {
+    struct stat facts {};
+    // Linux 6.2 and later tell the number so.
+    if (::stat(descriptor_directory, &facts) == 0 && facts.st_size > 0)
+        return static_cast<std::uint64_t>(facts.st_size);
+    return counted();
+}
+
+/// To list 10,000 takes 10 ms, so a thread does it, and what it finds is told the next time.
+std::uint64_t DescriptorCount::counted() {
+    if (last_ == 0) return last_ = listed_descriptors();
+    if (!is_counting_.exchange(true)) {
+        thread_ = std::jthread([this] {
+            last_ = listed_descriptors();
+            is_counting_ = false;
+        });
+    }
+    return last_;
+}
+
+ProcessFigures process_figures(DescriptorCount& descriptors) {
+    rusage used{};
+    (void)::getrusage(RUSAGE_SELF, &used);
+    const auto time_of = [](const timeval& time) { return seconds(time.tv_sec) + microseconds(time.tv_usec); };
+    rlimit limit{};
+    (void)::getrlimit(RLIMIT_NOFILE, &limit);
+    return {time_of(used.ru_utime) + time_of(used.ru_stime),
+            resident_pages() * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)), descriptors.now(), limit.rlim_cur};
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,85 @@
+#include "server/monitoring/starting_pages.h"
+
+#include <pthread.h>
+#include <signal.h>
+
+#include "ashlar/version.h"
+#include "server/monitoring/fixed_pages.h"
+#include "server/monitoring/metric_text.h"
+
+namespace ashlar::host {
+namespace {
+
+/// Nobody needs to wait longer with an open connection: after its answer it ends.
+HttpLimits limits() {
+    HttpLimits out;
+    out.idle = out.request;
+    return out;
+}
+
+std::string metrics() {
+    MetricText out;
+    out.metric("ashlar_build_info", "The version of this node, as a label.")
+        .value(1, label_text({{"version", ASHLAR_VERSION}}));
+    out.metric("ashlar_ready", "1 if the node is ready to serve requests (/ready), otherwise 0.").value(0);
+    return out.text();
+}
+
+}  // namespace
+
+StartingPages::StartingPages(Meter& meter, Log& log, const PortSecurity& as, std::function<std::string()> progress)
+    : progress_(std::move(progress)),
+      security_(reactor_, log),
+      server_(
+          reactor_, meter, [this](View path) { return page(path); }, limits(), &security_) {
+    security_.use(as.mode(), as.keys());
+    reactor_.on_wake([this] { woken(); });
+    // The server's clock ends a turn several times a second.
+    reactor_.at_turn_end([this] {
+        if (is_handed_over_ && server_.is_idle()) reactor_.stop();
+    });
+}
+
+StartingPages::~StartingPages() {
+    if (!thread_.joinable()) return;
+    is_ending_ = true;
+    reactor_.wake();
+    thread_.join();
+}
+
+Result<std::string> StartingPages::serve(const ListenAddress& address) {
+    auto bound = server_.bind(address);
+    if (!bound) return bound.error();
+    if (auto served = server_.serve(); !served) return served.error();
+    thread_ = std::thread([this] {
+        sigset_t all;
+        ::sigfillset(&all);
+        ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
+        ::pthread_setname_np(::pthread_self(), "starting");
+        reactor_.run();
+    });
+    return bound;
+}
+
+HttpPort StartingPages::hand_over() {
+    auto port = port_.get_future();
+    reactor_.wake();
+    return port.get();
+}
+
+void StartingPages::woken() {
+    if (is_ending_) return reactor_.stop();
+    if (is_handed_over_) return;
+    is_handed_over_ = true;
+    port_.set_value(server_.release());
+}
+
+HttpResponse StartingPages::page(View path) const {
+    HttpResponse out = fixed_page(path);
+    if (path == "/ready") out = {503, "not ready: this node is " + progress_() + "\n"};
+    if (path == "/metrics") out = {200, metrics(), metrics_type};
+    out.is_last = true;
+    return out;
+}
+
+}  // namespace ashlar::host

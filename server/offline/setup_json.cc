@@ -1,0 +1,55 @@
+#include "server/offline/setup_json.h"
+
+#include "host/security/renewal.h"
+#include "host/startup/data_check.h"
+#include "host/startup/descriptor_shares.h"
+#include "host/startup/memory_need.h"
+#include "kit/text.h"
+
+namespace ashlar::host {
+namespace {
+
+/// Settings are UTF-8 without control characters; the names of files may have some.
+std::string json_text(std::string_view text) {
+    std::string out = "\"";
+    for (char c : text) {
+        const bool is_control = static_cast<unsigned char>(c) < 0x20;
+        if (c == '"' || c == '\\') out += '\\';
+        out += is_control ? ' ' : c;
+    }
+    return out + "\"";
+}
+
+}  // namespace
+
+std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now) {
+    const Config& config = setup.config;
+    const MemoryLimit memory = memory_limit();
+    std::string out =
+        kit::text("{\"clustered\": ", setup.clustered,
+                  ", \"needs\": {\"descriptors\": ", descriptors_needed(config, setup.clustered),
+                  ", \"memory_bytes\": ", memory_needed(config, setup.clustered),
+                  "}, \"memory_limit\": {\"bytes\": ", memory.bytes, ", \"is_of_cgroup\": ", memory.is_of_cgroup, "}");
+    if (keys != nullptr) {
+        const CertificateNote note = note_of(keys->own(), keys->first_to_end(), RenewalAdvice(config), now);
+        out += kit::text(", \"certificate\": {\"name\": ", json_text(keys->own().name),
+                         ", \"ends\": ", keys->first_to_end().ends.us / 1'000'000,
+                         ", \"remedy\": ", json_text(note.is_problem ? note.remedy : ""), "}");
+    }
+    if (const auto stored = stored_node(config))
+        out += kit::text(", \"stored\": {\"cluster\": ", json_text(stored->cluster),
+                         ", \"name\": ", json_text(stored->name), ", \"has_ring\": ", stored->agreed.epoch().value != 0,
+                         "}");
+    out += ", \"settings\": {";
+    bool is_first = true;
+    for (const Config::Entry& entry : config.entries()) {
+        const std::size_t dot = entry.name.rfind('.');
+        const std::int64_t number = config.section(entry.name.substr(0, dot)).integer(entry.name.substr(dot + 1));
+        out += kit::text(is_first ? "" : ", ", json_text(entry.name), ": {\"value\": ", json_text(entry.text),
+                         ", \"number\": ", number, ", \"origin\": ", json_text(entry.origin), "}");
+        is_first = false;
+    }
+    return out + "}}";
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,352 @@
+#include "server/planning/capacity_advice.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "kit/given_name.h"
+#include "kit/machine_word.h"
+#include "kit/text.h"
+#include "server/planning/copy_bytes.h"
+
+namespace ashlar::balance {
+namespace {
+
+using port::CapacityAdvice;
+using port::CapacityRules;
+using State = CapacityAdvice::State;
+
+constexpr Duration average_most = seconds(60);
+/// Fewer nodes must do by so much lower targets, so that the next rise does not bring them back.
+constexpr std::uint32_t spare_milli = 800;
+/// The last new node was in vain only if a request takes at least so much of the work that it took before.
+constexpr std::uint32_t dearer_percent = 115;
+constexpr std::uint32_t full_milli = 850, calm_milli = 500, waits_long_milli = 500;
+
+std::uint32_t rounded_up(std::uint64_t amount, std::uint64_t of) {
+    return static_cast<std::uint32_t>((amount + of - 1) / std::max<std::uint64_t>(of, 1));
+}
+
+std::string time_text(Duration time) {
+    const std::int64_t whole = time.us / 1'000'000;
+    if (whole < 60) return kit::text(whole, " s");
+    if (whole < 7200 && (whole % 60 == 0 || whole >= 600)) return kit::text(whole / 60, " min");
+    if (whole < 7200) return kit::text(whole / 60, " min ", whole % 60, " s");
+    return kit::text(whole / 3600, " h");
+}
+
+std::string byte_text(std::uint64_t bytes) {
+    return bytes < 10'000'000'000 ? kit::text(bytes / 1'000'000, " MB") : kit::text(bytes / 1'000'000'000, " GB");
+}
+
+/// Who leaves last comes first: those that people named, then "n4" before "n10".
+auto stays_by(const CapacityNode& node) {
+    const std::string& name = node.machine.empty() ? node.name : node.machine;
+    return std::tuple(kit::is_given_name(name, node.datacentre), name.size(), View(name));
+}
+
+/// As a plan names the node with all others of its machine.
+std::string unit_word(const CapacityNode& node) {
+    return node.machine.empty() ? node.name : kit::machine_word(node.machine);
+}
+
+/// Judges one group. What it says first counts (docs/scaling.md lists it in this order).
+class Judge {
+public:
+    Judge(const CapacityGroup& group, const CapacityHistory& history, const CapacityRules& rules)
+        : group_(group),
+          history_(history),
+          rules_(rules),
+          have_(history.have()),
+          window_(std::min(average_most, Duration{rules.short_for.us / 3})),
+          seen_(history.all(window_)) {
+        if (!seen_.empty()) now_ = seen_.back();
+        const std::uint64_t share = now_.data_bytes / std::max(have_, 1u);
+        back_ = rules.machine_time + seconds(static_cast<std::int64_t>(share / bytes_a_second));
+        short_for_ = std::max(rules.short_for, Duration{back_.us / 10});
+        ample_for_ = std::max(rules.ample_for, Duration{back_.us * 3});
+        out_.counts_machines =
+            std::ranges::any_of(group.nodes, [](const CapacityNode& node) { return !node.machine.empty(); });
+        nodes_ = have_;
+        if (out_.counts_machines) {
+            nodes_ = static_cast<std::uint32_t>(
+                std::ranges::count_if(group.nodes, [](const CapacityNode& node) { return node.capacity != 0; }));
+            // The target is that of one node.
+            const std::uint64_t each = std::uint64_t{rules.requests} * std::max(nodes_, have_) / std::max(have_, 1u);
+            rules_.requests = static_cast<std::uint32_t>(std::min<std::uint64_t>(each, UINT32_MAX));
+        }
+        need_ = needed(now_);
+        out_.datacentre = group.datacentre;
+        out_.have = out_.wanted = have_;
+        out_.waiting = group.waiting;
+        out_.busy_milli = busy(now_);
+        for (const CapacityNode& node : group.nodes) {
+            if (node.is_down) out_.down.push_back(node.name);
+            if (node.capacity == 0) out_.leaving.push_back(node.name);
+        }
+    }
+
+    CapacityAdvice advice() {
+        if (seen_.empty()) say(State::blocked, "no advice yet: this node has just started");
+        if (seen_.empty()) return std::move(out_);
+        const bool is_said =
+            has_changed() || is_moving() || is_blocked() || is_short() || is_uneven() || is_slow() || is_ample();
+        if (!is_said) say(State::steady, kit::text(nodes_text(have_), have_ == 1 ? " is" : " are", " enough: ", use()));
+        return std::move(out_);
+    }
+
+private:
+    const char* unit() const { return out_.counts_machines ? "machine" : "node"; }
+    std::string nodes_text(std::uint32_t count) const { return kit::text(count, " ", unit(), count == 1 ? "" : "s"); }
+    std::uint32_t needed(const CapacitySample& load, std::uint32_t part_milli = 1000) const {
+        return capacity_needed(load, have_, group_.replicas, rules_, part_milli);
+    }
+    std::uint32_t needed_by_load(const CapacitySample& load) const {
+        CapacityRules only_load = rules_;
+        only_load.disk_milli = only_load.requests = only_load.least = 0;
+        return capacity_needed(load, have_, 1, only_load);
+    }
+    std::uint32_t busy(const CapacitySample& load) const {
+        return static_cast<std::uint32_t>(load.load_milli / std::max(have_, 1u));
+    }
+    bool say(State state, std::string sentence) {
+        out_.state = state;
+        out_.sentence = (group_.datacentre.empty() ? "" : group_.datacentre + ": ") + std::move(sentence);
+        return true;
+    }
+
+    /// "71% busy", or what else the need comes from.
+    std::string cause(const CapacitySample& load) const {
+        CapacityRules no_requests = rules_;
+        no_requests.requests = 0;
+        const std::uint32_t need = needed(load);
+        if (needed_by_load(load) == need || need <= std::max(rules_.least, 1u))
+            return kit::text(busy(load) / 10, "% busy");
+        if (capacity_needed(load, have_, 1, no_requests) == need)
+            return kit::text("disks ", disk_milli(load) / 10, "% full");
+        return kit::text(load.requests / std::max(nodes_, 1u), " req/s per node");
+    }
+    static std::uint64_t disk_milli(const CapacitySample& load) {
+        return load.disk_bytes == 0 ? 0 : load.data_bytes * 1000 / load.disk_bytes;
+    }
+    std::string use() const {
+        std::string out = kit::text(busy(now_) / 10, "% busy");
+        if (now_.disk_bytes != 0) out += kit::text(", disks ", disk_milli(now_) / 10, "% full");
+        if (rules_.requests != 0) out += kit::text(", ", now_.requests / std::max(nodes_, 1u), " req/s per node");
+        return out;
+    }
+
+    /// For how long more nodes have been needed without a break.
+    Duration lacking_for() const {
+        Instant since = now_.at;
+        for (auto at = seen_.rbegin(); at != seen_.rend() && needed(*at) > have_; ++at) since = at->at;
+        return now_.at - since;
+    }
+
+    /// Since the last sample: what was needed before says nothing of the next step.
+    bool has_changed() {
+        const std::uint32_t have = count_units(group_);
+        // Nor does what nodes did while they sent each other data.
+        const bool has_moved = history_.moves() && !group_.moves;
+        if (have == have_ && !has_moved) return false;
+        out_.have = out_.wanted = have;
+        return say(State::moving, "no advice yet: the ring has just changed");
+    }
+
+    bool is_moving() {
+        if (!group_.moves) return false;
+        const auto leaving = std::ranges::find(group_.nodes, 0u, &CapacityNode::capacity);
+        if (leaving == group_.nodes.end() || need_ <= have_ || lacking_for() < short_for_)
+            return say(State::moving, "no advice during rebalancing" + (out_.down.empty() ? "" : "; " + who_is_down()));
+        out_.wanted = need_;
+        return say(State::moving, kit::text(nodes_text(need_), " are needed, but ", unit_word(*leaving),
+                                            " is being removed. To keep it: ashlar cluster cancel"));
+    }
+
+    std::string who_is_down() const {
+        const std::size_t all = group_.nodes.size(), heard = all - out_.down.size();
+        if (heard * 2 <= all && all > 2) return kit::text("only ", heard, " of ", all, " nodes are reachable");
+        const CapacityNode& first = *std::ranges::find_if(group_.nodes, &CapacityNode::is_down);
+        const bool is_all_down = std::ranges::all_of(
+            group_.nodes, [&](const CapacityNode& node) { return node.is_down || node.machine != first.machine; });
+        const std::string name = is_all_down ? unit_word(first) : first.name;
+        return kit::text(name, " is down. Start it, or force-remove it: ashlar cluster plan --dead ", name);
+    }
+
+    bool is_blocked() {
+        if (!out_.down.empty()) return say(State::blocked, "no advice: " + who_is_down());
+        const auto refused = std::ranges::find_if(group_.nodes, &CapacityNode::is_refused);
+        return refused != group_.nodes.end() &&
+               say(State::blocked, kit::text("no advice: ", refused->name,
+                                             " is running with incompatible plugins or an incompatible protocol "
+                                             "version; `ashlar status` shows the mismatch"));
+    }
+
+    /// More nodes are about as busy as fewer were: they have that much more work with each request. Disks and requests
+    /// are shared out in any case.
+    bool brought_no_relief() const {
+        const auto& before = history_.before_growth();
+        if (!before || now_.at - history_.since() < short_for_ || needed_by_load(now_) <= have_) return false;
+        if (std::ranges::any_of(seen_, [this](const CapacitySample& load) { return needed(load) <= have_; }))
+            return false;
+        const std::uint64_t then = before->sample.load_milli * std::max<std::uint64_t>(now_.requests, 1);
+        const std::uint64_t now = now_.load_milli * std::max<std::uint64_t>(before->sample.requests, 1);
+        // Halfway between as much work as then, and as much more as there are more nodes. It varies by some percent in
+        // any case.
+        return now * 2 * before->have > then * (before->have + have_) && now * 100 > then * dearer_percent;
+    }
+
+    bool is_short() {
+        if (need_ <= have_) return false;
+        if (brought_no_relief()) {
+            const auto& before = *history_.before_growth();
+            return say(State::no_relief,
+                       kit::text("adding the last ", unit(), " did not help: nodes were ",
+                                 before.sample.load_milli / std::max(before.have, 1u) / 10, "% busy at ",
+                                 before.sample.requests, " req/s before, and are ", busy(now_) / 10, "% busy at ",
+                                 now_.requests,
+                                 " req/s now. Look for a hot key, or for a table with a replica on every node"));
+        }
+        const Duration lacking = lacking_for();
+        const std::string needs =
+            kit::text("may need to scale up from ", have_, " to ", nodes_text(need_), ": ", cause(now_), " for ");
+        if (lacking < short_for_)
+            return say(State::rising, kit::text(needs, time_text(lacking), " (scaling up is advised after ",
+                                                time_text(short_for_), ")"));
+        // The first third of the wait may still have been the rise.
+        std::uint32_t least = 2 * have_;
+        for (const CapacitySample& load : seen_)
+            if (now_.at - load.at <= Duration{short_for_.us / 3 * 2}) least = std::min(least, needed(load));
+        out_.wanted = std::max(least, have_ + 1);
+        const std::string then =
+            group_.waiting.empty()
+                ? kit::text("A new ", unit(), " would receive its data in about ", time_text(back_))
+                : kit::text(group_.waiting.front(), " is waiting to join: ashlar cluster plan --join ",
+                            group_.waiting.front());
+        return say(State::lacking, kit::text("scale up from ", have_, " to ", nodes_text(out_.wanted), ": ",
+                                             cause(now_), " for ", time_text(lacking), ". ", then));
+    }
+
+    bool is_uneven() {
+        const auto busiest = std::ranges::max_element(group_.nodes, {}, &CapacityNode::busy_milli);
+        if (group_.nodes.size() < 2 || busiest->busy_milli <= full_milli) return false;
+        if (!busiest->hot_key.empty())
+            return say(State::uneven,
+                       kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy because of one hot ",
+                                 busiest->is_group_hot ? "key group, " : "key, ", busiest->hot_key,
+                                 ": adding nodes or rebalancing would not help"));
+        std::uint64_t others = 0;
+        for (const CapacityNode& node : group_.nodes) others += node.busy_milli;
+        others = (others - busiest->busy_milli) / (group_.nodes.size() - 1);
+        return say(State::uneven,
+                   kit::text(busiest->name, " is ", busiest->busy_milli / 10, "% busy while the other nodes average ",
+                             others / 10,
+                             "%: adding nodes would not help. To move partitions off it: ashlar cluster plan balance"));
+    }
+
+    bool is_slow() {
+        const bool any_waits = std::ranges::any_of(group_.nodes, [](const CapacityNode& node) {
+            return node.load_milli >= waits_long_milli && node.busy_milli != 0 && node.busy_milli < calm_milli;
+        });
+        if (!any_waits) return false;
+        // A node's load includes the time that it waits for other replicas, so it does not say which node is slow.
+        return say(State::slow,
+                   "requests are slow although their coordinators are not busy. The cause may be the network or the "
+                   "disk of any replica, so run `ashlar doctor` on every node. Adding nodes would not help");
+    }
+
+    bool is_ample() {
+        const std::uint32_t spare = needed(now_, spare_milli);
+        if (spare >= have_) return false;
+        const auto silent = std::ranges::find_if(
+            group_.nodes, [](const CapacityNode& node) { return node.capacity != 0 && node.busy_milli == 0; });
+        if (silent != group_.nodes.end())
+            return say(State::blocked,
+                       kit::text("no advice: ", silent->name, " runs an older version that does not report its load"));
+        const auto refilled = std::ranges::find(group_.nodes, true, &CapacityNode::is_refilled);
+        if (refilled != group_.nodes.end())
+            return say(State::blocked, kit::text("no advice: ", refilled->name, " is still being rebuilt"));
+        const std::vector<CapacitySample> waited = history_.last(ample_for_, window_);
+        std::uint32_t highest = 0, busiest = 0;
+        for (const CapacitySample& load : waited) {
+            highest = std::max(highest, load.is_whole ? needed(load, spare_milli) : have_);
+            busiest = std::max(busiest, busy(load));
+        }
+        if (waited.empty() || highest >= have_) return say_quiet(spare);
+        // Data must have come to rest before the next ones go.
+        out_.wanted = std::max(highest, have_ - std::max(have_ / 4, 1u));
+        const CapacityNode& leaver = *leaver_of_largest_rack();
+        out_.leave = unit_word(leaver);
+        std::uint64_t bytes = 0;
+        for (const CapacityNode& node : group_.nodes) bytes += unit_word(node) == out_.leave ? node.data_bytes : 0;
+        return say(State::ample,
+                   kit::text("scale down from ", have_, " to ", nodes_text(out_.wanted), ": at most ", busiest / 10,
+                             "% busy in the last ", time_text(ample_for_), ". To remove ", out_.leave, " and move ",
+                             byte_text(bytes), ": ashlar cluster plan --leave ", out_.leave));
+    }
+
+    bool say_quiet(std::uint32_t spare) {
+        Instant since = now_.at;
+        for (auto at = seen_.rbegin(); at != seen_.rend() && needed(*at, spare_milli) < have_; ++at) since = at->at;
+        return say(State::quiet,
+                   kit::text("may be able to scale down from ", have_, " to ", nodes_text(spare), ": ", use(),
+                             "; load has been low for ", time_text(std::min(now_.at - since, ample_for_)),
+                             " (scaling down is advised after ", time_text(ample_for_), ")"));
+    }
+
+    const CapacityNode* leaver_of_largest_rack() const {
+        const auto in_rack = [this](const CapacityNode& node) {
+            return std::ranges::count(group_.nodes, node.rack, &CapacityNode::rack);
+        };
+        return &*std::ranges::max_element(group_.nodes, [&](const CapacityNode& one, const CapacityNode& other) {
+            return in_rack(one) != in_rack(other) ? in_rack(one) < in_rack(other) : stays_by(one) < stays_by(other);
+        });
+    }
+
+    const CapacityGroup& group_;
+    const CapacityHistory& history_;
+    CapacityRules rules_;  ///< of one unit
+    std::uint32_t have_;
+    std::uint32_t nodes_ = 0;  ///< in these units
+    Duration window_;
+    std::vector<CapacitySample> seen_;  ///< averages since the last change of the ring
+    CapacitySample now_{};
+    Duration back_{0};  ///< until a node that is asked for serves
+    Duration short_for_{0}, ample_for_{0};
+    std::uint32_t need_ = 0;
+    CapacityAdvice out_;
+};
+
+}  // namespace
+
+std::uint32_t count_units(const CapacityGroup& group) {
+    std::set<View> machines;
+    std::uint32_t out = 0;
+    for (const CapacityNode& node : group.nodes)
+        if (node.capacity != 0 && (node.machine.empty() || machines.insert(node.machine).second)) ++out;
+    return out;
+}
+
+std::uint32_t capacity_needed(const CapacitySample& load, std::uint32_t have, std::uint32_t replicas,
+                              const CapacityRules& rules, std::uint32_t part_milli) {
+    const auto target = [part_milli](std::uint64_t rule) {
+        return std::max<std::uint64_t>(rule * part_milli / 1000, 1);
+    };
+    // A cluster may have fewer nodes than replicas, and keeps what it has then.
+    std::uint32_t need =
+        std::max({std::min(replicas, have), rules.least, rounded_up(load.load_milli, target(rules.load_milli)), 1u});
+    if (rules.requests != 0) need = std::max(need, rounded_up(load.requests, target(rules.requests)));
+    if (rules.disk_milli != 0 && load.disk_bytes != 0) {
+        const std::uint64_t full =
+            load.data_bytes / 1000 * 1'000'000 / std::max<std::uint64_t>(load.disk_bytes / 1000, 1);
+        need = std::max(need, rounded_up(full * have, target(rules.disk_milli) * 1000));
+    }
+    return need;
+}
+
+CapacityAdvice advise(const CapacityGroup& group, const CapacityHistory& history, const CapacityRules& rules) {
+    return Judge(group, history, rules).advice();
+}
+
+}  // namespace ashlar::balance

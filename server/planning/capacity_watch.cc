@@ -1,0 +1,174 @@
+#include "server/planning/capacity_watch.h"
+
+#include <algorithm>
+#include <set>
+
+#include "access/rights.h"
+#include "balance/named_machines.h"
+#include "balance/ring_plan.h"
+#include "kit/text.h"
+#include "server/planning/group_notes.h"
+
+namespace ashlar::balance {
+namespace {
+
+constexpr std::size_t note_bytes_max = 64 * 1024;
+
+/// How many units (count_units) these members are: nodes, but those of one machine once.
+std::uint32_t units_among(const std::vector<Member>& members, const NamedMachines& machines,
+                          const std::string& datacentre) {
+    CapacityGroup group;
+    for (const Member& member : members) {
+        if (!datacentre.empty() && member.datacentre != datacentre) continue;
+        CapacityNode& node = group.nodes.emplace_back();
+        node.machine = machines.machine_of(member.node);
+        node.capacity = member.capacity;
+    }
+    return count_units(group);
+}
+
+CapacitySample sample_of(const ledger::Agreed& agreed, const member::Members& members, const NamedMachines& machines,
+                         const std::string& datacentre, Instant now) {
+    const SharedDisks disks(members);
+    CapacitySample out;
+    out.at = now;
+    std::uint64_t capacity = 0;
+    for (const Member& member : agreed.members()) {
+        if (!datacentre.empty() && member.datacentre != datacentre) continue;
+        capacity += member.capacity;
+        const wire::RosterEntry* entry = members.entry(member.node);
+        const bool is_known = entry != nullptr && members.state(member.node) != PeerState::down;
+        out.is_whole = out.is_whole && is_known && entry->busy_milli != 0;
+        if (!is_known) continue;
+        out.load_milli += std::uint64_t{entry->busy_milli} * std::max(member.capacity, 1u);
+        out.requests += entry->requests;
+        if (entry->disk_free_bytes == 0) continue;
+        out.data_bytes += entry->data_bytes;
+        out.disk_bytes += entry->data_bytes + disks.free_bytes(*entry);
+    }
+    // What is needed are nodes, or machines, of the average capacity.
+    out.load_milli =
+        out.load_milli * units_among(agreed.members(), machines, datacentre) / std::max<std::uint64_t>(capacity, 1);
+    return out;
+}
+
+}  // namespace
+
+bool CapacityWatch::has_datacentres() const {
+    const Ring& ring = agreed().ring;
+    const auto needs = replicators_.of(agreed().replicator)
+                           .needs(Consistency{Level::each_quorum, 0}, ring, widest_replication(agreed().tables),
+                                  ring.members.front().datacentre);
+    return needs && std::ranges::any_of(*needs, [](const Need& need) { return !need.datacentre.empty(); });
+}
+
+void CapacityWatch::pump(const port::Turn& turn) {
+    if (turn.now.steady < look_at_) return;
+    if (turn.now.steady - noted_at_ >= note_.lasts) note_.sentences.clear();
+    const Ring& ring = agreed().ring;
+    look_at_ = turn.now.steady + (ring.members.empty() ? seconds(1) : CapacityHistory::pause);
+    if (ring.members.empty()) return;
+    std::set<std::string> have;
+    const bool is_divided = has_datacentres();
+    for (const Member& member : ring.members) have.insert(is_divided ? member.datacentre : "");
+    std::erase_if(watched_, [&have](const auto& one) { return !have.contains(one.first); });
+    const NamedMachines machines(changes_, members_);
+    for (const std::string& datacentre : have)
+        watched_[datacentre].history.add(sample_of(agreed(), members_, machines, datacentre, turn.now.steady),
+                                         units_among(ring.members, machines, datacentre), agreed().move.any());
+    for (const port::CapacityAdvice& advice : advice({})) tell(advice);
+}
+
+/// Once for each answer and size of the cluster: the figures alone change all the time.
+void CapacityWatch::tell(const port::CapacityAdvice& advice) {
+    if (advice.state != port::CapacityAdvice::State::steady && !port::is_for_operators(advice.state)) return;
+    std::optional<port::CapacityAdvice>& said = watched_[advice.datacentre].said;
+    if (said && said->state == advice.state && said->have == advice.have) return;
+    log_.write(LogLevel::info, advice.sentence);
+    said = advice;
+}
+
+std::string CapacityWatch::hot_key_of(const wire::RosterEntry& entry) const {
+    const auto table = std::ranges::find(agreed().tables, entry.hot_key.table, &port::Table::id);
+    if (table == agreed().tables.end()) return {};
+    // The advice goes to the log, and to everybody who may see the status.
+    if (access::is_closed(agreed(), &*table)) return "in table " + table->name;
+    std::string key;
+    for (const char letter : entry.hot_key.key)
+        key += letter < 0x20 || letter == 0x7f ? std::string("?") : std::string(1, letter);
+    return kit::text("'", key, entry.hot_key.cut ? "...' in table " : "' in table ", table->name);
+}
+
+CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
+    CapacityGroup out;
+    out.datacentre = datacentre;
+    out.moves = agreed().move.any();
+    const Replication widest = widest_replication(agreed().tables);
+    out.replicas = widest.replicas;
+    for (const auto& [name, replicas] : widest.per_datacentre)
+        if (name == datacentre) out.replicas = replicas;
+    const auto refused = members_.refused();
+    const NamedMachines machines(changes_, members_);
+    for (const Member& member : agreed().members()) {
+        if (!datacentre.empty() && member.datacentre != datacentre) continue;
+        if (std::ranges::binary_search(agreed().move.dead, member.node)) continue;
+        CapacityNode& node = out.nodes.emplace_back();
+        const Member* wanted = agreed().ring.member(member.node);
+        node.capacity = wanted == nullptr ? 0 : wanted->capacity;
+        node.datacentre = member.datacentre;
+        node.rack = member.rack;
+        node.machine = machines.machine_of(member.node);
+        node.is_refused = refused.contains(member.node);
+        node.is_down = !node.is_refused && members_.state(member.node) == PeerState::down;
+        const wire::RosterEntry* entry = members_.entry(member.node);
+        node.name = names_.name_of(member.node);
+        if (entry == nullptr) continue;
+        node.busy_milli = entry->busy_milli;
+        node.load_milli = entry->load_milli;
+        node.data_bytes = entry->data_bytes;
+        node.is_refilled = entry->refilling_milli != 0;
+        node.hot_key = hot_key_of(*entry);
+        const auto hot = std::ranges::find(agreed().tables, entry->hot_key.table, &port::Table::id);
+        node.is_group_hot = hot != agreed().tables.end() && is_group(entry->hot_key, *hot);
+    }
+    // More nodes on a machine of the cluster bring no more cores, and one that is not complete is not there yet.
+    const NamedMachines::Entries all = names_.waiting();
+    NamedMachines::Entries waiting;
+    for (const wire::RosterEntry* entry : all) {
+        if (!datacentre.empty() && entry->datacentre != datacentre) continue;
+        if (entry->machine.empty() ||
+            (machines.members_on(entry->machine).empty() && machines.is_complete(*entry, all)))
+            waiting.push_back(entry);
+    }
+    out.waiting = machines.words_for(waiting);
+    return out;
+}
+
+std::vector<port::CapacityAdvice> CapacityWatch::advice(const port::CapacityRules& rules) const {
+    std::vector<port::CapacityAdvice> out;
+    for (const auto& [datacentre, watched] : watched_) out.push_back(advise(group(datacentre), watched.history, rules));
+    if (const std::string largest = group_notes(agreed(), members_.standings()).largest; !largest.empty())
+        for (port::CapacityAdvice& one : out) one.sentence += "; adding nodes cannot split " + largest;
+    return out;
+}
+
+std::vector<port::CapacityAdvice> CapacityWatch::status() const {
+    std::vector<port::CapacityAdvice> out = advice({});
+    for (port::CapacityAdvice& one : out)
+        if (const auto said = note_.sentences.find(one.datacentre); said != note_.sentences.end())
+            one.sentence += "; " + said->second;
+    return out;
+}
+
+Result<void> CapacityWatch::keep(port::AutoscaleNote note, Instant now) {
+    std::size_t bytes = note.memory.size();
+    for (const auto& [datacentre, sentence] : note.sentences) bytes += datacentre.size() + sentence.size();
+    if (bytes > note_bytes_max)
+        return fail(Code::invalid_request,
+                    kit::text("the autoscaler's note is ", bytes, " bytes long, over the limit of ", note_bytes_max));
+    note_ = std::move(note);
+    noted_at_ = now;
+    return {};
+}
+
+}  // namespace ashlar::balance

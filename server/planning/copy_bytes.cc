@@ -1,0 +1,46 @@
+#include "server/planning/copy_bytes.h"
+
+#include <algorithm>
+
+namespace ashlar::balance {
+namespace {
+
+constexpr std::uint64_t ppm_whole = 1'000'000;
+
+/// All, if this part of it is so much.
+std::uint64_t whole_of(std::uint64_t bytes, std::uint32_t ppm) {
+    return bytes / ppm * ppm_whole + bytes % ppm * ppm_whole / ppm;
+}
+
+}  // namespace
+
+std::uint64_t part_of(std::uint64_t bytes, std::uint32_t ppm) {
+    return bytes / ppm_whole * ppm + bytes % ppm_whole * ppm / ppm_whole;
+}
+
+CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const std::vector<MeasuredNode>& measured) {
+    CopyBytes out;
+    std::vector<std::pair<Replication, std::map<NodeId, std::uint32_t>>> known;  // shares, by replication
+    for (const port::Table& table : placed.tables) {
+        auto same = std::ranges::find(known, table.replication,
+                                      &std::pair<Replication, std::map<NodeId, std::uint32_t>>::first);
+        if (same == known.end()) {
+            const std::vector<port::Table> one{table};
+            same = known.emplace(known.end(), table.replication,
+                                 held_shares({placed.ring, one, placed.replicator}, spread));
+        }
+        std::vector<std::uint64_t> found;
+        for (const MeasuredNode& node : measured) {
+            const auto share = same->second.find(node.node);
+            const auto said = std::ranges::find(node.tables, table.id, &wire::TableBytes::table);
+            if (said == node.tables.end() || share == same->second.end() || share->second == 0) continue;
+            found.push_back(whole_of(said->bytes, share->second));
+        }
+        if (found.empty()) continue;
+        std::ranges::sort(found);
+        out[table.id] = (found[(found.size() - 1) / 2] + found[found.size() / 2]) / 2;
+    }
+    return out;
+}
+
+}  // namespace ashlar::balance

@@ -1,0 +1,63 @@
+#include "server/planning/only_copies.h"
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include "server/planning/plan_figures.h"
+#include "tables/catalogue.h"
+
+namespace ashlar::balance {
+namespace {
+
+bool is_in(const std::vector<NodeId>& nodes, NodeId node) {
+    return std::ranges::count(nodes, node) != 0;
+}
+
+/// Parts of a million. The sizes come from the living nodes, so a partition that looks empty may still hold keys: if
+/// all lost partitions do, their share of the ring counts.
+std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
+                         const std::vector<NodeId>& without, AtStake what) {
+    std::uint64_t lost = 0, of_ring = 0;
+    for (std::size_t at = 0; at < placement.ring().claims.size(); ++at) {
+        const TokenRange tokens = placement.ring().range_of(at);
+        // Of a partition that changes owners, both have all. The last write is certain only at those that are read.
+        const Walk& walk = what == AtStake::keys ? placement.writers(tokens.first) : placement.walk(tokens.first);
+        const auto owners = std::span(walk.nodes).first(walk.owners);
+        const auto gone =
+            static_cast<std::size_t>(std::ranges::count_if(owners, [&](NodeId node) { return is_in(without, node); }));
+        if (std::ranges::any_of(owners, [&](NodeId node) { return is_in(dead, node); }) &&
+            (what == AtStake::keys ? gone == owners.size() : gone * 2 > owners.size())) {
+            lost += spread.of(tokens);
+            of_ring += DataSpread().of(tokens);
+        }
+    }
+    if (lost == 0) lost = of_ring;
+    return lost == 0 ? 0 : std::max(ppm_of(lost), 1u);
+}
+
+}  // namespace
+
+std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replicators& replicators,
+                                const DataSpread& spread, const std::vector<NodeId>& dead,
+                                const std::vector<NodeId>& incomplete, AtStake what) {
+    std::vector<LostKeys> out;
+    if (dead.empty()) return out;
+    std::vector<NodeId> without = dead;
+    without.insert(without.end(), state.move.dead.begin(), state.move.dead.end());
+    without.insert(without.end(), incomplete.begin(), incomplete.end());
+    tables::Catalogue catalogue(replicators, {}, {});
+    catalogue.replace(state);
+    // Tables with the same replication share their placement.
+    std::map<const ring::Placement*, std::uint32_t> shares;
+    for (const port::Table& table : state.tables) {
+        if (what == AtStake::last_writes && !table.is_serial()) continue;
+        ring::Placement& placement = *catalogue.at(table.id).placement;
+        const auto [known, is_new] = shares.try_emplace(&placement, 0);
+        if (is_new) known->second = lost_share(placement, spread, dead, without, what);
+        if (known->second != 0) out.push_back(LostKeys{table.name, known->second});
+    }
+    return out;
+}
+
+}  // namespace ashlar::balance

@@ -1,0 +1,156 @@
+#include "server/planning/plan_risks.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kit/text.h"
+#include "ring/machines.h"
+
+namespace ashlar::balance {
+namespace {
+
+constexpr std::uint64_t full_percent = 80;
+
+Error risk(std::string what, const char* name) {
+    return fail(Code::invalid_request, kit::text(what, ". To proceed anyway, add --allow ", name));
+}
+
+std::size_t holders_in(const Ring& ring, View datacentre) {
+    return static_cast<std::size_t>(std::ranges::count_if(ring.members, [&](const Member& member) {
+        return member.capacity > 0 && (datacentre.empty() || member.datacentre == datacentre);
+    }));
+}
+
+Result<void> check_nodes(const Ring& now, const PlacedTables& then) {
+    for (const port::Table& table : then.tables) {
+        const std::size_t nodes = holders_in(then.ring, {});
+        if (nodes >= holders_in(now, {})) return {};
+        if (table.replication.per_datacentre.empty() && nodes < table.replication.replicas)
+            return risk(kit::text("table '", table.name, "' has ", table.replication.replicas, " replicas, but only ",
+                                  nodes, nodes == 1 ? " node" : " nodes", " would remain"),
+                        "few-nodes");
+    }
+    return {};
+}
+
+Result<void> check_datacentres(const Ring& now, const PlacedTables& then) {
+    for (const Member& member : now.members) {
+        const std::size_t nodes = holders_in(now, member.datacentre);
+        if (nodes == 0 || holders_in(then.ring, member.datacentre) != 0) continue;
+        return risk(kit::text("data centre '", member.datacentre, "' would have no nodes left (currently ", nodes,
+                              "), so requests at local consistency levels would fail there"),
+                    "empty-datacentre");
+    }
+    return {};
+}
+
+Result<void> check_named_datacentres(const Ring& now, const PlacedTables& then) {
+    for (const port::Table& table : then.tables) {
+        for (const auto& [datacentre, replicas] : table.replication.per_datacentre) {
+            const std::size_t nodes = holders_in(then.ring, datacentre);
+            if (nodes < replicas && nodes < holders_in(now, datacentre))
+                return risk(kit::text("table '", table.name, "' has ", replicas, " replicas in data centre '",
+                                      datacentre, "', but only ", nodes, nodes == 1 ? " node" : " nodes",
+                                      " would remain there (`ashlar table alter` changes the number of replicas)"),
+                            "few-nodes");
+        }
+    }
+    return {};
+}
+
+/// How much of a table has all its replicas in one rack, though each key has several; names the rack.
+std::uint64_t in_one_rack(const PlacedTables& placed, const Replication& replication, View& rack) {
+    const Ring& ring = placed.ring;
+    std::uint64_t tokens = 0;
+    Walk walk;
+    for (std::size_t at = 0; at < ring.claims.size(); ++at) {
+        const TokenRange range = ring.range_of(at);
+        ring::place_replicas(placed.replicator, ring, range.first, replication, walk);
+        std::set<std::pair<View, View>> used;
+        for (std::uint32_t i = 0; i < walk.owners; ++i) {
+            const Member* member = ring.member(walk.nodes[i]);
+            used.emplace(member->datacentre, member->rack);
+        }
+        if (walk.owners < 2 || used.size() != 1) continue;
+        rack = used.begin()->second;
+        tokens += DataSpread().of(range);
+    }
+    return tokens;
+}
+
+Result<void> check_racks(const PlacedTables& now, const PlacedTables& then) {
+    std::set<std::pair<View, View>> racks;
+    for (const Member& member : then.ring.members)
+        if (member.capacity > 0) racks.emplace(member.datacentre, member.rack);
+    if (racks.size() < 2) return {};
+    std::vector<Replication> judged;  // with a thousand tables there are few different ones
+    for (const port::Table& table : then.tables) {
+        if (std::ranges::find(judged, table.replication) != judged.end()) continue;
+        judged.push_back(table.replication);
+        View rack, unused;
+        const std::uint64_t tokens = in_one_rack(then, table.replication, rack);
+        if (tokens != 0 && tokens > in_one_rack(now, table.replication, unused))
+            return risk(kit::text("some keys of table '", table.name, "' would have all their replicas in rack ", rack,
+                                  ", although there are ", racks.size(), " racks"),
+                        "one-rack");
+    }
+    return {};
+}
+
+Result<void> check_disks(const port::RingReport& report) {
+    for (const port::PlannedNode& node : report.nodes) {
+        if (node.receives_bytes == 0 || node.disk_bytes == 0) continue;
+        const std::uint64_t percent = node.disk_used_then * 100 / node.disk_bytes;
+        if (percent > full_percent)
+            return risk(kit::text("the disk of ", node.name, " would be ", percent,
+                                  "% full during rebalancing: it would receive ", node.receives_bytes / 1'000'000,
+                                  " MB and has a capacity of ", node.disk_bytes / 1'000'000, " MB"),
+                        "full-disk");
+    }
+    return {};
+}
+
+std::string shares_text(const std::vector<LostKeys>& lost) {
+    std::string keys;
+    for (const LostKeys& one : lost) {
+        const std::uint32_t tenths = std::max((one.ppm + 500) / 1000, 1u);
+        keys += kit::text(keys.empty() ? "" : ", ", tenths / 10, ".", tenths % 10, "% of table '", one.table, "'");
+    }
+    return keys;
+}
+
+}  // namespace
+
+Result<void> check_risks(const port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
+                         const std::vector<std::string>& allowed) {
+    const auto is_allowed = [&allowed](const char* name) { return std::ranges::count(allowed, name) != 0; };
+    if (!is_allowed("few-nodes"))
+        if (auto safe = check_nodes(now.ring, then); !safe) return safe;
+    if (!is_allowed("empty-datacentre"))
+        if (auto safe = check_datacentres(now.ring, then); !safe) return safe;
+    if (!is_allowed("few-nodes") && !is_allowed("empty-datacentre"))
+        if (auto safe = check_named_datacentres(now.ring, then); !safe) return safe;
+    if (!is_allowed("one-rack"))
+        if (auto safe = check_racks(now, then); !safe) return safe;
+    return is_allowed("full-disk") ? Result<void>() : check_disks(report);
+}
+
+Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& dead,
+                        const std::vector<std::string>& allowed) {
+    if (lost.empty() || std::ranges::count(allowed, "data-loss") != 0) return {};
+    return risk(
+        kit::text("the keys that are stored only on ", dead, " would be lost: ", shares_text(lost),
+                  ". Restart any of these nodes that still has its data directory, or restore a backup afterwards"),
+        "data-loss");
+}
+
+Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::string& dead,
+                               const std::vector<std::string>& allowed) {
+    if (lost.empty() || std::ranges::count(allowed, "lost-writes") != 0) return {};
+    return risk(kit::text("without ", dead, ", a majority of the replicas is gone for ", shares_text(lost),
+                          ". The latest writes to these keys may be lost, so two conflicting conditional writes could "
+                          "both succeed. Restart any of these nodes that still has its data directory"),
+                "lost-writes");
+}
+
+}  // namespace ashlar::balance

@@ -1,0 +1,171 @@
+#include "server/planning/ring_simulation.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "kit/text.h"
+#include "ring/rack_plan.h"
+#include "server/planning/plan_figures.h"
+
+namespace ashlar::balance {
+namespace {
+
+Member described_member(const DescribedCluster& cluster, std::uint32_t number) {
+    const std::uint32_t datacentre = number % cluster.datacentres;
+    const std::uint32_t rack = number / cluster.datacentres % cluster.racks;
+    return Member{NodeId{number + 1}, kit::text("dc", datacentre + 1), kit::text("r", rack + 1), 1};
+}
+
+std::vector<Member> described_members(const DescribedCluster& cluster, std::uint32_t from, std::uint32_t count) {
+    std::vector<Member> out;
+    for (std::uint32_t number = from; number < from + count; ++number) out.push_back(described_member(cluster, number));
+    return out;
+}
+
+std::string group_of(const Member& member, Lost lost) {
+    switch (lost) {
+        case Lost::node:
+            return kit::text("node ", member.node.value);
+        case Lost::rack:
+            return kit::text("rack ", member.rack, " of ", member.datacentre);
+        case Lost::datacentre:
+            return kit::text("data centre ", member.datacentre);
+        case Lost::nothing:
+            break;
+    }
+    return {};
+}
+
+/// Works out the owners of each partition once: with a thousand nodes that takes most of the time.
+class KnownOwners final : public Replicator {
+public:
+    explicit KnownOwners(const Replicator& replicator) : replicator_(replicator) {}
+
+    void walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept override {
+        std::vector<NodeId>& owners = owners_[{&ring, token}];
+        if (owners.empty()) {
+            replicator_.walk(ring, token, replication, walk);
+            owners.assign(walk.nodes.begin(), walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners));
+        }
+        walk.nodes = owners;
+        walk.owners = static_cast<std::uint32_t>(owners.size());
+    }
+    Result<std::vector<Need>> needs(const Consistency& consistency, const Ring& ring, const Replication& replication,
+                                    View datacentre) const noexcept override {
+        return replicator_.needs(consistency, ring, replication, datacentre);
+    }
+    Result<void> check(const Replication& replication) const noexcept override {
+        return replicator_.check(replication);
+    }
+
+private:
+    const Replicator& replicator_;
+    mutable std::map<std::pair<const Ring*, Token>, std::vector<NodeId>> owners_;  ///< of one table
+};
+
+/// Counts keys whose owners cannot answer a level any more, by the group that is lost.
+class Refusals {
+public:
+    Refusals(const Ring& ring, const Replicator& replicator, Lost lost)
+        : ring_(ring), replicator_(replicator), lost_(lost) {}
+
+    Result<std::map<std::string, std::uint64_t>> at(const Consistency& level, const Replication& replication) const {
+        std::map<std::string, std::uint64_t> out;
+        std::map<std::string, std::vector<Need>> needs;  // by the data centre that asks
+        for (const Member& member : ring_.members) {
+            if (needs.contains(member.datacentre)) continue;
+            auto asked = replicator_.needs(level, ring_, replication, member.datacentre);
+            if (!asked) return asked.error();
+            needs[member.datacentre] = std::move(*asked);
+        }
+        const DataSpread even;
+        Walk walk;
+        for (std::size_t at = 0; at < ring_.claims.size(); ++at) {
+            const TokenRange tokens = ring_.range_of(at);
+            replicator_.walk(ring_, tokens.first, replication, walk);
+            std::vector<const Member*> owners;
+            for (std::size_t i = 0; i < walk.owners; ++i) owners.push_back(ring_.member(walk.nodes[i]));
+            std::vector<std::string> groups;
+            for (const Member* owner : owners)
+                if (const std::string group = group_of(*owner, lost_); std::ranges::count(groups, group) == 0)
+                    groups.push_back(group);
+            for (const std::string& group : groups)
+                if (is_refused(owners, group, needs)) out[group] += even.of(tokens);
+        }
+        return out;
+    }
+
+private:
+    bool is_refused(const std::vector<const Member*>& owners, const std::string& group,
+                    const std::map<std::string, std::vector<Need>>& needs) const {
+        return std::ranges::any_of(needs, [&](const auto& asked) {
+            // Nobody asks from a data centre that is gone.
+            if (lost_ == Lost::datacentre && group == "data centre " + asked.first) return false;
+            return std::ranges::any_of(asked.second, [&](const Need& need) {
+                return std::ranges::count_if(owners, [&](const Member* owner) {
+                           return group_of(*owner, lost_) != group &&
+                                  (need.datacentre.empty() || owner->datacentre == need.datacentre);
+                       }) < static_cast<std::ptrdiff_t>(need.count);
+            });
+        });
+    }
+
+    const Ring& ring_;
+    const Replicator& replicator_;
+    Lost lost_;
+};
+
+Result<Loss> worst_loss(const Ring& ring, const port::Table& table, const Replicator& replicator, Lost lost) {
+    const Refusals refusals(ring, replicator, lost);
+    auto reads = refusals.at(table.read, table.replication);
+    if (!reads) return reads.error();
+    auto writes = refusals.at(table.write, table.replication);
+    if (!writes) return writes.error();
+    Loss worst{group_of(ring.members.front(), lost), 0, 0};
+    std::uint64_t most = 0;
+    for (const Member& member : ring.members) {
+        const std::string group = group_of(member, lost);
+        const std::uint64_t read = (*reads)[group], written = (*writes)[group];
+        if (read + written <= most) continue;
+        most = read + written;
+        worst = Loss{group, ppm_of(read), ppm_of(written)};
+    }
+    return worst;
+}
+
+}  // namespace
+
+Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Partitioner& partitioner,
+                            const Replicator& placing) {
+    const KnownOwners replicator(placing);
+    if (cluster.datacentres == 0 || cluster.racks == 0 || cluster.nodes < cluster.datacentres)
+        return fail(Code::invalid_request, "each data centre needs at least one rack and one node");
+    if (cluster.leaving >= cluster.nodes)
+        return fail(Code::invalid_request, kit::text("at most ", cluster.nodes - 1, " of the ", cluster.nodes,
+                                                     " nodes can be removed, not ", cluster.leaving));
+    const std::uint32_t replicas = cluster.table.replication.replicas;
+    const std::vector<Member> members = described_members(cluster, 0, cluster.nodes);
+    const Replication& replication = cluster.table.replication;
+    auto now = ring::plan_over_racks(partitioner, placing, replication, PlanRequest{members, nullptr, {}, replicas});
+    if (!now) return now.error();
+    auto changed = now;
+    if (cluster.joining != 0 || cluster.leaving != 0) {
+        const std::vector<Member> next =
+            described_members(cluster, cluster.leaving, cluster.nodes - cluster.leaving + cluster.joining);
+        changed = ring::plan_over_racks(partitioner, placing, replication, PlanRequest{next, &*now, {}, replicas});
+        if (!changed) return changed.error();
+    }
+    const Ring& then = *changed == *now ? *now : *changed;
+    const std::vector<port::Table> tables{cluster.table};
+    Simulation out;
+    out.partitions = now->claims.size();
+    out.figures = figures({*now, tables, replicator}, {then, tables, replicator}, members.front().datacentre, {});
+    if (lost == Lost::nothing) return out;
+    auto loss = worst_loss(then, cluster.table, replicator, lost);
+    if (!loss) return loss.error();
+    out.loss = std::move(*loss);
+    return out;
+}
+
+}  // namespace ashlar::balance

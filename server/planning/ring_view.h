@@ -1,0 +1,51 @@
+// The ring as people look at it: who holds how much, what moves from whom to whom, and what may be lost now. Pure;
+// walks the whole ring.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "ashlar/types.h"
+#include "ledger/agreed.h"
+#include "ledger/changes.h"
+#include "member/members.h"
+#include "port/ring_request.h"
+#include "ring/replicators.h"
+
+namespace ashlar::balance {
+
+/// Data that one node sends to another. Shares are parts of a million of one copy of all data.
+struct DataFlow {
+    NodeId from, to;
+    std::uint32_t share = 0;
+};
+
+struct RingView {
+    std::map<NodeId, std::uint32_t> held;  ///< the share of each member
+    std::vector<DataFlow> flows;           ///< the largest first
+    port::Survival may_lose;               ///< beside those that are down
+};
+
+RingView ring_view(const ledger::Agreed& agreed, const ring::Replicators& replicators, const std::string& datacentre,
+                   const std::set<NodeId>& down);
+
+/// The current view of a running node's ring. It is computed again only when the epoch or the set of nodes that are
+/// down has changed.
+class CachedRingView {
+public:
+    CachedRingView(const ledger::Changes& changes, const member::Members& members, const ring::Replicators& replicators)
+        : changes_(changes), members_(members), replicators_(replicators) {}
+    const RingView& get();
+
+private:
+    const ledger::Changes& changes_;
+    const member::Members& members_;
+    const ring::Replicators& replicators_;
+    Epoch epoch_;
+    std::set<NodeId> down_;
+    RingView view_;
+};
+
+}  // namespace ashlar::balance

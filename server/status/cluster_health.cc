@@ -1,0 +1,207 @@
+#include "server/status/cluster_health.h"
+
+#include <algorithm>
+#include <span>
+
+#include "kit/joined.h"
+#include "kit/text.h"
+#include "server/status/machine_health.h"
+
+namespace ashlar::host {
+namespace {
+
+std::string levels(const char* what, const std::vector<Level>& refused) {
+    if (refused.empty()) return {};
+    std::vector<std::string> names;
+    for (Level level : refused)
+        names.emplace_back(level == Level::one ? "one" : level == Level::quorum ? "quorum" : "all");
+    return kit::text(what, names.size() == 1 ? " at level " : " at levels ", kit::joined(names));
+}
+
+/// The consistency levels that are refused for at least some keys.
+std::string refusals(const request::RefusedRequests& refused) {
+    const std::string reads = levels("reads", refused.reads);
+    const std::string writes = levels("writes", refused.writes);
+    return kit::text(reads, reads.empty() || writes.empty() ? "" : " and ", writes);
+}
+
+std::string megabytes(std::uint64_t bytes) {
+    return kit::text(bytes / 1'000'000, " MB");
+}
+
+/// "n1, n2, n3 and 7 more"
+std::string first_few(const std::vector<std::string>& names) {
+    constexpr std::size_t named_max = 3;
+    if (names.size() <= named_max) return kit::joined(names);
+    return kit::text(kit::joined(std::span(names).first(named_max)), " and ", names.size() - named_max, " more");
+}
+
+/// Of a node that is up, but badly reached; empty: it is well.
+std::string doubt_about(const NodeStatus& node) {
+    const std::string& name = node.entry.name;
+    if (!node.refusal.empty())
+        return kit::text(name, " is running but was rejected: ", node.refusal,
+                         ". Install the same version on both nodes, then restart the rejected node");
+    if (!node.lacks.empty())
+        return kit::text(name, " lacks the conflict resolver ", node.lacks,
+                         ", which a table uses: install conflict_resolver_", node.lacks,
+                         ".so in its plugins.directory and restart the node");
+    if (node.state == PeerState::suspect)
+        return kit::text(name, " may be down, so requests avoid it: check the node and its network");
+    if (node.state == PeerState::slow)
+        return kit::text(name, " is responding slowly, so reads prefer other replicas: check its load and its disk");
+    if (!node.accusers.empty())
+        return kit::text(first_few(node.accusers), " cannot reach ", name, ": check the network between them");
+    return {};
+}
+
+/// Why requests are refused, or may be soon: nodes that are down or being refilled, and full disks. Behind them come
+/// the nodes that some do not reach.
+struct Causes {
+    std::vector<std::string> down;
+    std::vector<std::string> refused;  ///< they run, with other plugins or protocols
+    std::vector<std::string> full;
+    std::vector<std::string> refilling;
+    std::vector<std::string> warnings;
+    std::vector<std::string> about;  ///< the node of each warning
+    std::string filling;             ///< who is being sent what it will own, which takes nothing from anybody
+};
+
+/// Replacing a member takes a majority. Without one, nodes that have come back with empty disks would wait forever.
+void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Causes& causes) {
+    std::size_t members = 0, up = 0;
+    std::vector<std::string> emptied;
+    for (const NodeStatus& node : nodes) {
+        if (!node.member) continue;
+        ++members;
+        const auto waits = [&node](const NodeStatus& other) {
+            return !other.member && other.state != PeerState::down && other.entry.name == node.entry.name;
+        };
+        if (node.state != PeerState::down)
+            ++up;
+        else if (std::ranges::any_of(nodes, waits))
+            emptied.push_back(node.entry.name);
+    }
+    if (emptied.empty() || 2 * up > members) return;
+    causes.warnings.push_back(
+        kit::text(first_few(emptied),
+                  " restarted with an empty data directory and cannot rejoin, because that requires a majority of the ",
+                  members, " members and only ", up, up == 1 ? " is" : " are",
+                  " up. Start the other nodes with their data. If their data is lost, ",
+                  2 * up == members ? "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"
+                                    : "run `ashlar backup create --allow-missing` and restore it into a new cluster"));
+    causes.about.push_back(emptied.front());
+}
+
+Causes causes_of(const std::vector<NodeStatus>& nodes) {
+    Causes out;
+    const auto machines = machines_down(nodes);
+    for (const auto& [machine, names] : machines) {
+        out.down.push_back("machine " + machine);
+        out.warnings.push_back(
+            kit::text("machine ", machine, " is down (", first_few(names), "): start it or check its network"));
+        out.about.push_back(names.front());
+    }
+    for (auto& [warning, node] : misplaced_nodes(nodes)) {
+        out.warnings.push_back(std::move(warning));
+        out.about.push_back(std::move(node));
+    }
+    for (const NodeStatus& node : nodes) {
+        if (!node.member || machines.contains(node.entry.machine)) continue;
+        const std::string& name = node.entry.name;
+        if (!node.refusal.empty()) {
+            out.refused.push_back(name);
+            continue;  // what else is known of it is old
+        }
+        const auto warn = [&](std::string words) {
+            out.warnings.push_back(std::move(words));
+            out.about.push_back(name);
+        };
+        if (node.state != PeerState::down && node.entry.refilling_milli > 0) {
+            out.refilling.push_back(name);
+            warn(kit::text(name, " is being rebuilt and does not yet count towards read quorums for ",
+                           (node.entry.refilling_milli + 9) / 10,
+                           " % of the data: keep the other replicas running until the rebuild finishes"));
+        }
+        if (node.state != PeerState::down && node.entry.filling_milli > 0)
+            out.filling += kit::text("; ", name, " is receiving its partitions, ", (node.entry.filling_milli + 9) / 10,
+                                     " % of the cluster's data remains to be transferred");
+        if (node.state == PeerState::down) {
+            out.down.push_back(name);
+            warn(kit::text(name, " is down: start it or check its network"));
+        } else if (node.entry.disk == wire::DiskRoom::none) {
+            out.full.push_back(name);
+            warn(kit::text(name, " is rejecting writes: check its status and log (",
+                           megabytes(node.entry.disk_free_bytes), " free on its disk)"));
+        } else if (node.entry.disk == wire::DiskRoom::little) {
+            warn(kit::text("the disk of ", name, " is nearly full (", megabytes(node.entry.disk_free_bytes),
+                           " free): free some disk space"));
+        }
+    }
+    for (const NodeStatus& node : nodes) {
+        std::string doubt = node.member && node.state != PeerState::down ? doubt_about(node) : std::string();
+        if (doubt.empty()) continue;
+        out.warnings.push_back(std::move(doubt));
+        out.about.push_back(node.entry.name);
+    }
+    warn_of_lost_majority(nodes, out);
+    return out;
+}
+
+std::string because(const Causes& causes) {
+    std::string out;
+    if (!causes.down.empty()) out = kit::joined(causes.down) + (causes.down.size() == 1 ? " is down" : " are down");
+    if (!causes.refused.empty())
+        out += (out.empty() ? "" : ", ") + kit::joined(causes.refused) +
+               (causes.refused.size() == 1 ? " was rejected" : " were rejected") +
+               " because of incompatible plugins or protocols";
+    if (!causes.full.empty())
+        out += (out.empty() ? "" : ", ") + kit::joined(causes.full) +
+               (causes.full.size() == 1 ? " is rejecting writes" : " are rejecting writes");
+    if (!causes.refilling.empty())
+        out += (out.empty() ? "" : ", ") + kit::joined(causes.refilling) +
+               (causes.refilling.size() == 1 ? " is" : " are") + " being rebuilt";
+    return out.empty() ? out : ": " + out;
+}
+
+}  // namespace
+
+Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& refused,
+                   const std::vector<NodeStatus>& nodes, const std::string& own) {
+    Verdict out;
+    Causes causes = causes_of(nodes);
+    out.warnings = std::move(causes.warnings);
+    out.about = std::move(causes.about);
+    if (!own.empty()) {
+        out.warnings.push_back(own);
+        out.about.emplace_back();
+    }
+    if (facts.epoch.value == 0) {
+        out.health = Health::refusing;
+        out.sentence = "no requests can be served: this node has not joined a ring yet";
+        return out;
+    }
+    const std::string levels_refused = refusals(refused);
+    if (!refused.tables.empty()) {
+        out.health = Health::refusing;
+        out.sentence = kit::text("requests to ", kit::joined(refused.tables), " are failing (", levels_refused,
+                                 ", for at least some keys)", because(causes));
+    } else if (!levels_refused.empty()) {
+        out.health = Health::warning;
+        out.sentence = kit::text("all tables are available at their default consistency levels, but ", levels_refused,
+                                 " are failing", because(causes));
+    } else if (!out.warnings.empty() || !facts.problem.empty()) {
+        out.health = Health::warning;
+        out.sentence = "all consistency levels are available";
+    } else {
+        out.sentence = "all consistency levels are available on every node";
+    }
+    out.sentence += causes.filling;
+    return out;
+}
+
+bool names_problem(const StatusFacts& status) {
+    return status.verdict.health != Health::good || !status.problem.empty() || !status.engine.writable;
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,38 @@
+// What the admin API, the console and monitoring may report about a running node. Loop only.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "host/log/console_log.h"
+#include "host/metrics/metrics.h"
+#include "host/runtime/peer_transports.h"
+#include "host/security/port_security.h"
+#include "host/startup/setup.h"
+#include "node/node.h"
+#include "server/modules/operator_modules.h"
+#include "server/status/admin_info.h"
+
+namespace ashlar::host {
+
+/// All references must outlive the handlers. The node may be made after them.
+struct NodeInfo {
+    const Setup& setup;
+    const ledger::Ledger& ledger;
+    const std::unique_ptr<node::Node>& node;
+    std::optional<server::OperatorModules>& modules;
+    const Metrics& meter;
+    const PeerTransports& transports;
+    EventSink& clock;
+    Instant started;
+    const SyncTimes& syncs;
+    const PortSecurity& security;
+    const ConsoleLog& log;
+};
+
+AdminInfo admin_info(const NodeInfo& at);
+/// The first line of `ashlar status`, and what the node waits for.
+std::string health_line(const NodeInfo& at);
+
+}  // namespace ashlar::host

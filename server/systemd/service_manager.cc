@@ -1,0 +1,146 @@
+#include "server/systemd/service_manager.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <systemd/sd-daemon.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdlib>
+#include <deque>
+#include <mutex>
+
+#include "host/log/journal.h"
+#include "host/os/clocks.h"
+#include "kit/text.h"
+
+namespace ashlar::host {
+namespace {
+
+constexpr std::size_t waiting_most = 64;
+constexpr std::size_t sentence_bytes_most = 1000;
+constexpr Duration work_checked_every = seconds(1);
+constexpr Duration more_time = seconds(60);
+/// More than the checks themselves use.
+constexpr std::int64_t work_us_least = 2000;
+
+/// A message has one line for each variable.
+std::string status_line(View text) {
+    std::string sentence = without_controls(text);
+    if (sentence.size() > sentence_bytes_most) sentence = sentence.substr(0, sentence_bytes_most) + "...";
+    return "STATUS=" + sentence;
+}
+
+}  // namespace
+
+struct ServiceManager::SharedState {
+    void serve();
+    void send(std::string message) {
+        const std::lock_guard held(lock);
+        if (waiting.size() >= waiting_most) return;
+        waiting.push_back(std::move(message));
+        changed.notify_all();
+    }
+    void ask_for_time();
+
+    std::mutex lock;
+    std::condition_variable changed;
+    std::deque<std::string> waiting;
+    bool is_starting = false;
+    bool is_sending = false;
+    bool is_closing = false;
+    std::int64_t worked_us = 0;  ///< at the last check
+};
+
+/// A start that waits for something that never comes must still end at its time-out.
+void ServiceManager::SharedState::ask_for_time() {
+    const std::int64_t now = clock_us(CLOCK_PROCESS_CPUTIME_ID);
+    if (now - worked_us >= work_us_least) waiting.push_back(kit::text("EXTEND_TIMEOUT_USEC=", more_time.us));
+    worked_us = now;
+}
+
+void ServiceManager::SharedState::serve() {
+    std::unique_lock held(lock);
+    while (!is_closing || !waiting.empty()) {
+        if (waiting.empty()) {
+            const auto wanted = [this] { return is_closing || !waiting.empty(); };
+            if (!is_starting)
+                changed.wait(held, [&] { return wanted() || is_starting; });
+            else if (!changed.wait_for(held, std::chrono::microseconds(work_checked_every.us), wanted))
+                ask_for_time();
+            continue;
+        }
+        const std::string message = std::move(waiting.front());
+        waiting.pop_front();
+        is_sending = true;
+        held.unlock();
+        (void)::sd_notify(0, message.c_str());
+        held.lock();
+        is_sending = false;
+        changed.notify_all();
+    }
+}
+
+ServiceManager::ServiceManager() {
+    if (std::getenv("NOTIFY_SOCKET") == nullptr) return;
+    std::uint64_t watchdog_us = 0;
+    if (::sd_watchdog_enabled(0, &watchdog_us) > 0) watchdog_.us = static_cast<std::int64_t>(watchdog_us);
+    shared_ = std::make_shared<SharedState>();
+    thread_ = std::thread([shared = shared_] {
+        sigset_t all;
+        ::sigfillset(&all);
+        ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
+        ::pthread_setname_np(::pthread_self(), "notify");
+        shared->serve();
+    });
+}
+
+ServiceManager::~ServiceManager() {
+    if (!shared_) return;
+    std::unique_lock held(shared_->lock);
+    shared_->is_closing = true;
+    shared_->changed.notify_all();
+    const bool all_left = shared_->changed.wait_for(
+        held, std::chrono::seconds(1), [this] { return shared_->waiting.empty() && !shared_->is_sending; });
+    held.unlock();
+    if (all_left)
+        thread_.join();
+    else
+        thread_.detach();
+}
+
+void ServiceManager::status(const std::string& sentence) {
+    if (shared_) shared_->send(status_line(sentence));
+}
+
+void ServiceManager::starting(const std::string& sentence) {
+    if (!shared_) return;
+    {
+        const std::lock_guard held(shared_->lock);
+        shared_->is_starting = true;
+    }
+    status(sentence);
+}
+
+void ServiceManager::ready(const std::string& sentence) {
+    if (!shared_) return;
+    {
+        const std::lock_guard held(shared_->lock);
+        shared_->is_starting = false;
+    }
+    shared_->send("READY=1\n" + status_line(sentence));
+}
+
+void ServiceManager::reloading() {
+    if (shared_) shared_->send(kit::text("RELOADING=1\nMONOTONIC_USEC=", steady_now().us));
+}
+
+void ServiceManager::stopping(const std::string& sentence) {
+    if (shared_) shared_->send("STOPPING=1\n" + status_line(sentence));
+}
+
+void ServiceManager::alive() {
+    if (shared_) shared_->send("WATCHDOG=1");
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,60 @@
+"""Checks that layers.py and include_cycles.py report what they are meant to find."""
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from include_cycles import cycles, graph_of
+
+HERE = pathlib.Path(__file__).resolve().parent
+
+
+class Structure(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, name: str, *includes: str) -> None:
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text("".join(f"#include {include}\n" for include in includes))
+
+    def found(self) -> list[list[str]]:
+        return [sorted(cycle) for cycle in cycles(graph_of(self.root))]
+
+    def test_a_cycle_of_directories_is_found_although_no_file_includes_itself(self) -> None:
+        self.write("clients/cli/a/one.h", '"b/two.h"')
+        self.write("clients/cli/b/two.h", '"../c/three.h"')
+        self.write("clients/cli/c/three.h")
+        self.write("clients/cli/a/leaf.h")
+        self.assertEqual(self.found(), [])
+        self.write("clients/cli/c/three.cc", '"leaf.h"')
+        self.assertEqual(self.found(), [["clients/cli/a/one.h includes b/two.h", "clients/cli/b/two.h includes ../c/three.h",
+                                         "clients/cli/c/three.cc includes leaf.h"]])
+
+    def test_a_directory_and_its_subdirectory_form_a_cycle(self) -> None:
+        self.write("kernel/host/top.h", '"host/os/clock.h"')
+        self.write("kernel/host/os/clock.h", '"host/top.h"')
+        self.assertEqual(len(self.found()), 1)
+
+    def test_the_nearest_of_two_headers_with_one_name_is_meant(self) -> None:
+        self.write("server/backup/store.h", '"commands/list.h"')
+        self.write("clients/cli/backup/store.h")
+        self.write("clients/cli/commands/list.h", '"backup/store.h"')
+        self.assertEqual(self.found(), [])
+
+    def test_includes_that_point_up_or_break_determinism_are_reported(self) -> None:
+        for top in ("kernel", "server"):
+            shutil.copytree(HERE.parents[1] / top, self.root / top)
+        wrong = {"kernel/core/ring/up.h": '"node/node.h"', "kernel/core/node/clock.h": "<chrono>",
+                 "kernel/host/os/up.h": '"server/http/http_server.h"', "kernel/host/os/around.h": '"../../../server/http/http_server.h"',
+                 "server/planning/clock.h": '"host/os/clocks.h"', "server/inspect/up.h": '"server/http/http_server.h"'}
+        for name, include in wrong.items():
+            self.write(name, include)
+        ran = subprocess.run([sys.executable, HERE / "layers.py", "includes", self.root], capture_output=True, text=True, check=False)
+        self.assertEqual(ran.returncode, 1)
+        self.assertEqual({line.split(":")[0] for line in ran.stdout.splitlines()[:-1]}, set(wrong))
+
+
+if __name__ == "__main__":
+    unittest.main()
