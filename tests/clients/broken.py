@@ -56,7 +56,7 @@ FAULTS: dict[str, list[Patch]] = {
     "rejected-is-not-repeated": [("_rules.py", "(UNAVAILABLE, TIMED_OUT, OVERLOADED), (", "(UNAVAILABLE, TIMED_OUT, OVERLOADED, 1), (")],
     "overloaded-waits-as-told": [("_rules.py", "(bad.get(api.STORE_ERROR_RETRY_AFTER_MS) or 0) / 1000", "0")],
     "repeats-have-a-budget": [("_rules.py", "        self.budget -= 1\n", "")],
-    "repeats-pause": [("_rules.py", "            if left > TAIL:\n", "            if True:\n")],
+    "repeats-pause": [("_rules.py", "self.over(code, left - wait, request, key)", "self.over(code, 0, request, key)")],
     "newer-epoch-renews-the-ring-once": [("_rules.py", "        if not self.turn(\"learning\", began + span + TAIL):\n            return\n", "")],
     "many-calls-at-once": [ANY_NUMBER, ("_sockets.py", "                connection = peer.idle.pop()\n", "                connection = peer.idle[-1]\n")],
     "deadline-goes-to-the-node": [("_rules.py", "int(max(span - TAIL, 0.8 * span) * 1000) or 1", "60000")],

@@ -33,10 +33,13 @@ def answer_to_another_call(t: Trial) -> None:
 
 @case()
 def late_answer_is_dropped(t: Trial) -> None:
-    t.ask("get", key="a")
-    t.nodes[0].does(get=[by_key({"a": held(b"another", values=["late"]), "another": answer(values=["second"])})])
-    t.ask("get", key="a", timeout_ms=300, fails="unavailable")
-    expect(t.ask("get", key="another")["value"] == "second", "the call got the late answer to the one before")
+    """It has several rounds, because on a busy machine a call may time out before it is sent."""
+    for _ in range(5):
+        t.nodes[0].does(get=[answer()])
+        t.ask("get", key="first")
+        t.nodes[0].does(get=[by_key({"a": held(b"another", values=["late"]), "another": answer(values=["second"])})])
+        t.ask("get", key="a", timeout_ms=300, fails="unavailable")
+        expect(t.ask("get", key="another")["value"] == "second", "the call got the late answer to the one before")
 
 
 @case()

@@ -74,6 +74,11 @@ def given_up_at_any_moment(t: Trial) -> None:
     for at in range(300):
         said = t.told({"do": "get", "key": "a", "cancel_ms": 1 + at % 3})
         expect("ok" in said or said.get("error") == "cancelled", f"a call that was given up gave {said}")
+    # On a busy machine, few of those calls are given up while they wait for their answers. These are.
+    t.nodes[0].does(get=[answer(after=0.2)])
+    for _ in range(10):
+        t.told({"do": "get", "key": "a", "cancel_ms": 100})
+    t.nodes[0].does(get=[answer()])
     for _ in range(5):
         t.ask("get", key="a")
 
