@@ -98,7 +98,7 @@ class Browser:
         end = time.monotonic() + PATIENCE_S
         while not self.run("return Boolean(%s)" % script):
             if time.monotonic() > end:
-                raise AssertionError("never true: " + script)
+                raise AssertionError("never true: %s\nthe browser logged: %s" % (script, self.errors()))
             time.sleep(.1)
 
     def needed_width(self):

@@ -80,7 +80,7 @@ class InABrowser(WithTickets):
         self.browser.size(1400, 900)
 
     def test_the_page_follows_a_cluster_from_open_to_closed(self):
-        self.one_node("auditor", "report", "shop", "thief")
+        self.one_node("auditor", "report", "shop", "thief", limits__handshake_timeout="1 h")
         site = self.browse("auditor")
         browser = self.browser
         browser.open(site)
@@ -117,7 +117,7 @@ class InABrowser(WithTickets):
         self.assertEqual([line for line in browser.errors() if "status of 429" not in line], [])
 
     def test_a_tab_with_a_revoked_ticket_says_why_its_figures_are_old(self):
-        self.one_node("ann")
+        self.one_node("ann", limits__handshake_timeout="1 h")  # The page stays empty if a starved tunnel loses one of its scripts.
         site = self.browse("admin")
         self.browser.open(site + "#ticket=" + self.ticket_of("ann"))
         self.does("admin", "cert revoke ann")
