@@ -24,7 +24,12 @@ Call::Call(const Table& handle)
     : pool(*handle.pool_), table(handle.name_), options_(handle.options_), state_(pool.state()) {
     restart();
     std::unique_lock lock(state_.mutex);
-    if (!state_.released.wait_until(lock, backoff.deadline, [this] { return state_.busy < pool.connections_max; }))
+    const auto place = state_.queue.emplace(state_.queue.end());
+    const auto is_next = [&] { return place == state_.queue.begin() && state_.busy < pool.connections_max; };
+    const bool has_turn = place->wait_until(lock, backoff.deadline, is_next);
+    state_.queue.erase(place);
+    if (!state_.queue.empty()) state_.queue.front().notify_one();
+    if (!has_turn)
         throw Unavailable("all " + std::to_string(pool.connections_max) + " connections stayed busy until the timeout");
     if (state_.idle.empty()) state_.idle.push_back(pool.prototype);
     facts = state_.tables[table];
@@ -39,7 +44,7 @@ Call::~Call() {
     if (moves_store_ && state_.node == first_node_) state_.node = channel_.at();
     state_.idle.push_back(std::move(channel_));
     --state_.busy;
-    state_.released.notify_one();
+    if (!state_.queue.empty()) state_.queue.front().notify_one();
 }
 
 void Call::restart() {

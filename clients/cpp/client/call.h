@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <list>
 #include <mutex>
 
 #include "Ashlar.h"
@@ -24,7 +25,7 @@ public:
     struct State {
         int process = 0;
         std::mutex mutex;
-        std::condition_variable released;
+        std::list<std::condition_variable> queue;  ///< the calls that wait for a connection, oldest first
         std::vector<Channel> idle;
         std::size_t busy = 0;
         std::size_t node = 0;  ///< the endpoint that calls try first
