@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/asio/error.hpp>
-#include <chrono>
 
 #include "host/net/bound_port.h"
 #include "host/net/port_counters.h"
@@ -11,7 +10,7 @@
 namespace ashlar::host {
 namespace {
 
-constexpr std::chrono::milliseconds tick_each{250};
+constexpr Duration tick_each = milliseconds(250);
 
 }  // namespace
 
@@ -25,7 +24,7 @@ HttpServer::HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits l
       failed_(PortCounters(meter, "http").accept_failed()),
       open_(PortCounters(meter, "http").open()),
       acceptor_(reactor.io()),
-      ticker_(reactor.io()) {}
+      ticker_(reactor) {}
 
 HttpServer::~HttpServer() {
     const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
@@ -108,9 +107,7 @@ void HttpServer::closed(HttpConnection& connection) {
 }
 
 void HttpServer::tick() {
-    ticker_.expires_after(tick_each);
-    ticker_.async_wait([this](const boost::system::error_code& error) {
-        if (error) return;
+    ticker_.after(tick_each, [this] {
         const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
         for (const auto& connection : all) connection->sweep(now());
         if (!accepting_ && acceptor_.is_open()) accept();

@@ -7,7 +7,6 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <memory>
 #include <string>
@@ -15,7 +14,7 @@
 
 #include "ashlar/host.h"
 #include "ashlar/result.h"
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/files/descriptor.h"
 #include "host/net/listen_address.h"
 #include "host/security/port_security.h"
@@ -97,7 +96,7 @@ private:
     Meter::Counter& failed_;
     Meter::Counter& open_;
     boost::asio::ip::tcp::acceptor acceptor_;
-    boost::asio::steady_timer ticker_;
+    Timer ticker_;
     std::vector<std::shared_ptr<HttpConnection>> connections_;
     bool accepting_ = false;
 };

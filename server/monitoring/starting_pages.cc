@@ -1,9 +1,7 @@
 #include "server/monitoring/starting_pages.h"
 
-#include <pthread.h>
-#include <signal.h>
-
 #include "ashlar/version.h"
+#include "host/os/threads.h"
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metric_text.h"
 
@@ -52,10 +50,7 @@ Result<std::string> StartingPages::serve(const ListenAddress& address) {
     if (!bound) return bound.error();
     if (auto served = server_.serve(); !served) return served.error();
     thread_ = std::thread([this] {
-        sigset_t all;
-        ::sigfillset(&all);
-        ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-        ::pthread_setname_np(::pthread_self(), "starting");
+        enter_thread("starting");
         reactor_.run();
     });
     return bound;

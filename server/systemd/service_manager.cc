@@ -1,7 +1,5 @@
 #include "server/systemd/service_manager.h"
 
-#include <pthread.h>
-#include <signal.h>
 #include <systemd/sd-daemon.h>
 
 #include <chrono>
@@ -12,6 +10,7 @@
 
 #include "host/log/journal.h"
 #include "host/os/clocks.h"
+#include "host/os/threads.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -87,10 +86,7 @@ ServiceManager::ServiceManager() {
     if (::sd_watchdog_enabled(0, &watchdog_us) > 0) watchdog_.us = static_cast<std::int64_t>(watchdog_us);
     shared_ = std::make_shared<SharedState>();
     thread_ = std::thread([shared = shared_] {
-        sigset_t all;
-        ::sigfillset(&all);
-        ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-        ::pthread_setname_np(::pthread_self(), "notify");
+        enter_thread("notify");
         shared->serve();
     });
 }

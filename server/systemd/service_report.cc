@@ -1,7 +1,6 @@
 #include "server/systemd/service_report.h"
 
 #include <algorithm>
-#include <chrono>
 
 namespace ashlar::host {
 namespace {
@@ -11,7 +10,7 @@ constexpr Duration health_told_every = seconds(10);
 }  // namespace
 
 ServiceReport::ServiceReport(Reactor& reactor, ServiceManager& manager, std::function<std::string()> health)
-    : manager_(manager), health_(std::move(health)), timer_(reactor.io()) {}
+    : manager_(manager), health_(std::move(health)), timer_(reactor) {}
 
 void ServiceReport::ready() {
     if (!manager_.is_present() || is_stopping_) return;
@@ -31,9 +30,7 @@ void ServiceReport::tick() {
     // Two of three signs of life may come late.
     const std::int64_t pause =
         manager_.watchdog().us == 0 ? health_told_every.us : std::min(health_told_every.us, manager_.watchdog().us / 3);
-    timer_.expires_after(std::chrono::microseconds(pause));
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (error) return;
+    timer_.after(microseconds(pause), [this] {
         if (std::string now = is_stopping_ ? told_ : health_(); now != told_) {
             told_ = std::move(now);
             manager_.status(told_);

@@ -2,11 +2,10 @@
 // `systemctl status`. A loop that is stuck reports nothing, and systemd starts the node again. Loop only.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <string>
 
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "server/systemd/service_manager.h"
 
 namespace ashlar::host {
@@ -24,7 +23,7 @@ private:
 
     ServiceManager& manager_;
     std::function<std::string()> health_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     std::string told_;
     bool is_ticking_ = false;
     bool is_stopping_ = false;

@@ -1,7 +1,5 @@
 #include "host/api/io_thread.h"
 
-#include <pthread.h>
-#include <signal.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -14,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "host/os/threads.h"
 #include "host/security/port_security.h"
 #include "kit/text.h"
 
@@ -95,10 +94,7 @@ void IoThread::fetch(IoBatch& news) {
 }
 
 void IoThread::run() {
-    sigset_t all;
-    ::sigfillset(&all);
-    ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-    ::pthread_setname_np(::pthread_self(), "io");
+    enter_thread("io");
     for (bool is_ending = false; !is_ending;) {
         const bool has_news = !news_.empty();
         bool may_wait = false;

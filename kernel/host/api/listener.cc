@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/asio/error.hpp>
-#include <chrono>
 
 #include "host/net/bound_port.h"
 #include "host/net/port_counters.h"
@@ -19,9 +18,9 @@ using boost::system::error_code;
 constexpr std::size_t scratch_bytes = 256 * 1024;
 
 /// Short enough for the shortest time limit, long enough to cost nothing.
-std::chrono::microseconds tick_of(const ListenerLimits& limits) {
+Duration tick_of(const ListenerLimits& limits) {
     std::int64_t shortest = std::min({limits.idle.us, limits.handshake.us, limits.frame.us});
-    return std::chrono::microseconds(std::clamp<std::int64_t>(shortest / 4, 5'000, 500'000));
+    return microseconds(std::clamp<std::int64_t>(shortest / 4, 5'000, 500'000));
 }
 
 /// How many of so many places clients can fill that are proven: the others are for those who are about to be.
@@ -38,7 +37,7 @@ Listener::Listener(ListenerContext shared, std::string name, ListenerLimits limi
       received_(PortCounters(shared.meter, name_).received("received_bytes")),
       sent_(PortCounters(shared.meter, name_).sent("sent_bytes")),
       acceptor_(shared.reactor.io()),
-      ticker_(shared.reactor.io()),
+      ticker_(shared.reactor),
       scratch_(scratch_bytes, '\0') {
     // From the start, since monitoring takes no notice of a counter that appears with its first burst.
     const PortCounters counters(shared.meter, name_);
@@ -113,7 +112,7 @@ bool Listener::make_room(const boost::asio::ip::address* from, bool among_proven
         oldest->close(CloseReason::made_room);
         return true;
     }
-    crowded_until = now + Duration{tick_of(limits_).count()};
+    crowded_until = now + tick_of(limits_);
     return false;
 }
 
@@ -197,10 +196,8 @@ void Listener::closed(Connection& connection, CloseReason why) {
 }
 
 void Listener::tick() {
-    ticker_.expires_after(tick_of(limits_));
-    const Instant due = shared_.reactor.now().steady + Duration{tick_of(limits_).count()};
-    ticker_.async_wait([this, due](const error_code& error) {
-        if (error) return;
+    const Instant due = shared_.reactor.now().steady + tick_of(limits_);
+    ticker_.after(tick_of(limits_), [this, due] {
         const Instant now = shared_.reactor.now().steady;
         std::vector<std::shared_ptr<Connection>> all = connections_;
         for (auto& connection : all) connection->sweep(now, std::max(now, due) - due);

@@ -7,7 +7,6 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,7 +17,7 @@
 #include "host/api/connection.h"
 #include "host/api/frame_handler.h"
 #include "host/config/limits.h"
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/net/listen_address.h"
 #include "host/security/port_security.h"
 
@@ -101,7 +100,7 @@ private:
     Meter::Counter& received_;
     Meter::Counter& sent_;
     boost::asio::ip::tcp::acceptor acceptor_;
-    boost::asio::steady_timer ticker_;
+    Timer ticker_;
     Bytes scratch_;  ///< receive buffer; used within one handler only
     Bytes plain_scratch_;
     Bytes records_scratch_;

@@ -1,24 +1,15 @@
 #include "host/event_loop/worker_threads.h"
 
-#include <pthread.h>
-#include <signal.h>
-
 #include <utility>
 
 #include "host/os/clocks.h"
+#include "host/os/threads.h"
 #include "port/turn.h"
 
 namespace ashlar::host {
 namespace {
 
 constexpr std::array<const char*, 4> thread_names{"sync", "read", "maintain", "ledger"};
-
-/// Only the main thread handles signals: the event loop would miss a signal that a worker thread receives.
-void block_signals() {
-    sigset_t all;
-    ::sigfillset(&all);
-    ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-}
 
 }  // namespace
 
@@ -27,8 +18,7 @@ WorkerThreads::WorkerThreads(std::uint32_t read_threads, std::function<void()> r
         std::uint32_t count = lane == static_cast<std::size_t>(port::WorkQueue::read) ? read_threads : 1;
         for (std::uint32_t i = 0; i < count; ++i) {
             threads_.emplace_back([this, lane] {
-                block_signals();
-                ::pthread_setname_np(::pthread_self(), thread_names[lane]);
+                enter_thread(thread_names[lane]);
                 if (lane == static_cast<std::size_t>(port::WorkQueue::sync)) sync_times_.measure_this_thread();
                 serve(queues_[lane]);
             });

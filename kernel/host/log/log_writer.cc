@@ -2,8 +2,6 @@
 
 #include <limits.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
@@ -11,6 +9,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+
+#include "host/os/threads.h"
 
 namespace ashlar::host {
 namespace {
@@ -151,10 +151,7 @@ LogWriter::LogWriter(int descriptor, std::shared_ptr<Meter> meter, Note note)
 LogWriter::LogWriter(std::unique_ptr<LogOutlet> outlet, std::shared_ptr<Meter> meter, Note note)
     : shared_(std::make_shared<SharedState>(std::move(outlet), std::move(meter), std::move(note))) {
     thread_ = std::thread([desk = shared_] {
-        sigset_t all;
-        ::sigfillset(&all);
-        ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-        ::pthread_setname_np(::pthread_self(), "log");
+        enter_thread("log");
         // The thread uses little time, and log lines should not be late on a busy machine. Without the permission for
         // this priority it runs at the normal one.
         constexpr int sooner = -10;

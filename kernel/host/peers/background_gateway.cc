@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <climits>
 #include <cstddef>
 
@@ -35,7 +34,7 @@ constexpr int keepalive_probes = 3;
 /// connection, so it leaves time for all probes.
 constexpr int silence_ms = (keepalive_s + keepalive_probes) * 1000;
 /// No descriptor was left, say.
-constexpr std::chrono::seconds no_room_rest{1};
+constexpr Duration no_room_rest = seconds(1);
 /// ZeroMQ connects again as soon as its connection ends.
 constexpr Duration failed_rest = seconds(1);
 /// Of a Unix socket towards ZeroMQ, which reads what is in it even after the connection was closed for sending too
@@ -108,18 +107,18 @@ bool take_name(int descriptor) {
 /// A connection to or from another node until it is passed on.
 struct BackgroundGateway::Opening {
     Opening(Reactor& reactor, tcp::socket with, std::string there)
-        : node(std::move(with)), address(std::move(there)), deadline(reactor.io()) {}
+        : node(std::move(with)), address(std::move(there)), deadline(reactor) {}
 
     tcp::socket node;
     std::string address;
-    boost::asio::steady_timer deadline;
+    Timer deadline;
     std::optional<stream_protocol::socket> zeromq = std::nullopt;  ///< it has asked for this connection
     std::shared_ptr<Handshake> handshake = nullptr;
     bool is_closed = false;
 };
 
 BackgroundGateway::Way::Way(Reactor& reactor, std::string to)
-    : address_(std::move(to)), name_(unguessable_name()), acceptor_(reactor.io()), pause_(reactor.io()) {}
+    : address_(std::move(to)), name_(unguessable_name()), acceptor_(reactor.io()), pause_(reactor) {}
 
 BackgroundGateway::BackgroundGateway(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes,
                                      PortSecurity& security)
@@ -129,7 +128,7 @@ BackgroundGateway::BackgroundGateway(PeerContext shared, const PeerLimits& limit
       security_(security),
       inner_name_(unguessable_name()),
       acceptor_(shared.reactor.io()),
-      pause_(shared.reactor.io()) {}
+      pause_(shared.reactor) {}
 
 BackgroundGateway::~BackgroundGateway() {
     while (!openings_.empty()) close(Shared(openings_.back()));
@@ -154,10 +153,7 @@ void BackgroundGateway::accept() {
         if (!error) welcome(std::move(socket));
         if (!error || error == boost::asio::error::connection_aborted) return accept();
         notes_.counters().accept_failed.add();
-        pause_.expires_after(no_room_rest);
-        pause_.async_wait([this](const error_code& stopped) {
-            if (!stopped) accept();
-        });
+        pause_.after(no_room_rest, [this] { accept(); });
     });
 }
 
@@ -211,10 +207,8 @@ BackgroundGateway::Shared BackgroundGateway::open(tcp::socket socket, const std:
 
 void BackgroundGateway::await_handshake(const Shared& opening) {
     const bool is_plain = security_.mode() == SecurityMode::off;
-    opening->deadline.expires_after(
-        std::chrono::microseconds((is_plain ? limits_.handshake : limits_.handshake_with_tls()).us));
-    opening->deadline.async_wait([this, opening](const error_code& stopped) {
-        if (stopped || opening->is_closed) return;
+    opening->deadline.after(is_plain ? limits_.handshake : limits_.handshake_with_tls(), [this, opening] {
+        if (opening->is_closed) return;
         refuse(opening, PeerProblem::closed_no_greeting,
                opening->handshake ? "did not finish its TLS handshake in time" : "connected but sent nothing");
     });
@@ -240,10 +234,7 @@ void BackgroundGateway::refuse(const Shared& opening, PeerProblem problem, const
 void BackgroundGateway::close_after(Duration rest, const Shared& opening) {
     error_code ignored;
     opening->node.close(ignored);
-    opening->deadline.expires_after(std::chrono::microseconds(rest.us));
-    opening->deadline.async_wait([this, opening](const error_code& stopped) {
-        if (!stopped) close(opening);
-    });
+    opening->deadline.after(rest, [this, opening] { close(opening); });
 }
 
 void BackgroundGateway::shake(const Shared& opening) {
@@ -337,8 +328,7 @@ void BackgroundGateway::take_request(const std::shared_ptr<Way>& way) {
                 dial(opening);
             }
             if (!error) return take_request(still);
-            still->pause_.expires_after(no_room_rest);
-            still->pause_.async_wait([this, weak](const error_code&) {
+            still->pause_.after(no_room_rest, [this, weak] {
                 if (const auto again = weak.lock()) take_request(again);
             });
         });
@@ -351,9 +341,8 @@ void BackgroundGateway::dial(const Shared& opening) {
     if (bad) return dial_failed(opening, "not an IP address with a port");
     notes_.counters().dialled.add();
     // Left to itself, the system would try ever more rarely, and be late to find that a network is back.
-    opening->deadline.expires_after(std::chrono::microseconds(limits_.handshake.us));
-    opening->deadline.async_wait([this, opening](const error_code& stopped) {
-        if (stopped || opening->is_closed || opening->handshake) return;
+    opening->deadline.after(limits_.handshake, [this, opening] {
+        if (opening->is_closed || opening->handshake) return;
         notes_.tell(LogLevel::debug, opening->address, PeerProblem::dial_failed, "cannot be reached: no response",
                     now());
         close(opening);

@@ -9,7 +9,6 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +17,7 @@
 #include <vector>
 
 #include "host/config/limits.h"
+#include "host/event_loop/timer.h"
 #include "host/net/listen_address.h"
 #include "host/peers/background_relay.h"
 #include "host/peers/peer_context.h"
@@ -83,7 +83,7 @@ private:
     PortSecurity& security_;
     std::string inner_name_;
     boost::asio::ip::tcp::acceptor acceptor_;
-    boost::asio::steady_timer pause_;
+    Timer pause_;
     std::vector<Shared> openings_;
     std::map<std::string, Guest, std::less<>> guests_;  ///< who has connected to ZeroMQ, by the name of the Unix socket
     std::map<std::string, std::weak_ptr<Way>, std::less<>> ways_;  ///< by address
@@ -101,7 +101,7 @@ private:
     std::string address_;
     std::string name_;
     boost::asio::local::stream_protocol::acceptor acceptor_;
-    boost::asio::steady_timer pause_;
+    Timer pause_;
     Instant plain_until_{0};
     Duration rest_{0};  ///< before the next dial, if this one fails
 };

@@ -1,7 +1,6 @@
 #include "host/peers/background_inbound.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstring>
 
 #include "kit/text.h"
@@ -11,7 +10,7 @@ namespace {
 
 constexpr const char* reports_at = "inproc://visitors";
 constexpr int reports_at_once = 256;
-constexpr std::chrono::milliseconds between_looks{50};
+constexpr Duration between_looks = milliseconds(50);
 /// The length of ZeroMQ's header of a message of more than 255 bytes. Smaller messages have 2 bytes; look() corrects
 /// the difference.
 constexpr std::uint64_t head_bytes = 9;
@@ -28,7 +27,7 @@ BackgroundInbound::BackgroundInbound(PeerContext shared, const PeerLimits& limit
       gateway_(gateway),
       open_(notes.counters().open),
       unread_(notes.counters().unread_bytes),
-      timer_(shared.reactor.io()) {}
+      timer_(shared.reactor) {}
 
 Result<void> BackgroundInbound::watch(zmq::context_t& context, ZmqSocket& ear) {
     if (auto watched = ear.monitor(reports_at); !watched) return watched;
@@ -177,9 +176,7 @@ void BackgroundInbound::judge() {
 }
 
 void BackgroundInbound::await() {
-    timer_.expires_after(between_looks);
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (error) return;
+    timer_.after(between_looks, [this] {
         read_reports();
         look();
         await();

@@ -8,7 +8,6 @@
 #pragma once
 
 #include <algorithm>
-#include <boost/asio/steady_timer.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -16,6 +15,7 @@
 #include <string>
 
 #include "host/config/limits.h"
+#include "host/event_loop/timer.h"
 #include "host/peers/background_gateway.h"
 #include "host/peers/peer_context.h"
 #include "host/peers/peer_error_log.h"
@@ -79,7 +79,7 @@ private:
     Meter::Counter& unread_;
     std::shared_ptr<ZmqSocket> reports_;
     std::function<void()> drain_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     std::map<int, Connection> connections_;  ///< by descriptor
     std::map<std::string, Share> shares_;
     std::size_t welcome_ = 0;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <utility>
 
 #include "host/net/listen_address.h"
@@ -55,7 +54,7 @@ BackgroundSenders::BackgroundSenders(PeerContext shared, const PeerLimits& limit
       gateway_(gateway),
       stale_(limits.stale),
       names_(shared.reactor, limits.name_rest, std::move(look_up)),
-      ticker_(shared.reactor.io()) {
+      ticker_(shared.reactor) {
     shared_.reactor.at_turn_end([this] { end_turn(); });
 }
 
@@ -215,9 +214,7 @@ void BackgroundSenders::drop_stale(const std::string& address, Sender& sender) {
 }
 
 void BackgroundSenders::tick() {
-    ticker_.expires_after(std::chrono::microseconds(stale_.us / 2));
-    ticker_.async_wait([this](const boost::system::error_code& error) {
-        if (error) return;
+    ticker_.after(microseconds(stale_.us / 2), [this] {
         Instant time = now();
         for (auto at = senders_.begin(); at != senders_.end();) {
             Sender& sender = *at->second;

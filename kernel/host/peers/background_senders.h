@@ -6,7 +6,6 @@
 // addresses is bounded, and each has at most two frames waiting. Loop only.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "host/config/limits.h"
+#include "host/event_loop/timer.h"
 #include "host/net/dns_resolver.h"
 #include "host/peers/background_gateway.h"
 #include "host/peers/peer_context.h"
@@ -85,7 +85,7 @@ private:
     DnsResolver names_;
     std::map<std::string, std::unique_ptr<Sender>, std::less<>> senders_;  ///< by address, as given
     std::vector<std::string> dirty_;
-    boost::asio::steady_timer ticker_;
+    Timer ticker_;
     bool serving_ = false;
 };
 

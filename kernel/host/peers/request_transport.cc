@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/asio/error.hpp>
-#include <chrono>
 
 #include "host/net/bound_port.h"
 #include "host/peers/handshake.h"
@@ -31,7 +30,7 @@ RequestTransport::RequestTransport(PeerContext shared, PeerLimits limits)
       notes_({shared.meter, "peers", "peer_link"}, shared.log),
       counters_(notes_.counters()),
       acceptor_(shared.reactor.io()),
-      timer_(shared.reactor.io()),
+      timer_(shared.reactor),
       scratch_(scratch_bytes, '\0') {
     shared_.reactor.at_turn_end([this] { end_turn(); });
 }
@@ -297,10 +296,7 @@ void RequestTransport::account(std::size_t held, std::size_t before) {
 void RequestTransport::wake_by(Instant when) {
     if (when >= wakes_at_) return;
     wakes_at_ = when;
-    timer_.expires_after(std::chrono::microseconds(std::max<std::int64_t>((when - now()).us, 0)));
-    timer_.async_wait([this](const error_code& error) {
-        if (!error) tick();  // otherwise replaced by an earlier time
-    });
+    timer_.after(std::max(when - now(), Duration{0}), [this] { tick(); });
 }
 
 void RequestTransport::tick() {

@@ -6,7 +6,7 @@ namespace ashlar::host {
 
 NodeAccess::NodeAccess(Reactor& reactor, PortSecurity& security, const ledger::Ledger& ledger, const Config& config,
                        const ConsoleLog& log)
-    : reactor_(reactor), security_(security), ledger_(ledger), config_(config), log_(log), timer_(reactor.io()) {
+    : reactor_(reactor), security_(security), ledger_(ledger), config_(config), log_(log), timer_(reactor) {
     follow();
 }
 
@@ -27,9 +27,7 @@ void NodeAccess::serve(access::Guard& guard, std::function<void()> revoked) {
 }
 
 void NodeAccess::check_each_second() {
-    timer_.expires_after(std::chrono::seconds(1));
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (error) return;
+    timer_.after(seconds(1), [this] {
         if (security_.take_node_expiry()) revoked_();
         if (log_.audit_problem().empty() == guard_->own().audit_fails) tell_guard();
         log_.check_audit_file();

@@ -3,11 +3,11 @@
 // the certificate of a connected node has expired. Loop only.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 
 #include "access/guard.h"
 #include "host/config/config.h"
+#include "host/event_loop/timer.h"
 #include "host/log/console_log.h"
 #include "host/security/port_security.h"
 
@@ -38,7 +38,7 @@ private:
     const ledger::Ledger& ledger_;
     const Config& config_;
     const ConsoleLog& log_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     std::uint32_t nodes_changed_ = 0;  ///< PortSecurity::nodes_changed() when the guard was last told
     access::Guard* guard_ = nullptr;
     std::function<void()> revoked_;

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 
 #include "host/peers/background_transport.h"
 #include "host/peers/request_transport.h"
@@ -25,7 +24,7 @@ std::size_t weight_of(const port::Event& event) {
 NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, std::uint32_t read_threads)
     : reactor_(reactor),
       answers_(answers),
-      stop_timer_(reactor.io()),
+      stop_timer_(reactor),
       signals_(reactor.io(), SIGTERM, SIGINT, SIGHUP),
       wakes_at_(not_armed),
       workers_(read_threads, [this] { reactor_.wake(); }) {
@@ -108,9 +107,8 @@ void NodeLoop::ask_to_stop() {
     if (stop_ == Stop::delayed || stop_delay_.us == 0) return stop();
     stop_ = Stop::delayed;
     if (delayed_) delayed_();
-    stop_timer_.expires_after(std::chrono::microseconds(stop_delay_.us));
-    stop_timer_.async_wait([this](const boost::system::error_code& error) {
-        if (!error && stop_ == Stop::delayed) stop();
+    stop_timer_.after(stop_delay_, [this] {
+        if (stop_ == Stop::delayed) stop();
     });
 }
 

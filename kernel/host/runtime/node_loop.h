@@ -7,14 +7,13 @@
 #pragma once
 
 #include <boost/asio/signal_set.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <vector>
 
 #include "host/api/event_sink.h"
 #include "host/api/reply_writer.h"
 #include "host/event_loop/busy_share.h"
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/event_loop/worker_threads.h"
 #include "host/peers/message_handler.h"
 #include "node/node.h"
@@ -86,7 +85,7 @@ private:
     node::Node* node_ = nullptr;
     RequestTransport* link_ = nullptr;
     BackgroundTransport* background_ = nullptr;
-    boost::asio::steady_timer stop_timer_;
+    Timer stop_timer_;
     boost::asio::signal_set signals_;
     std::function<void()> delayed_;
     std::function<void()> stopping_;

@@ -1,26 +1,24 @@
 #include "host/security/handshakes.h"
 
 #include <fcntl.h>
-#include <pthread.h>
-#include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
 
 #include "host/files/descriptor.h"
 #include "host/net/bound_port.h"
+#include "host/os/threads.h"
 
 namespace ashlar::host {
 namespace {
 
-constexpr std::chrono::milliseconds look_each{250};
+constexpr Duration look_each = milliseconds(250);
 constexpr std::size_t handshake_read_bytes = 16 * 1024;
 constexpr const char* lost = "the connection was lost during the TLS handshake";
 
@@ -139,7 +137,7 @@ Handshakes::Handshakes(Reactor& reactor, HandshakeLimits limits)
       limits_(limits),
       shared_(std::make_unique<SharedState>()),
       bell_(reactor.io()),
-      timer_(reactor.io()) {}
+      timer_(reactor) {}
 
 Handshakes::~Handshakes() {
     {
@@ -193,11 +191,10 @@ void Handshakes::admit() {
 /// Ends those who keep others waiting.
 void Handshakes::look_for_silence() {
     is_looking_ = true;
-    timer_.expires_after(look_each);
-    const Instant due = reactor_.now().steady + milliseconds(look_each.count());
-    timer_.async_wait([this, due](const boost::system::error_code& error) {
+    const Instant due = reactor_.now().steady + look_each;
+    timer_.after(look_each, [this, due] {
         is_looking_ = false;
-        if (error || waiting_ == 0) return;
+        if (waiting_ == 0) return;
         const Instant now = reactor_.now().steady;
         // While the loop did not run, no client could be heard.
         const Duration stood = std::max(now, due) - due;
@@ -242,10 +239,7 @@ bool Handshakes::start() {
     if (error) return false;
     try {
         shared_->thread = std::thread([shared = shared_.get()] {
-            sigset_t all;
-            ::sigfillset(&all);
-            ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
-            ::pthread_setname_np(::pthread_self(), "tls");
+            enter_thread("tls");
             shared->serve();
         });
     } catch (const std::system_error&) {

@@ -8,7 +8,6 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <deque>
 #include <functional>
 #include <map>
@@ -16,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/security/tls_session.h"
 
 namespace ashlar::host {
@@ -100,7 +99,7 @@ private:
     HandshakeLimits limits_;
     std::shared_ptr<SharedState> shared_;
     boost::asio::posix::stream_descriptor bell_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     std::map<boost::asio::ip::address, Line> lines_;
     std::deque<boost::asio::ip::address> turns_;  ///< addresses with somebody who waits and may enter
     std::vector<std::shared_ptr<Handshake>> inside_;

@@ -12,17 +12,10 @@ constexpr Duration read_within = milliseconds(20);
 }  // namespace
 
 KeyWatch::KeyWatch(Reactor& reactor, Log& log, Handlers handlers, Duration pause)
-    : reactor_(reactor), log_(log), handlers_(std::move(handlers)), pause_(pause), timer_(reactor.io()) {}
+    : reactor_(reactor), log_(log), handlers_(std::move(handlers)), pause_(pause), timer_(reactor) {}
 
 void KeyWatch::begin() {
-    wait(pause_, &KeyWatch::read);
-}
-
-void KeyWatch::wait(Duration pause, void (KeyWatch::*then)()) {
-    timer_.expires_after(std::chrono::microseconds(pause.us));
-    timer_.async_wait([this, then](const boost::system::error_code& error) {
-        if (!error) (this->*then)();
-    });
+    timer_.after(pause_, [this] { read(); });
 }
 
 void KeyWatch::read() {
@@ -30,12 +23,12 @@ void KeyWatch::read() {
     if (!reader) return begin();
     is_outdated_ = false;
     reading_ = std::async(std::launch::async, std::move(reader));
-    wait(read_within, &KeyWatch::look);
+    timer_.after(read_within, [this] { look(); });
 }
 
 void KeyWatch::look() {
     if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
-        return wait(read_within, &KeyWatch::look);
+        return timer_.after(read_within, [this] { look(); });
     const auto found = reading_.get();
     if (!is_outdated_) take(found);
     begin();

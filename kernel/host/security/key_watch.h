@@ -6,14 +6,13 @@
 // runs.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <future>
 #include <memory>
 #include <string>
 
 #include "ashlar/host.h"
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/security/tls_keys.h"
 
 namespace ashlar::host {
@@ -33,7 +32,6 @@ public:
     void forget() { is_outdated_ = reading_.valid(); }
 
 private:
-    void wait(Duration pause, void (KeyWatch::*then)());
     void read();
     void look();
     void take(const Result<Keys>& found);
@@ -43,7 +41,7 @@ private:
     Log& log_;
     Handlers handlers_;
     const Duration pause_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     std::future<Result<Keys>> reading_;
     bool is_outdated_ = false;
     std::string mistake_;  ///< found the last time

@@ -10,7 +10,7 @@
 namespace ashlar::host {
 namespace {
 
-constexpr std::chrono::milliseconds look_every{20};
+constexpr Duration look_every = milliseconds(20);
 
 /// Settings that take effect without a restart.
 constexpr std::array<std::string_view, 16> may_change{
@@ -45,7 +45,7 @@ ConfigReload::ConfigReload(Reactor& reactor, const Flags& flags, Setup& running,
       descriptors_(descriptors),
       log_(log),
       handlers_(std::move(handlers)),
-      timer_(reactor.io()) {}
+      timer_(reactor) {}
 
 void ConfigReload::begin() {
     // One reload at a time. What is being read may be older than the file of now.
@@ -64,9 +64,7 @@ Result<ConfigReload::Read> ConfigReload::read(const PluginRegistry& registry) co
 }
 
 void ConfigReload::look() {
-    timer_.expires_after(look_every);
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (error) return;
+    timer_.after(look_every, [this] {
         if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return look();
         end();
     });

@@ -5,7 +5,6 @@
 // Loop only; lives as long as the loop runs.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <future>
 #include <memory>
@@ -13,7 +12,7 @@
 
 #include "ashlar/host.h"
 #include "host/config/flags.h"
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/security/tls_keys.h"
 #include "host/startup/setup.h"
 
@@ -49,7 +48,7 @@ private:
     std::size_t descriptors_;
     Log& log_;
     Handlers handlers_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     std::future<Result<Read>> reading_;
     bool is_asked_again_ = false;  ///< while it was reading
 };

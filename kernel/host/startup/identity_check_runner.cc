@@ -1,11 +1,9 @@
 #include "host/startup/identity_check_runner.h"
 
-#include <chrono>
-
 namespace ashlar::host {
 namespace {
 
-constexpr std::chrono::milliseconds between_looks{20};
+constexpr Duration between_looks = milliseconds(20);
 
 }  // namespace
 
@@ -36,10 +34,7 @@ void IdentityCheckRunner::look() {
     const Instant now = reactor_.now().steady;
     say(inquiry_->pump(now));
     if (inquiry_->over(now)) return reactor_.stop();
-    timer_.expires_after(between_looks);
-    timer_.async_wait([this](const boost::system::error_code& error) {
-        if (!error) look();
-    });
+    timer_.after(between_looks, [this] { look(); });
 }
 
 }  // namespace ashlar::host

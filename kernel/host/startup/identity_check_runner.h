@@ -4,9 +4,7 @@
 // the node. Main thread, before the final run of the event loop.
 #pragma once
 
-#include <boost/asio/steady_timer.hpp>
-
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/timer.h"
 #include "host/peers/background_transport.h"
 #include "host/peers/message_handler.h"
 #include "node/identity_check.h"
@@ -15,8 +13,7 @@ namespace ashlar::host {
 
 class IdentityCheckRunner final : public MessageHandler {
 public:
-    IdentityCheckRunner(Reactor& reactor, MessageHandler& node)
-        : reactor_(reactor), node_(node), timer_(reactor.io()) {}
+    IdentityCheckRunner(Reactor& reactor, MessageHandler& node) : reactor_(reactor), node_(node), timer_(reactor) {}
 
     /// Runs the event loop until the check is over: a moment if other nodes answer, otherwise seconds.
     void ask(node::IdentityCheck& inquiry, BackgroundTransport& channel);
@@ -31,7 +28,7 @@ private:
 
     Reactor& reactor_;
     MessageHandler& node_;
-    boost::asio::steady_timer timer_;
+    Timer timer_;
     node::IdentityCheck* inquiry_ = nullptr;
     BackgroundTransport* road_ = nullptr;
 };

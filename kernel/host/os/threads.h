@@ -1,0 +1,17 @@
+// What the threads beside the event loop do first.
+#pragma once
+
+#include <pthread.h>
+#include <signal.h>
+
+namespace ashlar::host {
+
+/// Names the calling thread and blocks all signals in it, because the event loop would miss those that it received.
+inline void enter_thread(const char* name) {
+    sigset_t all;
+    ::sigfillset(&all);
+    ::pthread_sigmask(SIG_BLOCK, &all, nullptr);
+    ::pthread_setname_np(::pthread_self(), name);
+}
+
+}  // namespace ashlar::host
