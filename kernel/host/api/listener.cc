@@ -45,7 +45,7 @@ Listener::Listener(ListenerContext shared, std::string name, ListenerLimits limi
     counters.accept_failed();
     counters.open();
     for (const View why : {"connections", "connections_per_address", "buffers_full"}) counters.refused(why);
-    for (const CloseReason why : all_close_reasons) counters.closed(name_of(why));
+    for (const View why : close_reason_names) counters.closed(why);
     shared_.reactor.at_turn_end([this] { end_turn(); });
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <iterator>
 
 #include "ashlar/types.h"
 
@@ -33,56 +34,34 @@ enum class PeerProblem : std::uint8_t {
     dropped,  ///< what waited for it too long
 };
 
+/// In the order of PeerProblem.
+inline constexpr View peer_problem_names[] = {"none",
+                                              "refused_cluster",
+                                              "refused_protocol",
+                                              "refused_parts",
+                                              "refused_self",
+                                              "refused_another_node",
+                                              "refused_stale_incarnation",
+                                              "refused_malformed",
+                                              "refused_identity",
+                                              "refused_connections",
+                                              "refused_connections_per_address",
+                                              "refused_unread",
+                                              "dial_failed",
+                                              "closed_by_peer",
+                                              "closed_error",
+                                              "closed_no_greeting",
+                                              "closed_silent",
+                                              "closed_send_timeout",
+                                              "closed_buffers_full",
+                                              "closed_moved",
+                                              "closed_superseded",
+                                              "closed_shutdown",
+                                              "dropped"};
+static_assert(std::size(peer_problem_names) == static_cast<std::size_t>(PeerProblem::dropped) + 1);
+
 constexpr View name_of(PeerProblem problem) {
-    switch (problem) {
-        case PeerProblem::none:
-            break;
-        case PeerProblem::refused_cluster:
-            return "refused_cluster";
-        case PeerProblem::refused_protocol:
-            return "refused_protocol";
-        case PeerProblem::refused_parts:
-            return "refused_parts";
-        case PeerProblem::refused_self:
-            return "refused_self";
-        case PeerProblem::refused_another_node:
-            return "refused_another_node";
-        case PeerProblem::refused_stale_incarnation:
-            return "refused_stale_incarnation";
-        case PeerProblem::refused_malformed:
-            return "refused_malformed";
-        case PeerProblem::refused_identity:
-            return "refused_identity";
-        case PeerProblem::refused_connections:
-            return "refused_connections";
-        case PeerProblem::refused_connections_per_address:
-            return "refused_connections_per_address";
-        case PeerProblem::refused_unread:
-            return "refused_unread";
-        case PeerProblem::dial_failed:
-            return "dial_failed";
-        case PeerProblem::closed_by_peer:
-            return "closed_by_peer";
-        case PeerProblem::closed_error:
-            return "closed_error";
-        case PeerProblem::closed_no_greeting:
-            return "closed_no_greeting";
-        case PeerProblem::closed_silent:
-            return "closed_silent";
-        case PeerProblem::closed_send_timeout:
-            return "closed_send_timeout";
-        case PeerProblem::closed_buffers_full:
-            return "closed_buffers_full";
-        case PeerProblem::closed_moved:
-            return "closed_moved";
-        case PeerProblem::closed_superseded:
-            return "closed_superseded";
-        case PeerProblem::closed_shutdown:
-            return "closed_shutdown";
-        case PeerProblem::dropped:
-            return "dropped";
-    }
-    return "none";
+    return peer_problem_names[static_cast<std::size_t>(problem)];
 }
 
 /// This node does not talk to that one, or not so.
