@@ -6,6 +6,7 @@
 
 #include "kit/text.h"
 #include "member/down_verdict.h"
+#include "server/console/asked_fields.h"
 #include "server/status/names.h"
 
 namespace ashlar::host {
@@ -15,11 +16,6 @@ namespace json = boost::json;
 using Action = port::RingRequest::Action;
 
 constexpr std::size_t names_max = 64;
-
-std::string text_in(const json::object& object, const char* name) {
-    const json::value* found = object.if_contains(name);
-    return found != nullptr && found->is_string() ? std::string(found->get_string()) : std::string();
-}
 
 Result<std::vector<std::string>> names_in(const json::object& object, const char* name) {
     std::vector<std::string> out;
@@ -48,7 +44,7 @@ Result<port::RingRequest> parse_change(const json::object& asked) {
                                                               {"pause", Action::pause},
                                                               {"resume", Action::resume},
                                                               {"cancel", Action::cancel}}};
-    const std::string wanted = text_in(asked, "action");
+    const std::string wanted = asked_text(asked, "action");
     port::RingRequest out;
     for (const auto& [name, action] : actions)
         if (name == wanted) out.action = action;
@@ -59,9 +55,8 @@ Result<port::RingRequest> parse_change(const json::object& asked) {
         if (!names) return names.error();
         *into = std::move(*names);
     }
-    const json::value* balance = asked.if_contains("balance");
-    out.balance = balance != nullptr && balance->is_bool() && balance->get_bool();
-    const std::string plan = text_in(asked, "plan");
+    out.balance = asked_flag(asked, "balance");
+    const std::string plan = asked_text(asked, "plan");
     const char* end = plan.data() + plan.size();
     if (out.action == Action::commit &&
         (plan.size() != 16 || std::from_chars(plan.data(), end, out.plan, 16).ptr != end))

@@ -1,10 +1,9 @@
 #include "server/console/key_json.h"
 
 #include <algorithm>
-#include <array>
 #include <boost/json.hpp>
-#include <ctime>
 
+#include "host/os/clocks.h"
 #include "kit/text.h"
 #include "member/down_verdict.h"
 #include "server/status/names.h"
@@ -14,17 +13,6 @@ namespace {
 
 namespace json = boost::json;
 using Replica = port::ExplainedReplica;
-
-/// 2026-12-22T09:20:01.604Z
-std::string time_text(WallTime wall) {
-    const std::time_t second = wall.us / 1'000'000;
-    std::tm parts{};
-    ::gmtime_r(&second, &parts);
-    std::array<char, 32> text{};
-    const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S.", &parts);
-    const std::string ms = std::to_string(1000 + wall.us / 1000 % 1000).substr(1);
-    return std::string(text.data(), size) + ms + "Z";
-}
 
 std::string name_in(const port::Explanation& explanation, NodeId node) {
     const auto found = std::ranges::find(explanation.replicas, node, &Replica::node);
@@ -40,7 +28,7 @@ json::object version_json(const port::ExplainedVersion& version, const port::Exp
     json::object out{{"what", host::name_of(version.kind)},
                      {"value_bytes", version.bytes},
                      {"writer", version.writer.empty() ? kit::hex16(version.dot.actor.node.value) : version.writer},
-                     {"written", time_text(version.wall)},
+                     {"written", iso_text(version.wall)},
                      {"dot", kit::text(kit::hex16(version.dot.actor.node.value), ":", version.dot.actor.incarnation,
                                        ":", version.dot.counter)}};
     const auto value = std::ranges::find(values, version.hash, &FoundValue::hash);

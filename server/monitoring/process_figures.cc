@@ -1,14 +1,11 @@
 #include "server/monitoring/process_figures.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <charconv>
-
-#include "host/files/descriptor.h"
+#include <fstream>
 
 namespace ashlar::host {
 namespace {
@@ -17,14 +14,9 @@ constexpr const char* descriptor_directory = "/proc/self/fd";
 
 /// The second number of /proc/self/statm, in pages.
 std::uint64_t resident_pages() {
-    const FileDescriptor file(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC));
-    char text[128];
-    const ssize_t size = file.is_open() ? ::read(file.get(), text, sizeof text) : -1;
-    const View all(text, size > 0 ? static_cast<std::size_t>(size) : 0);
-    const std::size_t space = all.find(' ');
-    std::uint64_t pages = 0;
-    if (space != View::npos) (void)std::from_chars(all.data() + space + 1, all.data() + all.size(), pages);
-    return pages;
+    std::uint64_t all = 0, resident = 0;
+    std::ifstream("/proc/self/statm") >> all >> resident;
+    return resident;
 }
 
 std::uint64_t listed_descriptors() {

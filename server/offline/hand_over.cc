@@ -13,6 +13,7 @@
 #include <memory>
 #include <string_view>
 
+#include "host/files/descriptor.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -72,15 +73,12 @@ Result<void> give_directory(const std::string& path, uid_t user) {
 Result<void> give_secret(const std::string& path, const std::string& folder, uid_t user) {
     const std::string inner = std::filesystem::path(path).lexically_normal();
     if (!inner.starts_with(folder + "/")) return {};
-    const int descriptor = ::open(inner.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    if (descriptor < 0) return {};  // the start says what is wrong with it
+    const FileDescriptor file(::open(inner.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!file.is_open()) return {};  // the start says what is wrong with it
     struct stat facts {};
-    const bool is_secret = ::fstat(descriptor, &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & 0077) == 0;
-    const bool is_given = !is_secret || facts.st_uid == user || ::fchown(descriptor, user, static_cast<gid_t>(-1)) == 0;
-    const Error why = is_given ? Error{} : refused(inner);
-    ::close(descriptor);
-    if (!is_given) return why;
-    return {};
+    const bool is_secret = ::fstat(file.get(), &facts) == 0 && S_ISREG(facts.st_mode) && (facts.st_mode & 0077) == 0;
+    if (!is_secret || facts.st_uid == user || ::fchown(file.get(), user, static_cast<gid_t>(-1)) == 0) return {};
+    return refused(inner);
 }
 
 Result<void> hand_over(const Config& config, const std::string& user) {

@@ -1,22 +1,16 @@
 #include "host/event_loop/busy_share.h"
 
 #include <sched.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
 
 #include "host/os/cgroup.h"
+#include "host/os/clocks.h"
 
 namespace ashlar::host {
 namespace {
-
-Duration used(clockid_t clock) {
-    timespec time{};
-    ::clock_gettime(clock, &time);
-    return seconds(time.tv_sec) + Duration{time.tv_nsec / 1000};
-}
 
 struct Quota {
     std::int64_t us = 0, period_us = 0;
@@ -61,7 +55,8 @@ std::optional<std::uint32_t> BusyShare::measure(Instant now) {
     if (now - last_ < pause) return std::nullopt;
     // Each time, since a container's limits are changed while it runs. The kernel answers from memory.
     const ProcessorLimit limit = processor_limit(root_);
-    const Duration passed = now - last_, loop = used(CLOCK_THREAD_CPUTIME_ID), process = used(CLOCK_PROCESS_CPUTIME_ID);
+    const Duration passed = now - last_;
+    const Duration loop{clock_us(CLOCK_THREAD_CPUTIME_ID)}, process{clock_us(CLOCK_PROCESS_CPUTIME_ID)};
     const std::int64_t of_loop = (loop - loop_).us * 1000 / passed.us;
     const std::int64_t of_process = (process - process_).us * 1'000'000 / passed.us / limit.milli;
     const std::int64_t throttled = (limit.throttled - throttled_).us * 1000 / passed.us;

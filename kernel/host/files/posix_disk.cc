@@ -71,10 +71,7 @@ Result<std::vector<std::string>> PosixDisk::list(const std::string& directory) n
     const char* path = directory.empty() ? "." : directory.c_str();
     FileDescriptor opened = open_at(path, O_RDONLY | O_DIRECTORY);
     if (!opened.is_open()) return refused("list", directory, errno);
-    struct Closer {
-        void operator()(DIR* stream) const { ::closedir(stream); }
-    };
-    std::unique_ptr<DIR, Closer> stream(::fdopendir(opened.get()));
+    const std::unique_ptr<DIR, int (*)(DIR*)> stream(::fdopendir(opened.get()), ::closedir);
     if (!stream) return refused("list", directory, errno);
     opened.release();
     std::vector<std::string> names;

@@ -6,7 +6,6 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <ctime>
 #include <filesystem>
 #include <system_error>
 
@@ -31,13 +30,7 @@ std::string as_unicode(View text) {
 }
 
 std::string audit_line(WallTime at, View node, View kind, View user, View text) {
-    const std::time_t whole = at.us / 1'000'000;
-    std::tm parts{};
-    ::gmtime_r(&whole, &parts);
-    char day[32];
-    const View to_seconds(day, std::strftime(day, sizeof day, "%Y-%m-%dT%H:%M:%S", &parts));
-    const std::string time = kit::text(to_seconds, ".", kit::text(1000 + at.us / 1000 % 1000).substr(1), "Z");
-    const boost::json::object line{{"time", time},
+    const boost::json::object line{{"time", iso_text(at)},
                                    {"node", as_unicode(node)},
                                    {"kind", kind},
                                    {"user", as_unicode(user)},

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include <cstdint>
+#include <string>
 
 #include "ashlar/types.h"
 
@@ -20,6 +21,19 @@ inline Instant steady_now() {
 }
 inline WallTime wall_now() {
     return WallTime{clock_us(CLOCK_REALTIME)};
+}
+
+/// Writes a time in UTC, in a format of strftime().
+inline std::string utc_text(WallTime at, const char* format) {
+    const time_t whole = at.us / 1'000'000;
+    tm parts{};
+    ::gmtime_r(&whole, &parts);
+    char text[32];
+    return {text, ::strftime(text, sizeof text, format, &parts)};
+}
+/// Such as 2026-12-22T09:20:01.604Z.
+inline std::string iso_text(WallTime at) {
+    return utc_text(at, "%Y-%m-%dT%H:%M:%S.") + std::to_string(1000 + at.us / 1000 % 1000).substr(1) + "Z";
 }
 
 }  // namespace ashlar::host

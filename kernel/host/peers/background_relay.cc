@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "host/os/clocks.h"
+#include "host/security/port_security.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -58,11 +59,7 @@ void BackgroundRelay::finish(Instant until) {
 void BackgroundRelay::end(const std::string& why) {
     if (!is_open_) return;
     is_open_ = false;
-    if (session_) {
-        Bytes last;
-        session_->end(last);
-        (void)::send(node_.native_handle(), last.data(), last.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-    }
+    if (session_) say_end(*session_, node_.native_handle());
     error_code ignored;
     node_.close(ignored);
     if (!ended_) return close();

@@ -13,6 +13,7 @@
 #include <ctime>
 #include <memory>
 
+#include "host/os/clocks.h"
 #include "kit/setting_text.h"
 
 namespace ashlar::host {
@@ -172,11 +173,7 @@ std::vector<std::string> addresses_of(const X509& from) {
 }
 
 std::string date_text(WallTime at) {
-    const std::time_t seconds = at.us / 1'000'000;
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    char text[32];
-    return {text, std::strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &parts)};
+    return utc_text(at, "%Y-%m-%d %H:%M UTC");
 }
 
 }  // namespace ashlar::host

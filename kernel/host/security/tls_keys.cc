@@ -77,10 +77,6 @@ SSL_CTX* new_context() {
 
 }  // namespace
 
-void TlsKeys::Free::operator()(SSL_CTX* context) const {
-    SSL_CTX_free(context);
-}
-
 Result<std::shared_ptr<const TlsKeys>> TlsKeys::make(const KeyTexts& texts) {
     auto read = Credentials::read(texts);
     if (!read) return read.error();

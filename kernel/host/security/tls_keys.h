@@ -13,8 +13,6 @@
 #include "host/security/certificate.h"
 #include "host/security/credentials.h"
 
-struct ssl_ctx_st;
-
 namespace ashlar::host {
 
 class TlsKeys {
@@ -38,15 +36,12 @@ public:
     /// Others take the certificate from this node also when it connects to them (extended key usage clientAuth).
     bool can_connect() const { return can_connect_; }
     /// For SSL_new, which does not change what others see of it.
-    ssl_ctx_st* context() const { return context_.get(); }
+    SSL_CTX* context() const { return context_.get(); }
 
 private:
-    struct Free {
-        void operator()(ssl_ctx_st* context) const;
-    };
     TlsKeys() = default;
 
-    std::unique_ptr<ssl_ctx_st, Free> context_;
+    std::unique_ptr<SSL_CTX, OpensslFree<SSL_CTX_free>> context_;
     Certificate own_;
     Certificate first_to_end_;
     std::vector<Certificate> chain_;

@@ -89,10 +89,6 @@ struct TlsSession::Shown {
     STACK_OF(X509) * chain = nullptr;
 };
 
-void TlsSession::Free::operator()(SSL* session) const {
-    SSL_free(session);
-}
-
 TlsSession::TlsSession(std::shared_ptr<const TlsKeys> keys, Side side)
     : keys_(std::move(keys)), session_(SSL_new(keys_->context())), pipe_(std::make_unique<Pipe>()) {
     SSL* session = session_.get();

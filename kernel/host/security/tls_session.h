@@ -15,8 +15,6 @@
 #include "ashlar/types.h"
 #include "host/security/tls_keys.h"
 
-struct ssl_st;
-
 namespace ashlar::host {
 
 /// What the other side of a connection has proven.
@@ -68,15 +66,12 @@ public:
 private:
     struct Pipe;
     struct Shown;
-    struct Free {
-        void operator()(ssl_st* session) const;
-    };
     void fail(const char* what);
     void judge_peer();
     Plain next(std::span<char> into);
 
     std::shared_ptr<const TlsKeys> keys_;
-    std::unique_ptr<ssl_st, Free> session_;
+    std::unique_ptr<SSL, OpensslFree<SSL_free>> session_;
     std::unique_ptr<Pipe> pipe_;
     std::unique_ptr<Shown> shown_;  ///< nullptr: no certificate was shown
     Bytes held_;                    ///< came with the end of the handshake

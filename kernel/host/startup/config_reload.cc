@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "host/startup/descriptor_shares.h"
+#include "kit/joined.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -31,10 +32,6 @@ constexpr std::array<std::string_view, 16> may_change{
     "security.authority",
     "security.revoked",
 };
-
-std::string joined(std::string list, std::string_view item) {
-    return kit::text(list, list.empty() ? "" : ", ", item);
-}
 
 }  // namespace
 
@@ -85,19 +82,19 @@ void ConfigReload::take(Read& again) {
     Setup& read = again.setup;
     for (const std::string& warning : read.warnings) log_.write(LogLevel::warn, warning);
     (void)share_descriptors(read.config, descriptors_, running_.clustered);
-    std::string taken;
-    std::string waiting;
+    std::vector<std::string> changes, waiting;
     for (const Config::Entry& entry : read.config.entries()) {
         const std::string before = running_.config.entry(entry.name).text;
         if (entry.text == before) continue;
         if (std::find(may_change.begin(), may_change.end(), entry.name) == may_change.end()) {
-            waiting = joined(waiting, entry.name);
+            waiting.push_back(entry.name);
             continue;
         }
         running_.config.take(entry.name, read.config);
-        taken = joined(taken, kit::text(entry.name, " is ", entry.text, " (was ", before, ")"));
+        changes.push_back(kit::text(entry.name, " is ", entry.text, " (was ", before, ")"));
     }
     const std::string keys = handlers_.changed(std::move(again.keys));
+    std::string taken = kit::joined(changes);
     if (!keys.empty()) taken += kit::text(taken.empty() ? "" : "; ", keys);
     const std::string_view none =
         waiting.empty() ? "nothing has changed" : "none of the changes can be applied without a restart";
@@ -105,7 +102,7 @@ void ConfigReload::take(Read& again) {
         log_.write(LogLevel::info, kit::text("the configuration was reloaded: ", none));
     else
         log_.write_fields(LogLevel::info, "the configuration was reloaded: " + taken, {{"audit", "config"}});
-    if (!waiting.empty()) log_.write(LogLevel::warn, "these changes require a restart: " + waiting);
+    if (!waiting.empty()) log_.write(LogLevel::warn, "these changes require a restart: " + kit::joined(waiting));
 }
 
 }  // namespace ashlar::host

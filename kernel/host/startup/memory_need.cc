@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <fstream>
 
 #include "host/os/cgroup.h"
@@ -38,10 +37,8 @@ constexpr std::array engine_memory{
 
 /// The number in the first line of a file; 0: there is none, as for a cgroup without a limit.
 std::uint64_t number_in(const std::string& path) {
-    std::string line;
-    std::getline(std::ifstream(path), line);
     std::uint64_t out = 0;
-    std::from_chars(line.data(), line.data() + line.size(), out);
+    std::ifstream(path) >> out;
     return out;
 }
 

@@ -7,7 +7,7 @@
 #include "host/net/own_address.h"
 #include "host/os/cores.h"
 #include "host/plugins/plugin_module.h"
-#include "kit/text.h"
+#include "kit/setting_text.h"
 #include "port/request.h"
 
 namespace ashlar::host {
@@ -15,14 +15,8 @@ namespace {
 
 std::vector<std::string> split_list(const std::string& text) {
     std::vector<std::string> out;
-    for (std::size_t at = 0; at < text.size();) {
-        std::size_t end = std::min(text.find(',', at), text.size());
-        std::string item = text.substr(at, end - at);
-        item.erase(0, item.find_first_not_of(' '));
-        item.erase(item.find_last_not_of(' ') + 1);
-        if (!item.empty()) out.push_back(item);
-        at = end + 1;
-    }
+    for (const View item : kit::comma_parts(text))
+        if (!item.empty()) out.emplace_back(item);
     return out;
 }
 
