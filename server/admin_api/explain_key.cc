@@ -8,23 +8,12 @@
 namespace ashlar::host {
 namespace {
 
-/// Finds the configured names of the nodes in an explanation.
-class Names {
-public:
-    explicit Names(const port::Explanation& explanation) : explanation_(explanation) {}
-    std::string of(NodeId node) const {
-        for (const port::ExplainedReplica& replica : explanation_.replicas)
-            if (replica.node == node && !replica.name.empty()) return replica.name;
-        return {};
-    }
-    std::string or_id(NodeId node) const {
-        std::string name = of(node);
-        return name.empty() ? kit::hex16(node.value) : name;
-    }
-
-private:
-    const port::Explanation& explanation_;
-};
+/// The configured name of a node in an explanation.
+std::string name_in(const port::Explanation& all, NodeId node, std::string otherwise) {
+    for (const port::ExplainedReplica& replica : all.replicas)
+        if (replica.node == node && !replica.name.empty()) return replica.name;
+    return otherwise;
+}
 
 thrift::ExplainedVersion described(const port::ExplainedVersion& from) {
     thrift::ExplainedVersion out;
@@ -39,7 +28,7 @@ thrift::ExplainedVersion described(const port::ExplainedVersion& from) {
     return out;
 }
 
-thrift::ExplainedEntry described(const port::ExplainedEntry& from, const Names& names) {
+thrift::ExplainedEntry described(const port::ExplainedEntry& from, const port::Explanation& all) {
     thrift::ExplainedEntry out;
     out.entry_bytes = static_cast<std::int64_t>(from.bytes);
     if (from.bytes != 0) out.entry_hash = kit::hex16(from.hash);
@@ -50,7 +39,7 @@ thrift::ExplainedEntry described(const port::ExplainedEntry& from, const Names& 
     for (const kit::CausalContext::Seen& seen : context->seen()) {
         thrift::ClockPart& part = out.clock.emplace_back();
         part.node = kit::hex16(seen.actor.node.value);
-        part.name = names.of(seen.actor.node);
+        part.name = name_in(all, seen.actor.node, "");
         part.incarnation = static_cast<std::int32_t>(seen.actor.incarnation);
         part.base = static_cast<std::int64_t>(seen.base);
         for (std::uint64_t counter : seen.dots) part.dots.push_back(static_cast<std::int64_t>(counter));
@@ -58,7 +47,7 @@ thrift::ExplainedEntry described(const port::ExplainedEntry& from, const Names& 
     return out;
 }
 
-thrift::ExplainedReplica described(const port::ExplainedReplica& from, const Names& names) {
+thrift::ExplainedReplica described(const port::ExplainedReplica& from, const port::Explanation& all) {
     thrift::ExplainedReplica out;
     out.node = kit::hex16(from.node.value);
     out.name = from.name;
@@ -67,12 +56,13 @@ thrift::ExplainedReplica described(const port::ExplainedReplica& from, const Nam
     out.state = member::name_of(from.state);
     out.rank = static_cast<std::int32_t>(from.rank);
     out.owner = from.owner;
-    if (from.stands_in_for.value != 0) out.stands_in_for = names.or_id(from.stands_in_for);
+    if (from.stands_in_for.value != 0)
+        out.stands_in_for = name_in(all, from.stands_in_for, kit::hex16(from.stands_in_for.value));
     out.said = name_of(from.said);
     out.detail = from.error.detail;
     out.epoch = static_cast<std::int64_t>(from.epoch.value);
-    out.entry = described(from.entry, names);
-    for (NodeId owner : from.owes) out.owes.push_back(names.or_id(owner));
+    out.entry = described(from.entry, all);
+    for (NodeId owner : from.owes) out.owes.push_back(name_in(all, owner, kit::hex16(owner.value)));
     out.lacks = static_cast<std::int32_t>(from.lacks);
     out.outdated = static_cast<std::int32_t>(from.outdated);
     out.repaired = from.repaired;
@@ -91,10 +81,9 @@ void tell_explained(const port::Explanation& explanation, thrift::ExplainKeyResp
     answer.partition_last = kit::hex16(explanation.partition.last);
     answer.epoch = static_cast<std::int64_t>(explanation.epoch.value);
     answer.owners = static_cast<std::int32_t>(explanation.owners);
-    const Names names(explanation);
     for (const port::ExplainedReplica& replica : explanation.replicas)
-        answer.replicas.push_back(described(replica, names));
-    answer.joined = described(explanation.joined, names);
+        answer.replicas.push_back(described(replica, explanation));
+    answer.joined = described(explanation.joined, explanation);
 }
 
 /// A node that takes more than two seconds to report its copy of one key is not healthy.

@@ -87,27 +87,25 @@ void HttpConnection::take_records(View received) {
     take_input();
 }
 
+/// `then` gets the bytes, unless the connection has ended.
+template <class Then>
+void HttpConnection::receive(Then then) {
+    received_.resize(read_bytes);
+    auto arrived = [self = shared_from_this(), then](const error_code& error, std::size_t got) {
+        if (self->closed_) return;
+        if (error) return self->close();
+        then(View(self->received_).substr(0, got));
+    };
+    socket_.async_read_some(boost::asio::buffer(received_), std::move(arrived));
+}
+
 void HttpConnection::read() {
     if (sends_no_more_) return end();
-    if (tls_) {
-        records_.resize(read_bytes);
-        socket_.async_read_some(boost::asio::buffer(records_),
-                                [self = shared_from_this()](const error_code& error, std::size_t got) {
-                                    if (self->closed_) return;
-                                    if (error) return self->close();
-                                    self->take_records(View(self->records_).substr(0, got));
-                                });
-        return;
-    }
-    const std::size_t held = in_.size();
-    in_.resize(held + read_bytes);
-    socket_.async_read_some(boost::asio::buffer(in_.data() + held, read_bytes),
-                            [self = shared_from_this(), held](const error_code& error, std::size_t got) {
-                                if (self->closed_) return;
-                                self->in_.resize(held + got);
-                                if (error) return self->close();
-                                self->take_input();
-                            });
+    receive([this](View bytes) {
+        if (tls_) return take_records(bytes);
+        in_.append(bytes);
+        take_input();
+    });
 }
 
 /// Answers the next request if it is complete, else reads on.
@@ -248,13 +246,7 @@ void HttpConnection::end() {
 }
 
 void HttpConnection::discard() {
-    in_.resize(read_bytes);
-    socket_.async_read_some(boost::asio::buffer(in_),
-                            [self = shared_from_this()](const error_code& error, std::size_t) {
-                                if (self->closed_) return;
-                                if (error) return self->close();
-                                self->discard();
-                            });
+    receive([this](View) { discard(); });
 }
 
 void HttpConnection::sweep(Instant now) {

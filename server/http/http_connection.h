@@ -44,6 +44,8 @@ private:
     void enter(Stage stage);
     void find_protocol();
     void shaken(std::unique_ptr<TlsSession> session);
+    template <class Then>
+    void receive(Then then);
     void read();
     void take_records(View received);
     void tell(View what);
@@ -65,7 +67,7 @@ private:
     std::shared_ptr<Handshake> handshake_;  ///< under way: the socket is its own
     std::unique_ptr<TlsSession> tls_;       ///< nullptr: plain
     std::optional<Parser> parser_;
-    Bytes records_;               ///< with TLS: what was read last
+    Bytes received_;              ///< what was read last
     Bytes in_;                    ///< received, not parsed yet; bounded by the limit of the header and one read
     Bytes out_;                   ///< the response that is being sent
     bool is_continued_ = false;   ///< the client knows that its body is awaited

@@ -46,6 +46,11 @@ struct Verdict {
     std::string sentence;
     std::vector<std::string> warnings;
     std::vector<std::string> about;  ///< the node that each warning is about; empty: this one
+
+    void warn(std::string text, std::string node = {}) {
+        warnings.push_back(std::move(text));
+        about.push_back(std::move(node));
+    }
 };
 
 struct ConvergenceFacts {

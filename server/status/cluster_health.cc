@@ -62,13 +62,11 @@ struct Causes {
     std::vector<std::string> refused;  ///< they run, with other plugins or protocols
     std::vector<std::string> full;
     std::vector<std::string> refilling;
-    std::vector<std::string> warnings;
-    std::vector<std::string> about;  ///< the node of each warning
-    std::string filling;             ///< who is being sent what it will own, which takes nothing from anybody
+    std::string filling;  ///< who is being sent what it will own, which takes nothing from anybody
 };
 
 /// Replacing a member takes a majority. Without one, nodes that have come back with empty disks would wait forever.
-void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Causes& causes) {
+void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
     std::size_t members = 0, up = 0;
     std::vector<std::string> emptied;
     for (const NodeStatus& node : nodes) {
@@ -83,29 +81,26 @@ void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Causes& causes)
             emptied.push_back(node.entry.name);
     }
     if (emptied.empty() || 2 * up > members) return;
-    causes.warnings.push_back(
+    verdict.warn(
         kit::text(first_few(emptied),
                   " restarted with an empty data directory and cannot rejoin, because that requires a majority of the ",
                   members, " members and only ", up, up == 1 ? " is" : " are",
                   " up. Start the other nodes with their data. If their data is lost, ",
                   2 * up == members ? "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"
-                                    : "run `ashlar backup create --allow-missing` and restore it into a new cluster"));
-    causes.about.push_back(emptied.front());
+                                    : "run `ashlar backup create --allow-missing` and restore it into a new cluster"),
+        emptied.front());
 }
 
-Causes causes_of(const std::vector<NodeStatus>& nodes) {
+/// Adds a warning about each cause to `verdict`.
+Causes causes_of(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
     Causes out;
     const auto machines = machines_down(nodes);
     for (const auto& [machine, names] : machines) {
         out.down.push_back("machine " + machine);
-        out.warnings.push_back(
-            kit::text("machine ", machine, " is down (", first_few(names), "): start it or check its network"));
-        out.about.push_back(names.front());
+        verdict.warn(kit::text("machine ", machine, " is down (", first_few(names), "): start it or check its network"),
+                     names.front());
     }
-    for (auto& [warning, node] : misplaced_nodes(nodes)) {
-        out.warnings.push_back(std::move(warning));
-        out.about.push_back(std::move(node));
-    }
+    for (auto& [warning, node] : misplaced_nodes(nodes)) verdict.warn(std::move(warning), std::move(node));
     for (const NodeStatus& node : nodes) {
         if (!node.member || machines.contains(node.entry.machine)) continue;
         const std::string& name = node.entry.name;
@@ -113,55 +108,49 @@ Causes causes_of(const std::vector<NodeStatus>& nodes) {
             out.refused.push_back(name);
             continue;  // what else is known of it is old
         }
-        const auto warn = [&](std::string words) {
-            out.warnings.push_back(std::move(words));
-            out.about.push_back(name);
-        };
         if (node.state != PeerState::down && node.entry.refilling_milli > 0) {
             out.refilling.push_back(name);
-            warn(kit::text(name, " is being rebuilt and does not yet count towards read quorums for ",
-                           (node.entry.refilling_milli + 9) / 10,
-                           " % of the data: keep the other replicas running until the rebuild finishes"));
+            verdict.warn(kit::text(name, " is being rebuilt and does not yet count towards read quorums for ",
+                                   (node.entry.refilling_milli + 9) / 10,
+                                   " % of the data: keep the other replicas running until the rebuild finishes"),
+                         name);
         }
         if (node.state != PeerState::down && node.entry.filling_milli > 0)
             out.filling += kit::text("; ", name, " is receiving its partitions, ", (node.entry.filling_milli + 9) / 10,
                                      " % of the cluster's data remains to be transferred");
         if (node.state == PeerState::down) {
             out.down.push_back(name);
-            warn(kit::text(name, " is down: start it or check its network"));
+            verdict.warn(kit::text(name, " is down: start it or check its network"), name);
         } else if (node.entry.disk == wire::DiskRoom::none) {
             out.full.push_back(name);
-            warn(kit::text(name, " is rejecting writes: check its status and log (",
-                           megabytes(node.entry.disk_free_bytes), " free on its disk)"));
+            verdict.warn(kit::text(name, " is rejecting writes: check its status and log (",
+                                   megabytes(node.entry.disk_free_bytes), " free on its disk)"),
+                         name);
         } else if (node.entry.disk == wire::DiskRoom::little) {
-            warn(kit::text("the disk of ", name, " is nearly full (", megabytes(node.entry.disk_free_bytes),
-                           " free): free some disk space"));
+            verdict.warn(kit::text("the disk of ", name, " is nearly full (", megabytes(node.entry.disk_free_bytes),
+                                   " free): free some disk space"),
+                         name);
         }
     }
     for (const NodeStatus& node : nodes) {
         std::string doubt = node.member && node.state != PeerState::down ? doubt_about(node) : std::string();
-        if (doubt.empty()) continue;
-        out.warnings.push_back(std::move(doubt));
-        out.about.push_back(node.entry.name);
+        if (!doubt.empty()) verdict.warn(std::move(doubt), node.entry.name);
     }
-    warn_of_lost_majority(nodes, out);
+    warn_of_lost_majority(nodes, verdict);
     return out;
 }
 
 std::string because(const Causes& causes) {
     std::string out;
-    if (!causes.down.empty()) out = kit::joined(causes.down) + (causes.down.size() == 1 ? " is down" : " are down");
-    if (!causes.refused.empty())
-        out += (out.empty() ? "" : ", ") + kit::joined(causes.refused) +
-               (causes.refused.size() == 1 ? " was rejected" : " were rejected") +
-               " because of incompatible plugins or protocols";
-    if (!causes.full.empty())
-        out += (out.empty() ? "" : ", ") + kit::joined(causes.full) +
-               (causes.full.size() == 1 ? " is rejecting writes" : " are rejecting writes");
-    if (!causes.refilling.empty())
-        out += (out.empty() ? "" : ", ") + kit::joined(causes.refilling) +
-               (causes.refilling.size() == 1 ? " is" : " are") + " being rebuilt";
-    return out.empty() ? out : ": " + out;
+    const auto add = [&out](const std::vector<std::string>& names, View of_one, View of_several, View what) {
+        if (names.empty()) return;
+        out += kit::text(out.empty() ? ": " : ", ", kit::joined(names), names.size() == 1 ? of_one : of_several, what);
+    };
+    add(causes.down, " is", " are", " down");
+    add(causes.refused, " was", " were", " rejected because of incompatible plugins or protocols");
+    add(causes.full, " is", " are", " rejecting writes");
+    add(causes.refilling, " is", " are", " being rebuilt");
+    return out;
 }
 
 }  // namespace
@@ -169,13 +158,8 @@ std::string because(const Causes& causes) {
 Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& refused,
                    const std::vector<NodeStatus>& nodes, const std::string& own) {
     Verdict out;
-    Causes causes = causes_of(nodes);
-    out.warnings = std::move(causes.warnings);
-    out.about = std::move(causes.about);
-    if (!own.empty()) {
-        out.warnings.push_back(own);
-        out.about.emplace_back();
-    }
+    const Causes causes = causes_of(nodes, out);
+    if (!own.empty()) out.warn(own);
     if (facts.epoch.value == 0) {
         out.health = Health::refusing;
         out.sentence = "no requests can be served: this node has not joined a ring yet";

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "host/plugins/plugin_module.h"
+#include "kit/joined.h"
 #include "kit/text.h"
 #include "server/planning/group_notes.h"
 #include "server/status/cluster_health.h"
@@ -134,19 +135,18 @@ std::vector<std::string> unreached(const NodeInfo& at, const node::Facts& facts,
 /// What the first ring waits for.
 std::string waiting_for(const NodeInfo& at, const node::Facts& facts) {
     if (facts.epoch.value != 0) return {};
-    std::string here;
-    std::size_t count = 0;
+    std::vector<View> here;
     for (const member::MemberStatus& standing : facts.standings) {
         if (standing.state == PeerState::down) continue;
         if (standing.entry->epoch.value != 0)
             return "the other nodes have already formed a ring, and this node is fetching it";
-        here += (here.empty() ? "" : ", ") + standing.entry->name;
-        ++count;
+        here.push_back(standing.entry->name);
     }
     const auto expected = static_cast<std::size_t>(at.setup.config.section("cluster").integer("initial_size"));
-    std::string out = kit::text(count, " of ", expected, " nodes (cluster.initial_size) are up (", here, "): ",
-                                count < expected ? "waiting for the others before forming the ring"
-                                                 : "the ring will be formed once they can all reach each other");
+    std::string out =
+        kit::text(here.size(), " of ", expected, " nodes (cluster.initial_size) are up (", kit::joined(here), "): ",
+                  here.size() < expected ? "waiting for the others before forming the ring"
+                                         : "the ring will be formed once they can all reach each other");
     if (const std::string silent = silent_seeds(at, facts); !silent.empty())
         out += kit::text("; no response from cluster.seeds (", silent,
                          "): check that those nodes are running and have the same cluster.name",
@@ -208,8 +208,7 @@ SecurityStatus security_of(const NodeInfo& info, const node::Facts& facts) {
 
 void add_security_warnings(const NodeInfo& at, Verdict& verdict) {
     const auto warn = [&verdict](std::string text, std::string node) {
-        verdict.warnings.push_back(std::move(text));
-        verdict.about.push_back(std::move(node));
+        verdict.warn(std::move(text), std::move(node));
         verdict.health = std::max(verdict.health, Health::warning);
     };
     access::Guard& guard = at.node->guard();
@@ -238,25 +237,16 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     request::RefusedRequests refused = at.node->refused();
     CertificateNote certificate = at.security.certificate_note(at.clock.now().wall);
     out.verdict = verdict_of(facts, refused, out.nodes, certificate.is_problem ? certificate.text : "");
-    if (!certificate.is_problem && !certificate.text.empty()) {
-        out.verdict.warnings.push_back(std::move(certificate.text));
-        out.verdict.about.emplace_back();
-    }
+    if (!certificate.is_problem && !certificate.text.empty()) out.verdict.warn(std::move(certificate.text));
     add_security_warnings(at, out.verdict);
     const balance::GroupNotes groups = balance::group_notes(state.agreed, facts.standings);
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);
     for (const auto* sentences : {&groups.large, &groups.hot})
-        for (const std::string& one : *sentences) {
-            out.verdict.warnings.push_back(one);
-            out.verdict.about.emplace_back();
-        }
+        for (const std::string& one : *sentences) out.verdict.warn(one);
     // A node that has just ended still counts as up.
     constexpr Duration lasting = seconds(30);
     if (facts.epoch.value != 0)
-        for (std::string& one : unreached(at, facts, lasting)) {
-            out.verdict.warnings.push_back(std::move(one));
-            out.verdict.about.emplace_back();
-        }
+        for (std::string& one : unreached(at, facts, lasting)) out.verdict.warn(std::move(one));
     out.security = security_of(at, facts);
     out.refused_tables = std::move(refused.tables);
     out.requests_in_flight = facts.requests_in_flight;

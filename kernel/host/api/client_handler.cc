@@ -33,29 +33,13 @@ bool ClientHandler::take(Connection& from, View payload) {
     if (!head || head->type != message_call) return false;
     ClientMethod method = client_method(head->method);
     ReplyTo to{head->format, head->number, method_name(method)};
-    bool by_hand = head->format == WireFormat::binary;
-    switch (method) {
-        case ClientMethod::get:
-            if (by_hand) return take_hot(from, *head, port::Call::get, to);
-            break;
-        case ClientMethod::put:
-            if (by_hand) return take_hot(from, *head, port::Call::put, to);
-            break;
-        case ClientMethod::remove:
-            if (by_hand) return take_hot(from, *head, port::Call::remove, to);
-            break;
-        case ClientMethod::exists:
-            if (by_hand) return take_hot(from, *head, port::Call::exists, to);
-            break;
-        case ClientMethod::hello:
-            return take_hello(from, payload, to);
-        case ClientMethod::ring:
-            return take_ring(from, payload, to);
-        case ClientMethod::unknown:
-            from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
-            return true;
-        default:
-            break;
+    if (const auto call = call_of(method); call && is_hot(*call) && head->format == WireFormat::binary)
+        return take_hot(from, *head, *call, to);
+    if (method == ClientMethod::hello) return take_hello(from, payload, to);
+    if (method == ClientMethod::ring) return take_ring(from, payload, to);
+    if (method == ClientMethod::unknown) {
+        from.answer_now([&](Bytes& out) { encode_unknown_method(head->format, head->number, head->method, out); });
+        return true;
     }
     return take_any(from, payload, method, to);
 }

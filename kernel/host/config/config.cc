@@ -162,9 +162,7 @@ const Config::Entry& Config::entry(std::string_view name) const {
 }
 
 Config::Entry& Config::found(std::string_view name) {
-    for (Entry& one : entries_)
-        if (one.name == name) return one;
-    std::abort();
+    return const_cast<Entry&>(entry(name));
 }
 
 void Config::set(std::string_view name, Settings::Value value) {

@@ -3,6 +3,7 @@
 #include "kit/text.h"
 
 #include <charconv>
+#include <map>
 
 namespace ashlar::host {
 
@@ -25,6 +26,21 @@ const char* const usage =
     "Exit codes: 0 clean shutdown, 1 failure, 2 invalid configuration or usage, 75 temporary failure.\n";
 
 Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
+    using Act = Flags::Act;
+    static const std::map<std::string, Act> acts{{"--explain", Act::explain},
+                                                 {"--print-default-config", Act::print_default_config},
+                                                 {"--config-json", Act::config_json},
+                                                 {"--version", Act::version},
+                                                 {"--help", Act::help},
+                                                 {"-h", Act::help},
+                                                 {"--check-config", Act::check_config},
+                                                 {"--read-backup", Act::read_backup},
+                                                 {"--simulate-ring", Act::simulate_ring},
+                                                 {"--give-to", Act::give_to}};
+    static const std::map<std::string, std::string Flags::*> texts{
+        {"--config", &Flags::config_file},      {"--check-config", &Flags::config_file},
+        {"--ready-file", &Flags::ready_file},   {"--read-backup", &Flags::backup_directory},
+        {"--simulate-ring", &Flags::described}, {"--give-to", &Flags::user}};
     Flags flags;
     for (std::size_t i = 0; i < arguments.size(); ++i) {
         std::string name = arguments[i];
@@ -35,54 +51,25 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
             value = name.substr(equals + 1);
             name.resize(equals);
         }
-        auto act = [&](Flags::Act chosen) { flags.act = chosen; };
-        if (name == "--explain")
-            act(Flags::Act::explain);
-        else if (name == "--print-default-config")
-            act(Flags::Act::print_default_config);
-        else if (name == "--config-json")
-            act(Flags::Act::config_json);
-        else if (name == "--version")
-            act(Flags::Act::version);
-        else if (name == "--help" || name == "-h")
-            act(Flags::Act::help);
-        else {
-            bool known = name == "--config" || name == "--check-config" || name == "--set" || name == "--plugins" ||
-                         name == "--ready-file" || name == "--read-backup" || name == "--simulate-ring" ||
-                         name == "--give-to" || name == "--node";
-            if (!known)
-                return fail(Code::invalid_request,
-                            kit::text("unknown argument '", arguments[i], "'; see `ashlard --help`"));
-            if (name == "--check-config") act(Flags::Act::check_config);
-            // Without a file it checks what a start would read.
-            const bool is_last = i + 1 >= arguments.size();
-            if (name == "--check-config" && !joined && (is_last || arguments[i + 1].starts_with("--"))) continue;
-            if (!joined && is_last) return fail(Code::invalid_request, kit::text(name, " needs a value"));
-            if (!joined) value = arguments[++i];
-            if (name == "--node") {
-                const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), flags.node);
-                if (error != std::errc{} || end != value.data() + value.size())
-                    return fail(
-                        Code::invalid_request,
+        if (acts.contains(name)) flags.act = acts.at(name);
+        const bool takes_value = texts.contains(name) || name == "--set" || name == "--plugins" || name == "--node";
+        if (!takes_value && acts.contains(name)) continue;
+        if (!takes_value)
+            return fail(Code::invalid_request,
+                        kit::text("unknown argument '", arguments[i], "'; see `ashlard --help`"));
+        // Without a file it checks what a start would read.
+        const bool is_last = i + 1 >= arguments.size();
+        if (name == "--check-config" && !joined && (is_last || arguments[i + 1].starts_with("--"))) continue;
+        if (!joined && is_last) return fail(Code::invalid_request, kit::text(name, " needs a value"));
+        if (!joined) value = arguments[++i];
+        if (texts.contains(name)) flags.*texts.at(name) = value;
+        if (name == "--set") flags.set.push_back(value);
+        if (name == "--plugins") flags.set.push_back("plugins.directory=" + value);
+        if (name != "--node") continue;
+        const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), flags.node);
+        if (error != std::errc{} || end != value.data() + value.size())
+            return fail(Code::invalid_request,
                         kit::text("--node ", value, " is not a number: `ashlar machine status` lists the nodes"));
-            } else if (name == "--set")
-                flags.set.push_back(value);
-            else if (name == "--plugins")
-                flags.set.push_back("plugins.directory=" + value);
-            else if (name == "--ready-file")
-                flags.ready_file = value;
-            else if (name == "--read-backup")
-                flags.backup_directory = value;
-            else if (name == "--simulate-ring")
-                flags.described = value;
-            else if (name == "--give-to")
-                flags.user = value;
-            else
-                flags.config_file = value;
-            if (name == "--read-backup") act(Flags::Act::read_backup);
-            if (name == "--simulate-ring") act(Flags::Act::simulate_ring);
-            if (name == "--give-to") act(Flags::Act::give_to);
-        }
     }
     return flags;
 }

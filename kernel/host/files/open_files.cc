@@ -11,7 +11,7 @@
 
 namespace ashlar::host {
 
-Result<OpenFiles::Handle> OpenFiles::open(File& file) {
+Result<void> OpenFiles::open(File& file) {
     const std::string name = name_of(file);
     auto attempt = [&] {
         return ::openat(place_->directory.get(), file.path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
@@ -31,14 +31,13 @@ Result<OpenFiles::Handle> OpenFiles::open(File& file) {
     }
     if (file.device != facts.st_dev || file.inode != facts.st_ino)
         return fail(Code::io, kit::text(name, " was replaced by another file while it was in use"));
-    return Handle(std::move(opened));
+    file.open = std::move(opened);
+    return {};
 }
 
 Result<void> OpenFiles::enter(File& file) {
     std::lock_guard lock(mutex_);
-    auto opened = open(file);
-    if (!opened) return opened.error();
-    file.open = std::move(*opened);
+    if (auto opened = open(file); !opened) return opened;
     file.at = open_.insert(open_.begin(), &file);
     bound(most_);
     return {};
@@ -55,11 +54,8 @@ Result<OpenFiles::Handle> OpenFiles::use(File& file) {
     std::lock_guard lock(mutex_);
     if (file.is_pinned) return file.open;
     const bool was_open = file.open != nullptr;
-    if (!was_open) {
-        auto opened = open(file);
-        if (!opened) return opened.error();
-        file.open = std::move(*opened);
-    }
+    if (!was_open)
+        if (auto opened = open(file); !opened) return opened.error();
     open_.splice(open_.begin(), was_open ? open_ : rest_, file.at);
     Handle out = file.open;
     bound(most_);
@@ -79,11 +75,7 @@ void OpenFiles::keep(const std::string& path) {
         for (auto at = list->begin(); at != list->end();) {
             File& file = **at++;
             if (file.path != path || file.is_pinned) continue;
-            if (!file.open) {
-                auto opened = open(file);
-                if (!opened) continue;  // the next read of this file reports the error
-                file.open = std::move(*opened);
-            }
+            if (!file.open && !open(file)) continue;  // the next read of this file reports the error
             file.is_pinned = true;
             rest_.splice(rest_.end(), *list, file.at);
         }

@@ -47,7 +47,7 @@ public:
     bool close_some();
 
 private:
-    Result<Handle> open(File& file);
+    Result<void> open(File& file);
     void bound(std::size_t most);
 
     std::shared_ptr<const OpenDirectory> place_;

@@ -69,8 +69,8 @@ void PeerConnection::find_protocol() {
 }
 
 void PeerConnection::shake(TlsSession::Side side) {
-    handshake_ = link_.begin_handshake(
-        new_socket_,
+    handshake_ = link_.security().handshakes().begin(
+        new_socket_, link_.security().keys(),
         [self = shared_from_this()](std::unique_ptr<TlsSession> session, const std::string& why) {
             self->shaken(std::move(session), why);
         },
@@ -84,7 +84,7 @@ void PeerConnection::shaken(std::unique_ptr<TlsSession> session, const std::stri
         return close(PeerProblem::dial_failed, "does not use TLS: reconnecting without it");
     }
     if (!session) return close(PeerProblem::refused_identity, kit::text(why, is_.dialled ? tls_missing : ""));
-    auto name = link_.name_of(session->peer());
+    auto name = link_.security().node_of(session->peer());
     if (!name) return close(PeerProblem::refused_identity, name.error().detail);
     moments_.heard = link_.now();
     tls_ = std::move(session);

@@ -187,15 +187,6 @@ Bytes& RequestTransport::plain_scratch() {
     return plain_scratch_;
 }
 
-std::shared_ptr<Handshake> RequestTransport::begin_handshake(tcp::socket& socket, Handshake::Ended ended,
-                                                             TlsSession::Side side) {
-    return security_->handshakes().begin(socket, security_->keys(), std::move(ended), side);
-}
-
-Result<std::string> RequestTransport::name_of(const ProvenPeer& peer) const {
-    return security_->node_of(peer);
-}
-
 bool RequestTransport::dials_with_tls(const std::string& address) {
     if (security_mode() != SecurityMode::both) return security_mode() == SecurityMode::required;
     std::erase_if(plain_until_, [this](const auto& one) { return one.second <= now(); });

@@ -105,6 +105,14 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
     return fail(Code::invalid_request, mistakes);
 }
 
+/// The text is sent in a field of bounded size. A longer one is cut and ends with the hash of the whole.
+std::string bounded(std::string text) {
+    constexpr std::size_t longest = 1000;
+    constexpr std::size_t told = 900;
+    if (text.size() <= longest) return text;
+    return kit::text(text.substr(0, told), "... ", kit::hex16(kit::hash64(text)));
+}
+
 }  // namespace
 
 Result<Setup> read_setup(const Flags& flags) {
@@ -133,18 +141,6 @@ ConfigSchema whole_schema(const Flags& flags, std::string& missing) {
     missing = "the settings of plugins are omitted: " + registry.error().detail;
     return kernel_schema();
 }
-
-namespace {
-
-/// The text is sent in a field of bounded size. A longer one is cut and ends with the hash of the whole.
-std::string bounded(std::string text) {
-    constexpr std::size_t longest = 1000;
-    constexpr std::size_t told = 900;
-    if (text.size() <= longest) return text;
-    return kit::text(text.substr(0, told), "... ", kit::hex16(kit::hash64(text)));
-}
-
-}  // namespace
 
 std::string cluster_parts(const Setup& setup, const std::string& replicator) {
     std::string out;
