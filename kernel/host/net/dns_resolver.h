@@ -7,16 +7,14 @@
 // shutdown.
 #pragma once
 
-#include <boost/asio/posix/stream_descriptor.hpp>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "ashlar/result.h"
 #include "ashlar/types.h"
-#include "host/event_loop/reactor.h"
+#include "host/event_loop/job_thread.h"
 
 namespace ashlar::host {
 
@@ -30,7 +28,7 @@ public:
     using LookUp = std::function<Result<std::vector<std::string>>(const std::string& name)>;
 
     DnsResolver(Reactor& reactor, Duration rest, LookUp look_up);
-    ~DnsResolver();
+    ~DnsResolver() { thread_.abandon(); }
     DnsResolver(const DnsResolver&) = delete;
     DnsResolver& operator=(const DnsResolver&) = delete;
 
@@ -42,8 +40,10 @@ public:
     void report_failure(const std::string& name, Instant now);
 
 private:
-    /// Shared with the thread.
-    struct SharedState;
+    struct Question {
+        std::string name;
+        Result<std::vector<std::string>> answer = std::vector<std::string>();
+    };
     struct Known {
         std::vector<std::string> addresses;
         std::string why;       ///< why the last lookup failed
@@ -54,19 +54,14 @@ private:
     };
 
     void ask(const std::string& name, Known& known);
-    bool start();
-    void take_answers();
-    void await();
+    void take_answers(std::vector<Question> all);
     bool make_room();
 
     Reactor& reactor_;
     Duration rest_;  ///< minimum time between lookups after a failure or a doubt()
-    LookUp look_up_;
     std::function<void()> answered_;
-    std::shared_ptr<SharedState> shared_;
-    boost::asio::posix::stream_descriptor bell_;
     std::map<std::string, Known> names_;
-    bool is_begun_ = false;
+    JobThread<Question> thread_;
 };
 
 /// Asks the system's resolver (getaddrinfo).

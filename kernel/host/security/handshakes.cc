@@ -1,19 +1,12 @@
 #include "host/security/handshakes.h"
 
-#include <fcntl.h>
-#include <sys/eventfd.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <condition_variable>
-#include <mutex>
-#include <thread>
 
-#include "host/files/descriptor.h"
 #include "host/net/bound_port.h"
-#include "host/os/threads.h"
 
 namespace ashlar::host {
 namespace {
@@ -23,33 +16,6 @@ constexpr std::size_t handshake_read_bytes = 16 * 1024;
 constexpr const char* lost = "the connection was lost during the TLS handshake";
 
 }  // namespace
-
-struct Handshakes::SharedState {
-    std::mutex mutex;
-    std::condition_variable arrived;
-    std::deque<std::shared_ptr<Handshake>> asked;
-    std::vector<std::shared_ptr<Handshake>> finished;
-    bool closed = false;
-    FileDescriptor bell{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
-    std::thread thread;
-
-    void serve() {
-        std::unique_lock lock(mutex);
-        for (;;) {
-            arrived.wait(lock, [this] { return closed || !asked.empty(); });
-            if (closed) return;
-            std::shared_ptr<Handshake> one = std::move(asked.front());
-            asked.pop_front();
-            lock.unlock();
-            if (!one->session_) one->session_ = std::make_unique<TlsSession>(one->keys_, one->side_);
-            one->result_ = one->session_->shake(one->received_, one->out_);
-            lock.lock();
-            finished.push_back(std::move(one));
-            const std::uint64_t count = 1;
-            if (finished.size() == 1) (void)!::write(bell.get(), &count, sizeof count);
-        }
-    }
-};
 
 Handshake::Handshake(Handshakes& all, boost::asio::ip::tcp::socket& socket, std::shared_ptr<const TlsKeys> keys,
                      Ended ended, TlsSession::Side side)
@@ -133,20 +99,9 @@ void Handshake::await_room() {
 }
 
 Handshakes::Handshakes(Reactor& reactor, HandshakeLimits limits)
-    : reactor_(reactor),
-      limits_(limits),
-      shared_(std::make_unique<SharedState>()),
-      bell_(reactor.io()),
-      timer_(reactor) {}
-
-Handshakes::~Handshakes() {
-    {
-        std::lock_guard lock(shared_->mutex);
-        shared_->closed = true;
-    }
-    shared_->arrived.notify_one();
-    if (shared_->thread.joinable()) shared_->thread.join();
-}
+    : reactor_(reactor), limits_(limits), timer_(reactor), thread_(reactor, "tls", step, [](const auto& all) {
+          for (const auto& one : all) one->stepped();
+      }) {}
 
 std::shared_ptr<Handshake> Handshakes::begin(boost::asio::ip::tcp::socket& socket, std::shared_ptr<const TlsKeys> keys,
                                              Handshake::Ended ended, TlsSession::Side side) {
@@ -223,49 +178,14 @@ void Handshakes::leave(Handshake& one) {
     admit();
 }
 
-void Handshakes::run(std::shared_ptr<Handshake> one) {
-    if (!start()) return one->end("cannot start a thread for TLS handshakes");
-    {
-        std::lock_guard lock(shared_->mutex);
-        shared_->asked.push_back(std::move(one));
-    }
-    shared_->arrived.notify_one();
+void Handshakes::run(const std::shared_ptr<Handshake>& one) {
+    if (!thread_.add(one)) one->end("cannot start a thread for TLS handshakes");
 }
 
-bool Handshakes::start() {
-    if (is_begun_) return true;
-    boost::system::error_code error;
-    if (!bell_.is_open()) bell_.assign(::fcntl(shared_->bell.get(), F_DUPFD_CLOEXEC, 0), error);
-    if (error) return false;
-    try {
-        shared_->thread = std::thread([shared = shared_.get()] {
-            enter_thread("tls");
-            shared->serve();
-        });
-    } catch (const std::system_error&) {
-        return false;  // a later handshake tries again
-    }
-    await();
-    return is_begun_ = true;
-}
-
-void Handshakes::await() {
-    bell_.async_wait(boost::asio::posix::stream_descriptor::wait_read, [this](const boost::system::error_code& error) {
-        if (error) return;
-        std::uint64_t count = 0;
-        (void)!::read(shared_->bell.get(), &count, sizeof count);
-        take_finished();
-        await();
-    });
-}
-
-void Handshakes::take_finished() {
-    std::vector<std::shared_ptr<Handshake>> all;
-    {
-        std::lock_guard lock(shared_->mutex);
-        all.swap(shared_->finished);
-    }
-    for (const auto& one : all) one->stepped();
+/// Runs on the thread.
+void Handshakes::step(const std::shared_ptr<Handshake>& one) {
+    if (!one->session_) one->session_ = std::make_unique<TlsSession>(one->keys_, one->side_);
+    one->result_ = one->session_->shake(one->received_, one->out_);
 }
 
 }  // namespace ashlar::host

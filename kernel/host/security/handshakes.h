@@ -7,7 +7,6 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/posix/stream_descriptor.hpp>
 #include <deque>
 #include <functional>
 #include <map>
@@ -15,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "host/event_loop/job_thread.h"
 #include "host/event_loop/timer.h"
 #include "host/security/tls_session.h"
 
@@ -69,7 +69,6 @@ private:
 class Handshakes {
 public:
     explicit Handshakes(Reactor& reactor, HandshakeLimits limits = {});
-    ~Handshakes();
     Handshakes(const Handshakes&) = delete;
     Handshakes& operator=(const Handshakes&) = delete;
 
@@ -80,32 +79,27 @@ public:
 
 private:
     friend class Handshake;
-    struct SharedState;
     struct Line {
         std::size_t inside = 0;
         bool has_turn = false;  ///< it is in turns_
         std::vector<std::shared_ptr<Handshake>> waiting;
     };
-    void run(std::shared_ptr<Handshake> one);
+    void run(const std::shared_ptr<Handshake>& one);
+    static void step(const std::shared_ptr<Handshake>& one);
     void leave(Handshake& one);
     void queue(const boost::asio::ip::address& address, Line& line);
     void admit();
-    void take_finished();
-    void await();
     void look_for_silence();
-    bool start();
 
     Reactor& reactor_;
     HandshakeLimits limits_;
-    std::shared_ptr<SharedState> shared_;
-    boost::asio::posix::stream_descriptor bell_;
     Timer timer_;
     std::map<boost::asio::ip::address, Line> lines_;
     std::deque<boost::asio::ip::address> turns_;  ///< addresses with somebody who waits and may enter
     std::vector<std::shared_ptr<Handshake>> inside_;
     std::size_t waiting_ = 0;  ///< for a place
-    bool is_begun_ = false;
     bool is_looking_ = false;
+    JobThread<std::shared_ptr<Handshake>> thread_;
 };
 
 }  // namespace ashlar::host
