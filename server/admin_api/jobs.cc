@@ -9,45 +9,15 @@ namespace {
 using node::AdminJob;
 
 const char* name_of(AdminJob::Kind kind) {
-    switch (kind) {
-        case AdminJob::Kind::scrub:
-            return "scrub";
-        case AdminJob::Kind::repair:
-            return "repair";
-        case AdminJob::Kind::verify:
-            return "verify";
-    }
-    return "unknown";
+    return std::array{"scrub", "repair", "verify"}.at(static_cast<std::size_t>(kind));
 }
 
 const char* name_of(AdminJob::State state) {
-    switch (state) {
-        case AdminJob::State::running:
-            return "running";
-        case AdminJob::State::done:
-            return "done";
-        case AdminJob::State::failed:
-            return "failed";
-        case AdminJob::State::cancelled:
-            return "cancelled";
-    }
-    return "unknown";
+    return std::array{"running", "done", "failed", "cancelled"}.at(static_cast<std::size_t>(state));
 }
 
 const char* name_of(node::Healing healing) {
-    switch (healing) {
-        case node::Healing::kept:
-            return "kept";
-        case node::Healing::refilling:
-            return "refilling";
-        case node::Healing::refilled:
-            return "refilled";
-        case node::Healing::rewriting:
-            return "rewriting";
-        case node::Healing::rewritten:
-            return "rewritten";
-    }
-    return "unknown";
+    return std::array{"kept", "refilling", "refilled", "rewriting", "rewritten"}.at(static_cast<std::size_t>(healing));
 }
 
 std::int64_t number(std::uint64_t of) {

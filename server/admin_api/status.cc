@@ -30,17 +30,8 @@ void write_engine(const EngineStats& stats, std::vector<thrift::Fact>& out) {
 }
 
 const char* name_of(wire::DiskRoom room) {
-    switch (room) {
-        case wire::DiskRoom::unsaid:
-            return "";
-        case wire::DiskRoom::enough:
-            return "enough";
-        case wire::DiskRoom::little:
-            return "nearly full";
-        case wire::DiskRoom::none:
-            return "full";
-    }
-    return "";
+    using enum wire::DiskRoom;
+    return room == enough ? "enough" : room == little ? "nearly full" : room == none ? "full" : "";
 }
 
 void write_counter(const Figure& counter, std::vector<thrift::Fact>& out) {

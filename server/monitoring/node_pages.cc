@@ -1,7 +1,5 @@
 #include "server/monitoring/node_pages.h"
 
-#include <algorithm>
-
 #include "kit/text.h"
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metrics_page.h"

@@ -6,8 +6,6 @@
 // it.
 #pragma once
 
-#include <string>
-
 #include "host/config/flags.h"
 
 namespace ashlar::host {

@@ -4,7 +4,6 @@
 #include <charconv>
 #include <cstdio>
 #include <memory>
-#include <string>
 
 #include "base/seeded_random.h"
 #include "host/log/console_log.h"

@@ -3,7 +3,6 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "host/log/console_log.h"
 #include "host/metrics/metrics.h"

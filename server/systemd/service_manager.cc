@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <deque>
 #include <mutex>
+#include <optional>
 
 #include "host/log/journal.h"
 #include "host/os/clocks.h"
@@ -34,8 +35,10 @@ std::string status_line(View text) {
 
 struct ServiceManager::SharedState {
     void serve();
-    void send(std::string message) {
+    /// `starting`: the new value of is_starting, if it changes.
+    void send(std::string message, std::optional<bool> starting = std::nullopt) {
         const std::lock_guard held(lock);
+        if (starting) is_starting = *starting;
         if (waiting.size() >= waiting_most) return;
         waiting.push_back(std::move(message));
         changed.notify_all();
@@ -110,21 +113,11 @@ void ServiceManager::status(const std::string& sentence) {
 }
 
 void ServiceManager::starting(const std::string& sentence) {
-    if (!shared_) return;
-    {
-        const std::lock_guard held(shared_->lock);
-        shared_->is_starting = true;
-    }
-    status(sentence);
+    if (shared_) shared_->send(status_line(sentence), true);
 }
 
 void ServiceManager::ready(const std::string& sentence) {
-    if (!shared_) return;
-    {
-        const std::lock_guard held(shared_->lock);
-        shared_->is_starting = false;
-    }
-    shared_->send("READY=1\n" + status_line(sentence));
+    if (shared_) shared_->send("READY=1\n" + status_line(sentence), false);
 }
 
 void ServiceManager::reloading() {

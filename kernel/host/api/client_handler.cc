@@ -33,8 +33,8 @@ bool ClientHandler::take(Connection& from, View payload) {
     if (!head || head->type != message_call) return false;
     ClientMethod method = client_method(head->method);
     ReplyTo to{head->format, head->number, method_name(method)};
-    if (const auto call = call_of(method); call && is_hot(*call) && head->format == WireFormat::binary)
-        return take_hot(from, *head, *call, to);
+    const bool has_hot_codec = ClientMethod::get <= method && method <= ClientMethod::exists;
+    if (has_hot_codec && head->format == WireFormat::binary) return take_hot(from, *head, *call_of(method), to);
     if (method == ClientMethod::hello) return take_hello(from, payload, to);
     if (method == ClientMethod::ring) return take_ring(from, payload, to);
     if (method == ClientMethod::unknown) {

@@ -27,17 +27,7 @@ constexpr std::size_t value_bytes_most = 1000;
 
 /// The levels of syslog.
 char priority_of(LogLevel level) {
-    switch (level) {
-        case LogLevel::debug:
-            return '7';
-        case LogLevel::info:
-            return '6';
-        case LogLevel::warn:
-            return '4';
-        case LogLevel::error:
-            return '3';
-    }
-    return '6';
+    return level == LogLevel::error ? '3' : level == LogLevel::warn ? '4' : level == LogLevel::debug ? '7' : '6';
 }
 
 class JournalOutlet final : public LogOutlet {

@@ -5,12 +5,13 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <memory>
 #include <utility>
+
+#include "host/files/descriptor.h"
 
 namespace ashlar::host {
 namespace {
@@ -59,23 +60,19 @@ std::string address_towards(const std::string& address) {
     if (::getaddrinfo(address.c_str(), "9", &wish, &found) != 0) return {};
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> held(found, ::freeaddrinfo);
     // To connect a datagram socket only chooses the way.
-    const int descriptor = ::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (descriptor < 0) return {};
+    const FileDescriptor probe(::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    if (!probe.is_open()) return {};
     sockaddr_storage own{};
     socklen_t size = sizeof own;
-    const bool is_found = ::connect(descriptor, found->ai_addr, found->ai_addrlen) == 0 &&
-                          ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&own), &size) == 0;
-    ::close(descriptor);
+    const bool is_found = ::connect(probe.get(), found->ai_addr, found->ai_addrlen) == 0 &&
+                          ::getsockname(probe.get(), reinterpret_cast<sockaddr*>(&own), &size) == 0;
     return is_found ? text_of(reinterpret_cast<const sockaddr*>(&own)) : std::string();
 }
 
 ListenAddress as_kernel_can(ListenAddress wanted) {
     if (!wanted.any || wanted.host.find(':') == std::string::npos) return wanted;
-    const int descriptor = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (descriptor >= 0)
-        ::close(descriptor);
-    else if (errno == EAFNOSUPPORT)
-        wanted.host = "0.0.0.0";
+    const FileDescriptor probe(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (!probe.is_open() && errno == EAFNOSUPPORT) wanted.host = "0.0.0.0";
     return wanted;
 }
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include "kit/text.h"
-
 namespace ashlar::host {
 namespace {
 

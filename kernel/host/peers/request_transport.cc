@@ -4,8 +4,6 @@
 #include <boost/asio/error.hpp>
 
 #include "host/net/bound_port.h"
-#include "host/peers/handshake.h"
-#include "host/security/node_proof.h"
 #include "kit/text.h"
 #include "ledger/ledger.h"
 

@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <cstddef>
 #include <filesystem>
-#include <utility>
 
 #define BOOST_DLL_USE_STD_FS
 #include <boost/dll/shared_library.hpp>

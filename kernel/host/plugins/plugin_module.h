@@ -6,7 +6,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "ashlar/plugin.h"
 #include "ashlar/result.h"

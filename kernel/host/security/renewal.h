@@ -2,7 +2,6 @@
 // say of it. Pure.
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "host/config/config.h"

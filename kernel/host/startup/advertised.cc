@@ -1,6 +1,5 @@
 #include "host/startup/advertised.h"
 
-#include <algorithm>
 #include <chrono>
 #include <thread>
 

@@ -1,7 +1,6 @@
 // How others reach this node: as the settings say, and else by the address that leads to the seeds.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "ashlar/host.h"
