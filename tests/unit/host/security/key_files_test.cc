@@ -17,7 +17,7 @@ namespace {
 
 using test::Identity;
 using test::Role;
-using Settings = std::vector<std::pair<std::string, std::string>>;
+using Written = std::vector<std::pair<std::string, std::string>>;
 
 class KeyFilesTest : public ::testing::Test {
 protected:
@@ -27,11 +27,11 @@ protected:
         return folder_ / name;
     }
     /// The name in the certificate that is read, or the refusal.
-    static std::string read(const Settings& settings, KeyUse use = KeyUse::serve) {
+    static std::string read(const Written& settings, KeyUse use = KeyUse::serve) {
         const auto keys = read_keys(config_of(settings), use);
         return keys ? (*keys)->own().name : keys.error().detail;
     }
-    static Config config_of(const Settings& settings) {
+    static Config config_of(const Written& settings) {
         std::vector<WrittenSetting> written{{"security.mode", "required", "command line"}};
         for (const auto& [name, text] : settings) written.push_back({name, text, "command line"});
         return *Config::make(kernel_schema(), written);
@@ -86,7 +86,7 @@ TEST_F(KeyFilesTest, TheRuleForModesIsThatOfPostgresql) {
 TEST_F(KeyFilesTest, RootMayCheckTheFileOfAnotherUser) {
     if (::geteuid() != 0) GTEST_SKIP() << "only root can give files away";
     constexpr uid_t somebody = 4711;
-    const Settings settings{{"security.bundle", write("node.pem", bundle_)}};
+    const Written settings{{"security.bundle", write("node.pem", bundle_)}};
     ASSERT_EQ(::chown((folder_ / "node.pem").c_str(), somebody, somebody), 0);
     expect_says(read(settings), "belongs to user 4711");
     EXPECT_EQ(read(settings, KeyUse::check), "node1");
@@ -134,14 +134,14 @@ TEST_F(KeyFilesTest, FilesOfAnotherAuthorityGoTogether) {
     const std::string key = write("key.pem", other.key_text());
     const std::string certificate = write("certificate.pem", other.certificate_text(), 0644);
     const std::string authority = write("authority.pem", authority_.certificate_text(), 0644);
-    const Settings all{{"security.key", key}, {"security.certificate", certificate}, {"security.authority", authority}};
+    const Written all{{"security.key", key}, {"security.certificate", certificate}, {"security.authority", authority}};
     EXPECT_EQ(read(all), "db1.example");
     for (std::size_t i = 0; i < all.size(); ++i) {
-        Settings some = all;
+        Written some = all;
         some.erase(some.begin() + static_cast<std::ptrdiff_t>(i));
         expect_says(read(some), all[i].first + ": is missing");
     }
-    Settings both = all;
+    Written both = all;
     both.emplace_back("security.bundle", write("node.pem", bundle_));
     expect_says(read(both), "not both");
 }
