@@ -163,7 +163,9 @@ Result<Ring> plan_by_racks(const Partitioner& partitioner, const Replicator& rep
         if (members.empty()) continue;
         again.members = members;
         Result<Ring> spread = plan_claims(partitioner, again);
-        const std::uint32_t left = spread ? crowded_ppm(*spread, replicator, replication) : crowded;
+        // A partitioner that creates claims for each unit of capacity would multiply them by the weights.
+        if (!spread || spread->claims.size() > 2 * plain->claims.size()) continue;
+        const std::uint32_t left = crowded_ppm(*spread, replicator, replication);
         if (left > crowded / 2) continue;
         crowded = left;
         plain = std::move(spread);

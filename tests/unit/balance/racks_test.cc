@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "equal_partitions.h"
+#include "hash_ring.h"
 #include "partitioner/rings.h"
 #include "ring/rack_plan.h"
 #include "server/planning/rack_risk.h"
@@ -66,6 +67,19 @@ TEST_F(RacksTest, AFirstRingAndFourRacksAreSpreadToo) {
     for (std::uint32_t number = 4; number < 12; ++number) {
         join(number, number % 4);
         EXPECT_LE(crowded(), 10'000u) << members_.size() << " nodes";
+    }
+}
+
+TEST_F(RacksTest, WeightsForRacksDoNotMultiplyTheVirtualNodes) {
+    constexpr std::uint32_t tokens = 8, nodes = 5;
+    for (std::uint32_t first = 0; first < 200; first += nodes) {
+        std::vector<Member> members;
+        for (std::uint32_t number = 0; number < nodes; ++number) members.push_back(in_rack(first + number, number % 2));
+        members = contract::sorted(members);
+        PlanRequest request;
+        request.members = members;
+        const auto ring = ring::plan_over_racks(hash_ring::HashRing(tokens), next_of_any_rack, Replication{}, request);
+        EXPECT_EQ(ring.value().claims.size(), nodes * tokens + 1) << "nodes from " << first;
     }
 }
 
