@@ -67,6 +67,7 @@ private:
         Bytes context;
         std::vector<WriteNumber> sees;
         WriteNumber written = 0;  ///< the context came with the answer to it
+        WallTime read_at{0};      ///< see WriteRecord::context_read_at
     };
     /// A write under way; named ones are tried again.
     struct Effort {
@@ -76,6 +77,7 @@ private:
         WriteNumber number = 0;
         std::vector<WriteNumber> sees;
         WriteNumber follows = 0;
+        WallTime context_read_at{0};
         std::uint32_t tries = 0;
         bool doubtful = false;  ///< an earlier try may have landed
         bool reckless = false;  ///< of a batch: the next try is not safe

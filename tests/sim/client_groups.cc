@@ -42,6 +42,7 @@ void Client::note_read(const Spot& spot, const std::string& place, const OwnedAn
     for (const Bytes& value : item.values)
         if (WriteNumber number = town_.model.number_of(value)) seen.sees.push_back(number);
     if (town_.swarm.touch == 0) return;
+    seen.read_at = town_.dated_high(town_.agenda.now(), town_.agenda.now());
     // A context also covers what had expired for the reader. A touch by a slower clock may show that to others again.
     const View key = View(place).substr(spot.prefix.size());
     for (const WriteNumber number : town_.model.expected(place)) {

@@ -31,6 +31,7 @@ WriteRecord Client::record_of(const Effort& effort) const {
     bool has_context = effort.order.item.has_context;
     record.sees_all = !has_context && (effort.order.item.overwrite || record.remove);
     if (has_context) record.sees = effort.sees;
+    if (has_context) record.context_read_at = effort.context_read_at;
     record.sync = effort.order.sync == Sync::table_default ? town_.swarm.limits.sync : effort.order.sync;
     record.owners = owners_written(effort.spot, effort.order.consistency, effort.order.strict);
     record.all = effort.spot.terms.owners;
@@ -59,6 +60,7 @@ void Client::write(port::Call call, bool with_context, bool overwrite) {
         order.item.has_context = !order.item.context.empty();
         effort->sees = seen->second.sees;
         effort->follows = seen->second.written;
+        effort->context_read_at = seen->second.read_at;
     }
     order.sync = pick_sync();
     if (call != port::Call::remove)
@@ -171,6 +173,7 @@ void Client::succeed(const Effort& effort, const OwnedAnswer::One& answer) {
     Seen& seen = seen_[record.place];
     seen.context = answer.context;
     seen.written = effort.number;
+    seen.read_at = {};
     // What an overwrite replaced is not told, so its context is not relied on for more than its own write.
     seen.sees = record.sees_all ? std::vector<WriteNumber>{} : record.sees;
     if (!record.remove) seen.sees.push_back(effort.number);
@@ -243,8 +246,7 @@ void Client::settle_all(const std::shared_ptr<Bundle>& bundle, const OwnedAnswer
                         [this, bundle] { attempt_all(bundle); });
         return;
     }
-    for (const Effort& effort : bundle->efforts)
-        end(effort, effort.doubtful ? Outcome::unknown : Outcome::refused);
+    for (const Effort& effort : bundle->efforts) end(effort, effort.doubtful ? Outcome::unknown : Outcome::refused);
     rest();
 }
 

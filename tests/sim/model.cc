@@ -172,6 +172,14 @@ void Model::check_missing(const Shown& shown, WriteNumber number) {
     }
     if (explained) return;
     if (!is_past_ttl) return complain(shown, number, "lost: an acknowledged value is missing");
+    // Each attempt of a retried write has its own dot and expiry, and a touch may have reached only the last one. The
+    // context of a reader for whom an earlier attempt had expired covers that attempt, and replacing either attempt
+    // replaces the write. A touch never undoes such a change.
+    const auto may_cover_expired_attempt = [&](const WriteRecord& newer) {
+        return newer.place == write.place && newer.outcome != Outcome::refused && newer.invoked <= shown.ended &&
+               write.expires_from <= newer.context_read_at;
+    };
+    if (write.retried && write.recorded && std::ranges::any_of(writes_, may_cover_expired_attempt)) return;
     const Lengthened& promise = *std::ranges::find_if(write.lengthened, still_holds);
     complain(shown, number,
              kit::text("early: a value is gone before its touch allows it (the touch ended at ", promise.ended.us,

@@ -48,13 +48,14 @@ struct WriteRecord {
     bool sees_all = false;          ///< replaces whatever the node has: overwrite, remove without context
     std::vector<WriteNumber> sees;  ///< what its context covers
     Sync sync = Sync::always;
-    Reach owners;             ///< that surely had it when it was acknowledged
-    Reach read_owners;        ///< of sees_all: that were asked what there is
-    Reach all;                ///< owners of the key
-    RequestId request;        ///< given: the write has a name
-    bool retried = false;     ///< though that was not safe: so it may have been written again
-    bool recorded = false;    ///< whichever node makes it leaves a request record
-    WriteNumber follows = 0;  ///< its context came with the answer to that write
+    Reach owners;                 ///< that surely had it when it was acknowledged
+    Reach read_owners;            ///< of sees_all: that were asked what there is
+    Reach all;                    ///< owners of the key
+    RequestId request;            ///< given: the write has a name
+    bool retried = false;         ///< though that was not safe: so it may have been written again
+    bool recorded = false;        ///< whichever node makes it leaves a request record
+    WriteNumber follows = 0;      ///< its context came with the answer to that write
+    WallTime context_read_at{0};  ///< the latest time by any clock at which a read gave its context; 0: not known
     Bytes value;
     Duration ttl{0};
     // What became of it.
