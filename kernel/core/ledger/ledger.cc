@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/work_of.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
 
@@ -109,20 +110,6 @@ private:
     Result<void> outcome_;
 };
 
-class Ledger::Check final : public Work {
-public:
-    explicit Check(Disk& disk) : disk_(disk) {}
-    void run() noexcept override {
-        auto found = read_file(disk_);
-        if (!found) outcome_ = found.error();
-    }
-    Result<void> finish() noexcept override { return outcome_; }
-
-private:
-    Disk& disk_;
-    Result<void> outcome_;
-};
-
 void learn(State& state, Agreed decided) {
     for (port::Table& table : gone(state.agreed, decided)) state.dropped.push_back(std::move(table));
     state.agreed = std::move(decided);
@@ -223,7 +210,10 @@ std::unique_ptr<Work> Ledger::store(State state) {
 }
 
 std::unique_ptr<Work> Ledger::check() {
-    return std::make_unique<Check>(disk_);
+    return base::work_of([&disk = disk_] {
+        const auto found = read_file(disk);
+        return found ? Result<void>() : found.error();
+    });
 }
 
 }  // namespace ashlar::ledger

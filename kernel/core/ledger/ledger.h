@@ -137,7 +137,6 @@ public:
 
 private:
     class Store;
-    class Check;
     explicit Ledger(Disk& disk) : disk_(disk) {}
     Disk& disk_;
     State state_;

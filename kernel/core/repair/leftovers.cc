@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/work_of.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -13,28 +14,16 @@ constexpr Duration settle_pause = seconds(2);
 constexpr Duration hints_pause = seconds(1);
 
 /// Whether there is any entry in a range.
-class FirstEntry final : public Work {
-public:
-    FirstEntry(std::shared_ptr<const Snapshot> snapshot, TableId table, const TokenRange& tokens)
-        : snapshot_(std::move(snapshot)), table_(table), tokens_(tokens) {}
-    void run() noexcept override {
-        ScanRange range;
-        range.tokens = tokens_;
-        range.table = table_;
-        auto cursor = snapshot_->scan(range);
-        if (!cursor) return;
-        // A damaged block that is not readable holds something.
-        auto next = (*cursor)->next();
-        found = !next || *next;
-    }
-    Result<void> finish() noexcept override { return {}; }
-    bool found = false;
-
-private:
-    std::shared_ptr<const Snapshot> snapshot_;
-    TableId table_;
-    TokenRange tokens_;
-};
+bool has_entry(const Snapshot& snapshot, TableId table, const TokenRange& tokens) {
+    ScanRange range;
+    range.tokens = tokens;
+    range.table = table;
+    auto cursor = snapshot.scan(range);
+    if (!cursor) return false;
+    // A damaged block that is not readable holds something.
+    auto next = (*cursor)->next();
+    return !next || *next;
+}
 
 }  // namespace
 
@@ -65,14 +54,17 @@ void Leftovers::pump(const port::Turn& turn) {
     const Run run = foreign_.back();
     foreign_.pop_back();
     working_ = true;
-    auto work = std::make_unique<FirstEntry>(engine_.snapshot(), run.first, run.second);
-    const FirstEntry* look = work.get();
+    const auto found = std::make_shared<bool>(false);
+    auto work = base::work_of([found, run, snapshot = engine_.snapshot()]() -> Result<void> {
+        *found = has_entry(*snapshot, run.first, run.second);
+        return {};
+    });
     works_.start(turn, port::WorkQueue::read, std::move(work),
-                 [this, run, look](const port::Turn& later, const Result<void>& outcome) {
+                 [this, run, found](const port::Turn& later, const Result<void>& outcome) {
                      working_ = false;
                      look_at_ = later.now.steady;
                      // Another ring may have given it back, and a hint may have come.
-                     if (outcome && look->found && epoch_ == ring_epoch() && !holds_hints()) drop(run);
+                     if (outcome && *found && epoch_ == ring_epoch() && !holds_hints()) drop(run);
                      if (foreign_.empty()) tell_dropped();
                  });
 }

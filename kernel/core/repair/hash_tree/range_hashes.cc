@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "base/work_of.h"
+
 namespace ashlar::repair {
 namespace {
 
@@ -16,39 +18,6 @@ constexpr std::uint64_t scanned_bytes_per_cost = 8;
 constexpr Duration batch_pause = milliseconds(4);
 
 static_assert(HashTrees::full_most < RangeHashes::tokens_max);
-
-class ScanStep final : public Work {
-public:
-    ScanStep(BucketScan& scan, const Snapshot& snapshot, const Joiner& joiner, std::uint64_t budget_bytes)
-        : scan_(scan), snapshot_(snapshot), joiner_(joiner), budget_bytes_(budget_bytes) {}
-
-    void run() noexcept override { is_complete_ = scan_.step(snapshot_, joiner_, budget_bytes_); }
-    Result<void> finish() noexcept override { return is_complete_ ? Result<void>() : is_complete_.error(); }
-    bool is_complete() const { return *is_complete_; }
-
-private:
-    BucketScan& scan_;
-    const Snapshot& snapshot_;
-    const Joiner& joiner_;
-    std::uint64_t budget_bytes_;
-    Result<bool> is_complete_ = false;
-};
-
-class ChangeLookups final : public Work {
-public:
-    ChangeLookups(std::shared_ptr<const WrittenKeys> keys, std::shared_ptr<const Snapshot> now, const Joiner& joiner)
-        : keys_(std::move(keys)), now_(std::move(now)), joiner_(joiner) {}
-
-    void run() noexcept override { changes = keys_->changes_until(*now_, joiner_); }
-    Result<void> finish() noexcept override { return {}; }
-
-    std::vector<std::optional<WrittenKeys::Change>> changes;
-
-private:
-    std::shared_ptr<const WrittenKeys> keys_;
-    std::shared_ptr<const Snapshot> now_;
-    const Joiner& joiner_;
-};
 
 }  // namespace
 
@@ -122,12 +91,15 @@ void RangeHashes::update_trees(const port::Turn& turn, std::shared_ptr<const Sna
     if (keys->empty()) return forest_.end_update({});
     tracked_keys_.add(static_cast<std::int64_t>(keys->keys().size()));
     working_ = true;
-    auto work = std::make_unique<ChangeLookups>(std::move(keys), std::move(now), joiner_);
-    const ChangeLookups* lookups = work.get();
+    const auto changes = std::make_shared<std::vector<std::optional<WrittenKeys::Change>>>();
+    auto work = base::work_of([changes, keys, now, &joiner = joiner_]() -> Result<void> {
+        *changes = keys->changes_until(*now, joiner);
+        return {};
+    });
     works_.start(turn, port::WorkQueue::read, std::move(work),
-                 [this, lookups](const port::Turn& later, const Result<void>&) {
+                 [this, changes](const port::Turn& later, const Result<void>&) {
                      working_ = false;
-                     forest_.end_update(lookups->changes);
+                     forest_.end_update(*changes);
                      if (!waiting_.empty()) waiting_.front().is_advanced = false;
                      go_on(later);
                  });
@@ -191,9 +163,13 @@ void RangeHashes::begin_scan(const port::Turn& turn, const Scan& next) {
 void RangeHashes::continue_scan(const port::Turn& turn) {
     working_ = true;
     const std::uint64_t budget = pace_.pressure_milli() == 0 ? ~std::uint64_t{0} : base::BackgroundPace::step_bytes;
-    auto work = std::make_unique<ScanStep>(scan_->reader, *scan_->snapshot, joiner_, budget);
-    auto stepped = [this, step = work.get(), before = scan_->reader.bytes()](const port::Turn& later,
-                                                                             const Result<void>& outcome) {
+    auto work = base::work_of([&scan = *scan_, &joiner = joiner_, budget]() -> Result<void> {
+        const auto is_complete = scan.reader.step(*scan.snapshot, joiner, budget);
+        if (!is_complete) return is_complete.error();
+        scan.is_complete = *is_complete;
+        return {};
+    });
+    auto stepped = [this, before = scan_->reader.bytes()](const port::Turn& later, const Result<void>& outcome) {
         working_ = false;
         const std::uint64_t bytes = scan_->reader.bytes() - before, cost = bytes / scanned_bytes_per_cost;
         scanned_bytes_.add(static_cast<std::int64_t>(bytes));
@@ -203,7 +179,7 @@ void RangeHashes::continue_scan(const port::Turn& turn) {
         if (stopped_) return;
         if (!outcome)
             answer(later, outcome);
-        else if (step->is_complete())
+        else if (scan_->is_complete)
             end_scan();
         go_on(later);
     };

@@ -96,6 +96,7 @@ private:
         std::shared_ptr<const Snapshot> snapshot;
         std::uint32_t begun = 0;
         BucketScan reader;
+        bool is_complete = false;
     };
     void go_on(const port::Turn& turn);
     /// Moves the waiting writes into the trees, as of a snapshot that was taken just now.

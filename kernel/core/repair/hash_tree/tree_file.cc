@@ -1,5 +1,6 @@
 #include "repair/hash_tree/tree_file.h"
 
+#include "base/work_of.h"
 #include "kit/text.h"
 
 namespace ashlar::repair {
@@ -28,60 +29,41 @@ Result<Bytes> read(Disk& disk) {
 
 }  // namespace
 
-/// Shared by the pieces of one record.
+/// Shared by the pieces of one record. Its methods run on the ledger's work queue.
 struct TreeFile::Writing {
+    /// The first piece creates the file.
+    Result<void> append(View piece) {
+        if (file == nullptr) {
+            if (auto cleared = remove(disk, aside_name); !cleared) return cleared;
+            auto created = disk.create(aside_name);
+            if (!created) return created.error();
+            file = std::move(*created);
+        }
+        if (auto done = file->append(piece); !done) return done;
+        return file->sync();
+    }
+    /// Gives the complete file its name.
+    Result<void> name() {
+        file.reset();
+        if (auto done = disk.rename(aside_name, file_name); !done) return done;
+        return disk.sync_directory("");
+    }
+    /// Removes the file after a failure.
+    Result<void> clear() {
+        file.reset();
+        auto aside = remove(disk, aside_name);
+        auto named = remove(disk, file_name);
+        auto synced = disk.sync_directory("");
+        return !aside ? aside : !named ? named : synced;
+    }
+
+    Disk& disk;
     port::Works& works;
     TreeRecording recording;
     Instant until;
     Then then;
     std::unique_ptr<AppendFile> file{};
     std::uint64_t bytes = 0;
-};
-
-/// One step on the ledger's work queue: appends a piece (the first one creates the file), renames the complete file, or
-/// removes it after a failure.
-class TreeFile::Step final : public Work {
-public:
-    enum class What : std::uint8_t { append, name, clear };
-    Step(Disk& disk, std::shared_ptr<Writing> writing, What what, Bytes piece)
-        : disk_(disk), writing_(std::move(writing)), what_(what), piece_(std::move(piece)) {}
-
-    void run() noexcept override {
-        if (what_ == What::append) outcome_ = append();
-        if (what_ == What::name) outcome_ = name();
-        if (what_ == What::clear) outcome_ = clear();
-    }
-    Result<void> finish() noexcept override { return outcome_; }
-
-private:
-    Result<void> append() {
-        if (writing_->file == nullptr) {
-            if (auto cleared = remove(disk_, aside_name); !cleared) return cleared;
-            auto file = disk_.create(aside_name);
-            if (!file) return file.error();
-            writing_->file = std::move(*file);
-        }
-        if (auto done = writing_->file->append(piece_); !done) return done;
-        return writing_->file->sync();
-    }
-    Result<void> name() {
-        writing_->file.reset();
-        if (auto done = disk_.rename(aside_name, file_name); !done) return done;
-        return disk_.sync_directory("");
-    }
-    Result<void> clear() {
-        writing_->file.reset();
-        auto aside = remove(disk_, aside_name);
-        auto named = remove(disk_, file_name);
-        auto synced = disk_.sync_directory("");
-        return !aside ? aside : !named ? named : synced;
-    }
-
-    Disk& disk_;
-    std::shared_ptr<Writing> writing_;
-    What what_;
-    Bytes piece_;
-    Result<void> outcome_;
 };
 
 Result<void> TreeFile::take(const ledger::State& last, bool kept) {
@@ -105,31 +87,29 @@ Result<Bytes> TreeFile::taken() {
 void TreeFile::write(const port::Turn& turn, port::Works& works, const HashTrees& forest, const ValidityStamp& bond,
                      Then then) {
     go_on(turn, std::make_shared<Writing>(
-                    Writing{works, TreeRecording(forest, bond), turn.now.steady + patience, std::move(then)}));
+                    Writing{disk_, works, TreeRecording(forest, bond), turn.now.steady + patience, std::move(then)}));
 }
 
 void TreeFile::go_on(const port::Turn& turn, const std::shared_ptr<Writing>& writing) {
-    auto start = [&](Step::What what, Bytes piece, Then then) {
-        writing->works.start(turn, port::WorkQueue::ledger,
-                             std::make_unique<Step>(disk_, writing, what, std::move(piece)), std::move(then));
+    auto start = [&](auto step, Then then) {
+        writing->works.start(turn, port::WorkQueue::ledger, base::work_of(std::move(step)), std::move(then));
     };
-    auto give_up = [this, writing](const port::Turn& later, const Error& why) {
-        writing->works.start(later, port::WorkQueue::ledger,
-                             std::make_unique<Step>(disk_, writing, Step::What::clear, Bytes()),
+    auto give_up = [writing](const port::Turn& later, const Error& why) {
+        writing->works.start(later, port::WorkQueue::ledger, base::work_of([writing] { return writing->clear(); }),
                              [writing, why](const port::Turn& last, const Result<void>&) { writing->then(last, why); });
     };
     if (writing->until < turn.now.steady) return give_up(turn, fail(Code::timed_out, "the disk is too slow"));
     Bytes piece = writing->recording.next();
     if (piece.empty()) {
-        return start(Step::What::name, {}, [writing, give_up](const port::Turn& later, const Result<void>& outcome) {
-            if (!outcome) return give_up(later, outcome.error());
-            writing->then(later, {});
+        const auto name = [writing] { return writing->name(); };
+        return start(name, [writing, give_up](const port::Turn& later, const Result<void>& outcome) {
+            outcome ? writing->then(later, {}) : give_up(later, outcome.error());
         });
     }
     writing->bytes += piece.size();
     if (writing->bytes > TreeRecording::bytes_max)
         return give_up(turn, fail(Code::unsupported, "the trees are too large"));
-    start(Step::What::append, std::move(piece),
+    start([writing, piece = std::move(piece)] { return writing->append(piece); },
           [this, writing, give_up](const port::Turn& later, const Result<void>& outcome) {
               if (!outcome) return give_up(later, outcome.error());
               go_on(later, writing);

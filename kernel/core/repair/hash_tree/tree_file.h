@@ -25,8 +25,8 @@ public:
 
     explicit TreeFile(Disk& disk) : disk_(disk) {}
 
-    /// Blocking. Call after node::prepare and before node::begin_life. `kept`: the engine keeps its data over a
-    /// restart.
+    /// Blocking. Call after node::prepare and before node::start_incarnation. `kept`: the engine keeps its data
+    /// over a restart.
     Result<void> take(const ledger::State& last, bool kept);
     /// The record that take() has read, once; or why there is none.
     Result<Bytes> taken();
@@ -37,7 +37,6 @@ public:
                Then then);
 
 private:
-    class Step;
     struct Writing;
     void go_on(const port::Turn& turn, const std::shared_ptr<Writing>& writing);
 
