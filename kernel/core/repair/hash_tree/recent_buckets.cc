@@ -38,8 +38,7 @@ std::optional<Content> RecentBuckets::part(TableId table, const TokenRange& part
     if (at == kept_.end()) return std::nullopt;
     kept_.splice(kept_.begin(), kept_, at);
     Content content;
-    auto token = std::lower_bound(at->tokens.begin(), at->tokens.end(), part.first,
-                                  [](const TokenContent& one, Token first) { return one.token < first; });
+    auto token = std::ranges::lower_bound(at->tokens, part.first, {}, &TokenContent::token);
     for (; token != at->tokens.end() && token->token <= part.last; ++token) content += token->content;
     return content;
 }

@@ -45,28 +45,11 @@ std::vector<ComparedTable> compared_tables(const tables::Catalogue& catalogue) {
 }  // namespace
 
 AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
-    : limits_(parts.limits),
-      log_(parts.log),
-      missing_(parts.missing),
-      past_(parts.past),
-      requests_(parts.members, first_ref),
-      tools_{parts.forest,
-             parts.sums,
-             parts.engine,
-             parts.joiner,
-             parts.works,
-             parts.members,
-             parts.catalogue,
-             parts.fence,
-             parts.entries,
-             parts.commits,
-             parts.missed,
-             requests_,
-             TransferPace(parts.pace),
-             parts.limits.keys_fetched_whole},
+    : requests_(parts.members, first_ref),
+      tools_{parts, requests_, TransferPace(parts.pace)},
       permits_(parts.engine, parts.catalogue, parts.log, parts.limits.tombstone_grace),
       responder_(tools_, permits_, partitions_),
-      verifier_(tools_, permits_, parts.limits, parts.log, parts.meter, first_ref),
+      verifier_(tools_, permits_, first_ref),
       counters_{
           parts.meter.metric("ashlar_repair_rounds_total", "Anti-entropy comparisons of a partition's replicas."),
           parts.meter.metric("ashlar_repair_rounds_failed_total", "Anti-entropy comparisons that did not complete."),
@@ -82,7 +65,7 @@ AntiEntropy::AntiEntropy(const Dependencies& parts, std::uint64_t first_ref)
                              "repair_bytes_fetched")} {}
 
 Duration AntiEntropy::interval() const {
-    return Duration{std::max<std::int64_t>(limits_.convergence_target.us / 3, 1)};
+    return Duration{std::max<std::int64_t>(tools_.limits.convergence_target.us / 3, 1)};
 }
 
 bool AntiEntropy::is_first(const Comparison& age, View datacentre) const {
@@ -112,7 +95,7 @@ bool AntiEntropy::leads(const Comparison& age, Instant now) const {
         if (owner == tools_.members.self().node) break;
         if (tools_.members.state(owner) != PeerState::down) ++before;
     }
-    return before == 0 || now - age.led_at > Duration{limits_.convergence_target.us * before};
+    return before == 0 || now - age.led_at > Duration{tools_.limits.convergence_target.us * before};
 }
 
 void AntiEntropy::prioritise(const port::Turn& turn, TableId table, const TokenRange& tokens) {
@@ -168,9 +151,9 @@ void AntiEntropy::watch_key_groups() {
     for (const ComparedTable& table : tables_)
         if (const auto* served = tools_.catalogue.find(table.id); served != nullptr && served->separator)
             grouped.insert(table.id);
-    const std::uint64_t keys_for_bytes = limits_.group_bytes_warn / limits_.entry_bytes;
-    tools_.forest.watch(std::move(grouped),
-                        static_cast<std::uint32_t>(std::min<std::uint64_t>(limits_.group_keys_warn, keys_for_bytes)));
+    const std::uint64_t keys_for_bytes = tools_.limits.group_bytes_warn / tools_.limits.entry_bytes;
+    tools_.forest.watch(std::move(grouped), static_cast<std::uint32_t>(std::min<std::uint64_t>(
+                                                tools_.limits.group_keys_warn, keys_for_bytes)));
 }
 
 bool AntiEntropy::holds_still(const Running& running, const TokenRange& tokens) const {
@@ -233,7 +216,7 @@ void AntiEntropy::pump(const port::Turn& turn) {
         if (!unproven_joint_.empty() || !unproven_joint_groups_.empty()) prioritise_joint(turn);
         has_priority_work_ = partitions_.has_priority_work(turn.now.steady);
     }
-    group_watch_.pump(turn, interval(), limits_.repair_window);
+    group_watch_.pump(turn, interval(), tools_.limits.repair_window);
     verifier_.pump(turn);
     begin_rounds(turn);
 }
@@ -253,8 +236,8 @@ void AntiEntropy::count_led() {
 
 /// What this node lacks is compared with its group first, which fills all tables that hold nothing there.
 void AntiEntropy::prioritise_missing(const port::Turn& turn) {
-    if (!missing_.any()) return;
-    const base::TokenRanges gaps = missing_.tokens();
+    if (!tools_.missing.any()) return;
+    const base::TokenRanges gaps = tools_.missing.tokens();
     for (GroupState& group : partitions_.groups()) {
         const bool lacks = std::ranges::any_of(group.of.partitions, [&](std::uint32_t partition) {
             return base::holds_any(gaps, partitions_.map().ring->range_of(partition));
@@ -262,7 +245,7 @@ void AntiEntropy::prioritise_missing(const port::Turn& turn) {
         if (lacks) PartitionSchedule::prioritise(group, turn.now.steady);
     }
     for (const auto& [place, age] : partitions_.apart())
-        if (!missing_.complete(place.first, age.tokens))
+        if (!tools_.missing.complete(place.first, age.tokens))
             PartitionSchedule::prioritise(kit::existing(partitions_.find(place), "the partition is scheduled"),
                                           turn.now.steady);
     partitions_.changed();
@@ -287,7 +270,7 @@ void AntiEntropy::look_who_is_up(Instant now) {
 }
 
 void AntiEntropy::prioritise_missed(const port::Turn& turn) {
-    const Instant promised{turn.now.steady.us - limits_.convergence_target.us};
+    const Instant promised{turn.now.steady.us - tools_.limits.convergence_target.us};
     const bool member = ring().member(tools_.members.self().node) != nullptr;
     for (const auto& [table, token] : tools_.missed.missed()) {
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
@@ -299,7 +282,7 @@ void AntiEntropy::prioritise_missed(const port::Turn& turn) {
 }
 
 void AntiEntropy::prioritise_past(const port::Turn& turn) {
-    for (const auto& [table, token] : past_.take_due(turn.now.steady))
+    for (const auto& [table, token] : tools_.past.take_due(turn.now.steady))
         partitions_.prioritise(table, TokenRange{token, token}, turn.now.steady);
 }
 
@@ -330,7 +313,7 @@ void AntiEntropy::begin_rounds(const port::Turn& turn) {
         }
         check_at_ = std::max(check_at_, begun_at_ + even_pause());
         if (turn.now.steady < check_at_) return;
-        const bool hastened_only = !limits_.repair_window.covers(turn.now.wall);
+        const bool hastened_only = !tools_.limits.repair_window.covers(turn.now.wall);
         const auto next = partitions_.next(turn.now.steady, interval(), hastened_only, [&](const Comparison& age) {
             return age.prioritised || leads(age, turn.now.steady);
         });
@@ -350,9 +333,7 @@ void AntiEntropy::begin_rounds(const port::Turn& turn) {
 Result<std::uint64_t> AntiEntropy::request(const port::Turn& turn, const RepairRequest& request, JobDone then) {
     if (stopped_) return fail(Code::closed, "this node is stopping");
     if (epoch_ != ring().epoch) update_schedule(turn);
-    const bool known =
-        request.table.value == 0 ||
-        std::any_of(tables_.begin(), tables_.end(), [&](const ComparedTable& t) { return t.id == request.table; });
+    const bool known = request.table.value == 0 || std::ranges::count(tables_, request.table, &ComparedTable::id) != 0;
     if (!known) return fail(Code::not_found, kit::text("there is no table ", request.table.value));
     const Member* self = ring().member(tools_.members.self().node);
     const bool here = request.datacentre.empty() || (self != nullptr && self->datacentre == request.datacentre);
@@ -408,8 +389,8 @@ Convergence AntiEntropy::convergence() const {
 }
 
 std::string AntiEntropy::problem() const {
-    if (oldest_ <= limits_.convergence_target) return {};
-    const port::DayWindow& window = limits_.repair_window;
+    if (oldest_ <= tools_.limits.convergence_target) return {};
+    const port::DayWindow& window = tools_.limits.repair_window;
     // The closed window is the reason, whatever failed before: no round starts until it opens.
     const std::string why = window.covers(pumped_at_.wall)
                                 ? so_far_.problem

@@ -16,10 +16,8 @@
 // Paper: DeCandia et al., Dynamo, SOSP 2007, 4.7.
 #pragma once
 
-#include <list>
 #include <set>
 
-#include "port/limits.h"
 #include "repair/scheduler/exchange_responder.h"
 #include "repair/scheduler/group_watch.h"
 #include "repair/scheduler/partition_schedule.h"
@@ -29,7 +27,6 @@
 #include "repair/session/sync_round.h"
 #include "repair/tombstones/purge_permits.h"
 #include "repair/tombstones/purge_proofs.h"
-#include "tables/past_actors.h"
 
 namespace ashlar::repair {
 
@@ -37,27 +34,6 @@ namespace ashlar::repair {
 struct ComparedTable {
     TableId id;
     bool forgets = false;  ///< its resolver allows the purge of tombstones (repair/tombstones/purge_rule.h)
-};
-
-/// What anti-entropy uses; all of it must outlive it.
-struct Dependencies {
-    HashTrees& forest;
-    RangeHashes& sums;
-    StorageEngine& engine;  ///< reports every write to the forest
-    const Joiner& joiner;
-    port::Works& works;
-    member::Members& members;
-    tables::Catalogue& catalogue;
-    const tables::EpochFence& fence;
-    tables::EntryCheck& entries;
-    tables::GroupCommit& commits;
-    tables::MissedWrites& missed;    ///< writes that other owners missed
-    tables::MissingRanges& missing;  ///< ranges that this node is missing
-    tables::PastActors& past;        ///< partitions in which actors are over
-    base::BackgroundPace& pace;
-    const port::Limits& limits;
-    Log& log;
-    Meter& meter;
 };
 
 class AntiEntropy {
@@ -85,7 +61,7 @@ public:
     /// For gossip: the time since the oldest proof, as of the last check.
     Duration oldest() const { return oldest_; }
     /// No version that this node creates from now on may have an earlier timestamp: a proof has reported its clock.
-    WallTime stamps_from() const { return WallTime{tools_.told.us - limits_.tombstone_grace.us}; }
+    WallTime stamps_from() const { return WallTime{tools_.told.us - tools_.limits.tombstone_grace.us}; }
     /// The clock is now far behind stamps_from(). Forgets what was derived from its earlier readings.
     void clock_fell_back(WallTime now) {
         tools_.told = WallTime{0};
@@ -186,10 +162,6 @@ private:
     void put_off(Instant now, PartitionState& age, const RoundResult& outcome);
     void count(const RoundResult& outcome, std::size_t partitions);
 
-    const port::Limits& limits_;
-    Log& log_;
-    tables::MissingRanges& missing_;
-    tables::PastActors& past_;
     PendingRequests requests_;
     RoundTools tools_;
     PurgePermits permits_;

@@ -50,7 +50,7 @@ void AntiEntropy::begin_group(const port::Turn& turn, std::uint32_t index) {
     RunningGroup& running = running_groups_[name];
     running.group = index;
     running.began = turn.now.steady;
-    running.times_marked = missing_.times_marked();
+    running.times_marked = tools_.missing.times_marked();
     group.running = true;
     auto exchange = std::make_shared<GroupExchange>(
         tools_, permits_, std::move(request),
@@ -107,7 +107,7 @@ void AntiEntropy::group_ended(const port::Turn& turn, std::uint64_t name, const 
 
 /// This node has what any owner held of all partitions that were proven equal.
 void AntiEntropy::fill_group(const port::Turn& turn, const RunningGroup& running, const GroupCells& left_out) {
-    if (!missing_.any()) return;
+    if (!tools_.missing.any()) return;
     const GroupState& group = partitions_.groups()[running.group];
     const std::vector<TokenRange> partitions = partitions_.tokens_of(group.of);
     tables::MissingRanges::Filled filled;
@@ -116,11 +116,11 @@ void AntiEntropy::fill_group(const port::Turn& turn, const RunningGroup& running
         for (std::uint32_t number = 0; number < partitions.size(); ++number)
             if (!left_out.contains(table, number)) base::add(tokens, partitions[number]);
     }
-    missing_.filled(turn, filled, running.times_marked);
+    tools_.missing.filled(turn, filled, running.times_marked);
     for (const wire::GroupCells& run : left_out.runs()) {
         for (std::uint32_t number = run.first; number <= run.last; ++number) {
             const TokenRange& tokens = partitions[number];
-            if (missing_.complete(run.table, tokens)) continue;
+            if (tools_.missing.complete(run.table, tokens)) continue;
             if (PartitionState* age = partitions_.find({run.table, tokens.first}))
                 PartitionSchedule::prioritise(*age, turn.now.steady);
         }

@@ -26,7 +26,7 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
                                      [table](const ComparedTable& one) { return one.id == table && one.forgets; });
     if (job != nullptr || !forgets) return request;
     request.asks_all = std::ranges::any_of(request.partitions, [this, table](const TokenRange& tokens) {
-        return past_.wants_proof({table, tokens.first});
+        return tools_.past.wants_proof({table, tokens.first});
     });
     for (const Member& member : ring.members)
         if (std::find(age.owners.begin(), age.owners.end(), member.node) == age.owners.end())
@@ -57,8 +57,7 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     const std::optional<PartitionState> age = partitions_.state_of(place);
     if (!age) {
         RepairReport tally;
-        const bool dropped = std::none_of(tables_.begin(), tables_.end(),
-                                          [&place](const ComparedTable& table) { return table.id == place.first; });
+        const bool dropped = std::ranges::count(tables_, place.first, &ComparedTable::id) == 0;
         tally.problem = dropped ? "the table has been dropped" : "this node no longer owns the partition";
         if (job != nullptr) jobs_.done(turn, *job, false, 0, tally);
         return;
@@ -72,7 +71,7 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.term = request.epoch;
     running.owners = age->owners;
     running.began = turn.now.steady;
-    running.times_marked = missing_.times_marked();
+    running.times_marked = tools_.missing.times_marked();
     running.asks_all = request.asks_all;
     if (job != nullptr) running.job = *job;
     running.whole = (job == nullptr || job->tokens.size() > 1 || job->tokens.front() == age->tokens) &&
@@ -151,11 +150,11 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     age.failures = 0;
     age.differs = false;
     age.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
-    PurgeProofs& proofs = proofs_.try_emplace(table, limits_.tombstone_grace).first->second;
+    PurgeProofs& proofs = proofs_.try_emplace(table, tools_.limits.tombstone_grace).first->second;
     for (const auto& [piece, clock] : outcome.proven) {
         // The clock may have been corrected during the round.
-        if (clock > turn.now.wall + limits_.tombstone_grace + limits_.clock_skew) continue;
-        const WallTime floor{clock.us - limits_.tombstone_grace.us};
+        if (clock > turn.now.wall + tools_.limits.tombstone_grace + tools_.limits.clock_skew) continue;
+        const WallTime floor{clock.us - tools_.limits.tombstone_grace.us};
         proofs.prove(piece, floor, turn.now.steady);
         tools_.catalogue.note_purge_proof(floor);
     }
@@ -166,16 +165,15 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     end.forget_before = permits_.known(table, tokens);
     tell_owners(turn, age, end);
     tools_.missed.forget_missed(table, tokens, running.began);
-    missing_.filled(turn, {{table, {tokens}}}, running.times_marked);
+    tools_.missing.filled(turn, {{table, {tokens}}}, running.times_marked);
     // All owners have what any owner had, and no other member has anything.
     if (running.asks_all && outcome.withheld_by.empty() && !tools_.catalogue.topology().moves())
-        past_.note_proof({table, tokens.first}, running.began);
+        tools_.past.note_proof({table, tokens.first}, running.began);
 }
 
 void AntiEntropy::put_off(Instant now, PartitionState& age, const RoundResult& outcome) {
     const std::set<NodeId>& silent = outcome.tally.silent;
-    const bool passes =
-        std::any_of(silent.begin(), silent.end(), [this](NodeId node) { return !down_.contains(node); });
+    const bool passes = std::ranges::any_of(silent, [this](NodeId node) { return !down_.contains(node); });
     partitions_.failed(age, now, interval(), passes, outcome.lasting ? retry_pause : catch_up_pause);
     if (outcome.newer_permit.us != 0) age.not_before = now + std::min(PartitionSchedule::priority_pause, interval());
 }
@@ -191,8 +189,7 @@ void AntiEntropy::hear(const port::Turn& turn, NodeId from, const wire::SyncResu
     // Only owners start rounds. A node that proves nothing may permit nothing.
     if (std::find(age->owners.begin(), age->owners.end(), from) == age->owners.end()) return;
     // While an owner is down, no other node could have proven more.
-    const bool lacks_owner =
-        std::any_of(age->owners.begin(), age->owners.end(), [this](NodeId owner) { return down_.contains(owner); });
+    const bool lacks_owner = std::ranges::any_of(age->owners, [this](NodeId owner) { return down_.contains(owner); });
     if (end.proven || lacks_owner) age->led_at = turn.now.steady;
     const Asked asked = std::exchange(age->asked[from], {});
     if (!end.proven) return;
@@ -223,7 +220,7 @@ void AntiEntropy::count(const RoundResult& outcome, std::size_t partitions) {
     counters_.given_bytes.add(static_cast<std::int64_t>(tally.bytes_given));
     counters_.fetched.add(static_cast<std::int64_t>(tally.entries_fetched));
     counters_.fetched_bytes.add(static_cast<std::int64_t>(tally.bytes_fetched));
-    if (tally.entries_too_large != 0) log_.write(LogLevel::error, "replicas still differ: " + tally.problem);
+    if (tally.entries_too_large != 0) tools_.log.write(LogLevel::error, "replicas still differ: " + tally.problem);
 }
 
 }  // namespace ashlar::repair

@@ -55,6 +55,15 @@ void ExchangeResponder::say(const port::Turn& turn, NodeId to, port::Channel cha
     (void)turn.effects.send(peer, channel, message);
 }
 
+template <class Response>
+void ExchangeResponder::refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& why) {
+    Response failure;
+    failure.ref = ref;
+    failure.fault = wire::Fault::of(why);
+    failure.load_milli = tools_.transfers.own_pressure();
+    say(turn, to, port::Channel::background, failure);
+}
+
 Result<void> ExchangeResponder::admit_more() const {
     if (closed_) return fail(Code::closed, "this node is stopping");
     if (under_way_ >= under_way_most)
@@ -94,21 +103,17 @@ Result<void> ExchangeResponder::check_pieces(const std::vector<TokenRange>& piec
     bool sorted = !pieces.empty();
     for (std::size_t i = 0; i < pieces.size() && sorted; ++i)
         sorted = pieces[i].first <= pieces[i].last && (i == 0 || pieces[i - 1].last < pieces[i].first);
-    return sorted ? Result<void>()
-                  : Result<void>(fail(Code::invalid_request, "the ranges must be sorted and not empty"));
+    return sorted ? Result<void>() : fail(Code::invalid_request, "the ranges must be sorted and not empty");
 }
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::HashRequest& ask) {
     auto admitted = check_pieces(ask.pieces);
     if (admitted && ask.slice_bits != 0) admitted = check_slices(ask.within, ask.slice_bits);
     if (admitted) admitted = admit(turn, from, ask.table, ask.epoch, ask.pieces);
+    if (!admitted) return refuse<wire::HashResponse>(turn, from, ask.ref, admitted.error());
     wire::HashResponse answer;
     answer.ref = ask.ref;
     answer.load_milli = tools_.transfers.own_pressure();
-    if (!admitted) {
-        answer.fault = wire::Fault::of(admitted.error());
-        return say(turn, from, port::Channel::background, answer);
-    }
     if (ask.proof) note_round(turn.now.steady, from, ask);
     for (const TokenRange& piece : ask.pieces)
         answer.forget_before = std::max(answer.forget_before, permits_.known(ask.table, piece));
@@ -120,11 +125,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Ha
                     [this, from, ask](const port::Turn& later, const Result<HashReport>& report) {
                         if (report) return summed(later, from, ask, *report);
                         --under_way_;
-                        wire::HashResponse failure;
-                        failure.ref = ask.ref;
-                        failure.fault = wire::Fault::of(report.error());
-                        failure.load_milli = tools_.transfers.own_pressure();
-                        say(later, from, port::Channel::background, failure);
+                        refuse<wire::HashResponse>(later, from, ask.ref, report.error());
                     });
 }
 
@@ -176,14 +177,11 @@ void ExchangeResponder::summed(const port::Turn& turn, NodeId from, const wire::
 }
 
 void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask) {
+    auto admitted = admit(turn, from, ask);
+    if (!admitted) return refuse<wire::GroupResponse>(turn, from, ask.ref, admitted.error());
     wire::GroupResponse answer;
     answer.ref = ask.ref;
     answer.load_milli = tools_.transfers.own_pressure();
-    auto admitted = admit(turn, from, ask);
-    if (!admitted) {
-        answer.fault = wire::Fault::of(admitted.error());
-        return say(turn, from, port::Channel::background, answer);
-    }
     ++under_way_;
     std::make_shared<GroupHashes>(
         tools_, permits_, std::move(*admitted),
@@ -198,7 +196,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Gr
                 say(synced, from, port::Channel::background, full);
             });
         })
-        ->begin(turn);
+        ->go_on(turn);
 }
 
 /// A repeated request may arrive after the end of its round: the first one counts.
@@ -242,13 +240,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Fe
     auto admitted = check_pieces(ask.pieces);
     if (admitted) admitted = check_slices(ask.only);
     if (admitted) admitted = admit(turn, from, ask.table, ask.epoch, ask.pieces);
-    if (!admitted) {
-        wire::FetchResponse failure;
-        failure.ref = ask.ref;
-        failure.fault = wire::Fault::of(admitted.error());
-        failure.load_milli = tools_.transfers.own_pressure();
-        return say(turn, from, port::Channel::background, failure);
-    }
+    if (!admitted) return refuse<wire::FetchResponse>(turn, from, ask.ref, admitted.error());
     ++under_way_;
     PageRequest request{ask.table,       Keep{ask.as_of, ask.forget_before},
                         ask.pieces,      PageEnd{ask.resume, ask.after_token, Bytes(ask.after_key)},
@@ -289,10 +281,7 @@ void ExchangeResponder::hear(const port::Turn& turn, NodeId from, const wire::Pu
     if (joined && !writes.empty()) {
         if (auto applied = tools_.engine.apply(writes); !applied) joined = applied.error();
     }
-    const std::uint32_t load = tools_.transfers.own_pressure();
-    if (!joined)
-        return say(turn, from, port::Channel::background,
-                   wire::EntriesAck{give.ref, wire::Fault::of(joined.error()), load});
+    if (!joined) return refuse<wire::EntriesAck>(turn, from, give.ref, joined.error());
     ++under_way_;
     tools_.commits.after_all([this, from, ref = give.ref](const port::Turn& later) {
         --under_way_;

@@ -42,6 +42,8 @@ private:
     /// Sends the response to a request.
     void say(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message,
              unsigned tries = 0);
+    template <class Response>
+    void refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& why);
 
     RoundTools& tools_;
     PurgePermits& permits_;

@@ -113,9 +113,7 @@ void RepairJobs::end_if_done(const port::Turn& turn, std::uint64_t request) {
 }
 
 void RepairJobs::close(const port::Turn& turn) {
-    std::map<std::uint64_t, Open> open = std::move(open_);
-    open_.clear();
-    for (auto& [name, one] : open) one.then(turn, fail(Code::closed, "this node is stopping"));
+    for (auto& [name, one] : std::exchange(open_, {})) one.then(turn, fail(Code::closed, "this node is stopping"));
 }
 
 }  // namespace ashlar::repair

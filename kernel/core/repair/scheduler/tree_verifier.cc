@@ -21,25 +21,22 @@ std::uint64_t live_keys(const Content& content) {
 
 }  // namespace
 
-TreeVerifier::TreeVerifier(RoundTools& tools, const PurgePermits& permits, const port::Limits& limits, Log& log,
-                           Meter& meter, std::uint64_t seed)
+TreeVerifier::TreeVerifier(RoundTools& tools, const PurgePermits& permits, std::uint64_t seed)
     : tools_(tools),
       permits_(permits),
-      limits_(limits),
-      log_(log),
       verified_keys_(
-          meter.metric("ashlar_repair_verified_keys_total",
-                       "Keys that the background verification has read and checked against the Merkle trees.")),
-      lost_keys_(meter.metric("ashlar_repair_lost_keys_total",
-                              "Keys that the background verification found missing from this node's storage.")),
+          tools.meter.metric("ashlar_repair_verified_keys_total",
+                             "Keys that the background verification has read and checked against the Merkle trees.")),
+      lost_keys_(tools.meter.metric("ashlar_repair_lost_keys_total",
+                                    "Keys that the background verification found missing from this node's storage.")),
       origin_(kit::hash64({}, seed)) {}
 
 void TreeVerifier::pump(const port::Turn& turn) {
-    if (scan_at_.us == 0) scan_at_ = turn.now.steady + std::min(limits_.verify_interval, first_pause_most);
+    if (scan_at_.us == 0) scan_at_ = turn.now.steady + std::min(tools_.limits.verify_interval, first_pause_most);
     if (is_scanning_ || turn.now.steady < scan_at_) return;
     scan_at_ = turn.now.steady + search_pause;
     // A single node has no replica to repair from.
-    if (tools_.catalogue.ring()->members.size() < 2 || !limits_.repair_window.covers(turn.now.wall)) return;
+    if (tools_.catalogue.ring()->members.size() < 2 || !tools_.limits.repair_window.covers(turn.now.wall)) return;
     const std::optional<TokenRange> bucket = next_bucket(turn);
     if (!bucket) return;
     is_scanning_ = true;
@@ -91,7 +88,7 @@ void TreeVerifier::scanned(const port::Turn& turn, TableId table, const TokenRan
     const std::uint64_t lost = live_keys(*expected) - found.keys;
     lost_keys_.add(static_cast<std::int64_t>(lost));
     const tables::ServedTable* served = tools_.catalogue.find(table);
-    log_.write(
+    tools_.log.write(
         LogLevel::error,
         kit::text("at least ", lost, " keys of table ", served != nullptr ? served->table->name : "",
                   " have disappeared from this node's storage (tokens ", kit::hex16(bucket.first), " to ",
@@ -105,8 +102,10 @@ Duration TreeVerifier::pause_after(Instant now, std::uint64_t keys, std::uint64_
         for (const auto& [table, tree] : tools_.forest.trees()) all_keys_ += tree.keys_about(whole_circle);
     }
     const std::uint64_t share_ppm = std::min(keys, all_keys_) * 1'000'000 / std::max<std::uint64_t>(all_keys_, 1);
-    const std::uint64_t spread_us = static_cast<std::uint64_t>(limits_.verify_interval.us / 1000) * share_ppm / 1000;
-    const std::uint64_t budget_us = std::max(bytes, verified_bytes_least) * 1'000'000 / limits_.verify_bytes_per_second;
+    const std::uint64_t spread_us =
+        static_cast<std::uint64_t>(tools_.limits.verify_interval.us / 1000) * share_ppm / 1000;
+    const std::uint64_t budget_us =
+        std::max(bytes, verified_bytes_least) * 1'000'000 / tools_.limits.verify_bytes_per_second;
     return Duration{static_cast<std::int64_t>(std::max(spread_us, budget_us))};
 }
 

@@ -9,7 +9,6 @@
 
 #include <optional>
 
-#include "port/limits.h"
 #include "repair/session/round_state.h"
 #include "repair/tombstones/purge_permits.h"
 
@@ -17,8 +16,7 @@ namespace ashlar::repair {
 
 class TreeVerifier {
 public:
-    TreeVerifier(RoundTools& tools, const PurgePermits& permits, const port::Limits& limits, Log& log, Meter& meter,
-                 std::uint64_t seed);
+    TreeVerifier(RoundTools& tools, const PurgePermits& permits, std::uint64_t seed);
 
     /// Call it about once a second, and when it is due.
     void pump(const port::Turn& turn);
@@ -32,8 +30,6 @@ private:
 
     RoundTools& tools_;
     const PurgePermits& permits_;
-    const port::Limits& limits_;
-    Log& log_;
     Meter::Counter &verified_keys_, &lost_keys_;
     /// The trees are visited in turn, each from this token once around the ring.
     const Token origin_;

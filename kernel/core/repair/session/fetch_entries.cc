@@ -15,11 +15,6 @@ constexpr unsigned full_tries_most = 100;
 
 }  // namespace
 
-void FetchEntries::end(const port::Turn& turn, const Result<void>& outcome) {
-    const Done done = std::move(done_);
-    done(turn, outcome);
-}
-
 /// As many ranges as entries may be in flight: a range from a list of tokens usually holds one.
 std::vector<TokenRange> FetchEntries::next_pieces() const {
     const std::size_t most = std::min(tools_.transfers.window(peer_), pieces_.size() - first_);
@@ -28,7 +23,7 @@ std::vector<TokenRange> FetchEntries::next_pieces() const {
 }
 
 void FetchEntries::go_on(const port::Turn& turn) {
-    if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
+    if (task_->stopped) return end(turn, stopped());
     if (first_ == pieces_.size()) return end(turn, {});
     wire::FetchRequest ask;
     ask.epoch = task_->epoch;
@@ -42,21 +37,18 @@ void FetchEntries::go_on(const port::Turn& turn) {
     ask.entries_max = static_cast<std::uint32_t>(tools_.transfers.window(peer_));
     ask.only = only_;
     const TokenRange asked{ask.pieces.front().first, ask.pieces.back().last};
-    tools_.requests.ask(turn, peer_, port::Channel::background, ask,
-                        [self = shared_from_this(), asked](const port::Turn& later, const wire::Message* message) {
-                            const auto* answer =
-                                message == nullptr ? nullptr : std::get_if<wire::FetchResponse>(message);
-                            if (answer == nullptr)
-                                return self->end(later, fail(Code::timed_out, "a replica did not respond"));
-                            self->heard(later, *answer, asked);
-                        });
+    auto then = [self = shared_from_this(), asked](const port::Turn& later, const wire::Message* message) {
+        const auto* answer = std::get_if<wire::FetchResponse>(message);
+        if (answer == nullptr) return self->end(later, fail(Code::timed_out, "a replica did not respond"));
+        self->heard(later, *answer, asked);
+    };
+    tools_.requests.ask(turn, peer_, port::Channel::background, ask, std::move(then));
 }
 
 Result<void> FetchEntries::check(const port::Turn& turn, const wire::FetchResponse& answer) const {
     for (const wire::ScanLine& line : answer.lines) {
         const auto first = pieces_.begin() + static_cast<std::ptrdiff_t>(first_);
-        const auto after = std::upper_bound(first, pieces_.end(), line.token,
-                                            [](Token token, const TokenRange& piece) { return token < piece.first; });
+        const auto after = std::ranges::upper_bound(first, pieces_.end(), line.token, {}, &TokenRange::first);
         if (after == first || !std::prev(after)->holds(line.token))
             return fail(Code::corrupt, kit::text("a replica sent token ", line.token, ", which was not requested"));
         if (auto fit = tools_.entries.check(turn, task_->table, line.entry); !fit) return fit;
@@ -70,7 +62,7 @@ void FetchEntries::pass_over(Token token) {
 }
 
 void FetchEntries::heard(const port::Turn& turn, const wire::FetchResponse& answer, const TokenRange& asked) {
-    if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
+    if (task_->stopped) return end(turn, stopped());
     if (!answer.fault.none()) return end(turn, answer.fault.error());
     if (auto fit = check(turn, answer); !fit) return end(turn, fit);
     const bool forward =
@@ -95,7 +87,7 @@ void FetchEntries::heard(const port::Turn& turn, const wire::FetchResponse& answ
 }
 
 void FetchEntries::join_in(const port::Turn& turn, std::vector<Line> lines, Duration pause, unsigned tries) {
-    if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
+    if (task_->stopped) return end(turn, stopped());
     if (!lines.empty()) {
         std::vector<Write> writes;
         for (const Line& line : lines)

@@ -13,18 +13,12 @@ namespace ashlar::repair {
 /// Hashes of the entries that a peer holds, by token and key.
 using Seen = std::map<std::pair<Token, Bytes>, std::uint64_t>;
 
-class FetchEntries : public std::enable_shared_from_this<FetchEntries> {
+class FetchEntries : public PeerStep, public std::enable_shared_from_this<FetchEntries> {
 public:
     /// `seen`: filled if given; it must live until `done` is called.
-    FetchEntries(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, std::vector<TokenRange> pieces, Seen* seen,
-                 Done done, wire::KeySlices only = {})
-        : tools_(tools),
-          task_(std::move(task)),
-          peer_(peer),
-          pieces_(std::move(pieces)),
-          seen_(seen),
-          done_(std::move(done)),
-          only_(std::move(only)) {}
+    FetchEntries(const PeerStep& parent, std::vector<TokenRange> pieces, Seen* seen, Done done,
+                 wire::KeySlices only = {})
+        : PeerStep(parent, std::move(done)), pieces_(std::move(pieces)), seen_(seen), only_(std::move(only)) {}
 
     void go_on(const port::Turn& turn);
 
@@ -35,16 +29,11 @@ private:
     void pass_over(Token token);
     void join_in(const port::Turn& turn, std::vector<Line> lines, Duration pause, unsigned tries);
     void note(const std::vector<Line>& lines);
-    void end(const port::Turn& turn, const Result<void>& outcome);
 
-    RoundTools& tools_;
-    std::shared_ptr<Task> task_;
-    NodeId peer_;
     std::vector<TokenRange> pieces_;  ///< all requested ranges
     std::size_t first_ = 0;           ///< the first that is not complete
     PageEnd after_;
     Seen* seen_;
-    Done done_;
     wire::KeySlices only_;  ///< of the keys in the ranges
 };
 

@@ -11,7 +11,7 @@ void GroupExchange::begin(const port::Turn& turn) {
     std::make_shared<GroupHashes>(
         tools_, permits_, request_.group,
         [self = shared_from_this()](const port::Turn& later, const auto& mine) { self->hashed(later, mine); })
-        ->begin(turn);
+        ->go_on(turn);
 }
 
 void GroupExchange::hashed(const port::Turn& turn, const Result<std::vector<TableHashes>>& mine) {
@@ -58,15 +58,9 @@ void GroupExchange::ask(const port::Turn& turn, NodeId node) {
 }
 
 const wire::GroupResponse* GroupExchange::usable(NodeId node, const wire::Message* message) {
-    const auto* response = message == nullptr ? nullptr : std::get_if<wire::GroupResponse>(message);
-    if (response == nullptr) {
-        const bool is_down = tools_.members.state(node) == PeerState::down;
-        failed(node, fail(Code::timed_out, is_down ? "a replica is down" : "a replica did not respond"));
-    } else if (!response->fault.none()) {
-        failed(node, response->fault.error());
-        return nullptr;
-    }
-    return response;
+    const auto response = response_in<wire::GroupResponse>(message, tools_.members.state(node) == PeerState::down);
+    if (!response) failed(node, response.error());
+    return response ? *response : nullptr;
 }
 
 void GroupExchange::heard(const port::Turn& turn, NodeId node, const wire::Message* message) {

@@ -46,10 +46,9 @@ public:
 
     GroupHashes(RoundTools& tools, const PurgePermits& permits, GroupToHash group, Then then)
         : tools_(tools), permits_(permits), group_(std::move(group)), then_(std::move(then)) {}
-    void begin(const port::Turn& turn) { go_on(turn); }
+    void go_on(const port::Turn& turn);
 
 private:
-    void go_on(const port::Turn& turn);
     /// Whether the tree knows that there is nothing.
     bool is_empty(TableId table) const;
     void ask(const port::Turn& turn, TableId table);

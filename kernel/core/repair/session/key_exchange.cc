@@ -40,13 +40,8 @@ int further_bits(const Difference& found, const std::vector<TokenContent>& mine,
 
 bool KeyExchange::pays(const RoundTools& tools, NodeId peer, std::uint32_t keys) {
     const wire::RosterEntry* entry = tools.members.entry(peer);
-    return keys > tools.keys_fetched_whole && entry != nullptr &&
+    return keys > tools.limits.keys_fetched_whole && entry != nullptr &&
            std::min(entry->protocol_max, tools.members.self().protocol_max) >= wire::protocol_of_slices;
-}
-
-void KeyExchange::end(const port::Turn& turn, const Result<void>& outcome) {
-    const Done done = std::move(done_);
-    done(turn, outcome);
 }
 
 void KeyExchange::begin(const port::Turn& turn) {
@@ -62,7 +57,7 @@ void KeyExchange::compare(const port::Turn& turn, const wire::KeySlices& within,
     SliceScan* scan = work.get();
     auto summed = [self = shared_from_this(), scan, ask](const port::Turn& later, const Result<void>& outcome) {
         if (!outcome) return self->end(later, outcome);
-        if (self->task_->stopped) return self->end(later, fail(Code::closed, "the comparison was stopped"));
+        if (self->task_->stopped) return self->end(later, stopped());
         auto heard = [self, bits = ask.slice_bits, mine = std::move(scan->sums)](const port::Turn& then,
                                                                                  const wire::Message* message) {
             const auto theirs = hashes_in(then.now.steady, self->tools_, *self->task_, self->peer_, message);
@@ -102,10 +97,10 @@ void KeyExchange::exchange(const port::Turn& turn, Wanted fetched, Wanted given)
     };
     Done give = [this, token, given = std::move(given), sent](const port::Turn& later, const Result<void>& outcome) {
         if (!outcome || !given) return sent(later, outcome);
-        std::make_shared<SendEntries>(tools_, task_, peer_, token, &seen_, sent, *given)->go_on(later);
+        std::make_shared<SendEntries>(*this, token, &seen_, sent, *given)->go_on(later);
     };
     if (!fetched) return give(turn, {});
-    std::make_shared<FetchEntries>(tools_, task_, peer_, token, &seen_, std::move(give), *fetched)->go_on(turn);
+    std::make_shared<FetchEntries>(*this, token, &seen_, std::move(give), *fetched)->go_on(turn);
 }
 
 }  // namespace ashlar::repair

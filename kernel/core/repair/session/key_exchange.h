@@ -10,10 +10,9 @@
 
 namespace ashlar::repair {
 
-class KeyExchange : public std::enable_shared_from_this<KeyExchange> {
+class KeyExchange : public PeerStep, public std::enable_shared_from_this<KeyExchange> {
 public:
-    KeyExchange(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, Token token, Done done)
-        : tools_(tools), task_(std::move(task)), peer_(peer), token_(token), done_(std::move(done)) {}
+    KeyExchange(const PeerStep& parent, Token token, Done done) : PeerStep(parent, std::move(done)), token_(token) {}
 
     /// Whether that is better than to fetch a token of which this node holds so many keys.
     static bool pays(const RoundTools& tools, NodeId peer, std::uint32_t keys);
@@ -26,14 +25,9 @@ private:
     /// Nothing: no key of it is to travel that way.
     using Wanted = std::optional<wire::KeySlices>;
     void exchange(const port::Turn& turn, Wanted fetched, Wanted given);
-    void end(const port::Turn& turn, const Result<void>& outcome);
 
-    RoundTools& tools_;
-    std::shared_ptr<Task> task_;
-    NodeId peer_;
     Token token_;
     Seen seen_;
-    Done done_;
 };
 
 }  // namespace ashlar::repair

@@ -41,19 +41,14 @@ wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces)
 
 Result<const wire::HashResponse*> hashes_in(Instant now, RoundTools& tools, Task& task, NodeId peer,
                                             const wire::Message* message) {
-    if (task.stopped) return fail(Code::closed, "the comparison was stopped");
-    const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
-    if (answer == nullptr) return fail(Code::timed_out, "a replica did not respond");
-    if (!answer->fault.none()) return answer->fault.error();
+    if (task.stopped) return PeerStep::stopped();
+    const auto response = response_in<wire::HashResponse>(message);
+    if (!response) return response;
+    const wire::HashResponse* answer = *response;
     tools.transfers.answered(now, peer, 1, answer->load_milli);
     if (answer->forget_before <= task.keep.forget_before) return answer;
     task.newer_permit = std::max(task.newer_permit, answer->forget_before);
     return fail(Code::conflict, "a replica has a newer tombstone purge cutoff");
-}
-
-void PeerExchange::end(const port::Turn& turn, const Result<void>& outcome) {
-    const Done done = std::move(done_);
-    done(turn, outcome);
 }
 
 void PeerExchange::begin(const port::Turn& turn, std::vector<DifferingPiece> known, std::vector<TokenRange> unknown) {
@@ -61,14 +56,17 @@ void PeerExchange::begin(const port::Turn& turn, std::vector<DifferingPiece> kno
     unknown.empty() ? next(turn) : compare(turn, std::move(unknown));
 }
 
+Done PeerExchange::then_next() {
+    return [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
+        outcome ? self->next(later) : self->end(later, outcome);
+    };
+}
+
 void PeerExchange::next(const port::Turn& turn) {
     if (!task_->stopped && !large_.empty()) {
         const Token token = large_.back();
         large_.pop_back();
-        auto done = [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
-            outcome ? self->next(later) : self->end(later, outcome);
-        };
-        return std::make_shared<KeyExchange>(tools_, task_, peer_, token, std::move(done))->begin(turn);
+        return std::make_shared<KeyExchange>(*this, token, then_next())->begin(turn);
     }
     while (!task_->stopped && !left_.empty()) {
         const DifferingPiece piece = left_.back();
@@ -83,12 +81,9 @@ void PeerExchange::next(const port::Turn& turn) {
         if (task_->dry_run) continue;
         std::vector<TokenRange> pieces = with_alike(piece);
         if (piece.mine != 0) return give(turn, std::move(pieces), nullptr);
-        return fetch(turn, std::move(pieces), nullptr,
-                     [self = shared_from_this()](const port::Turn& later, const auto& outcome) {
-                         outcome ? self->next(later) : self->end(later, outcome);
-                     });
+        return fetch(turn, std::move(pieces), nullptr, then_next());
     }
-    end(turn, task_->stopped ? Result<void>(fail(Code::closed, "the comparison was stopped")) : Result<void>());
+    end(turn, task_->stopped ? stopped() : Result<void>());
 }
 
 /// Takes this piece and all others of which the same side has nothing: one stream costs less than one for each.
@@ -112,8 +107,7 @@ void PeerExchange::sum_up(const port::Turn& turn, HashRequest request, Told told
                     [self = shared_from_this(), ask = std::move(ask), told = std::move(told)](
                         const port::Turn& later, const Result<HashReport>& mine) {
                         if (!mine) return self->end(later, mine.error());
-                        if (self->task_->stopped)
-                            return self->end(later, fail(Code::closed, "the comparison was stopped"));
+                        if (self->task_->stopped) return self->end(later, stopped());
                         self->tools_.requests.ask(
                             later, self->peer_, port::Channel::background, ask,
                             [self, told, report = *mine](const port::Turn& then, const wire::Message* message) {
@@ -184,14 +178,11 @@ void PeerExchange::exchange(const port::Turn& turn, const Difference& found) {
 }
 
 void PeerExchange::fetch(const port::Turn& turn, std::vector<TokenRange> pieces, Seen* seen, Done then) {
-    std::make_shared<FetchEntries>(tools_, task_, peer_, std::move(pieces), seen, std::move(then))->go_on(turn);
+    std::make_shared<FetchEntries>(*this, std::move(pieces), seen, std::move(then))->go_on(turn);
 }
 
 void PeerExchange::give(const port::Turn& turn, std::vector<TokenRange> pieces, const Seen* seen) {
-    auto done = [self = shared_from_this()](const port::Turn& later, const Result<void>& outcome) {
-        outcome ? self->next(later) : self->end(later, outcome);
-    };
-    std::make_shared<SendEntries>(tools_, task_, peer_, std::move(pieces), seen, std::move(done))->go_on(turn);
+    std::make_shared<SendEntries>(*this, std::move(pieces), seen, then_next())->go_on(turn);
 }
 
 }  // namespace ashlar::repair

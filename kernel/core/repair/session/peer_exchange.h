@@ -26,10 +26,10 @@ wire::HashRequest hash_request(const Task& task, std::vector<TokenRange> pieces)
 Result<const wire::HashResponse*> hashes_in(Instant now, RoundTools& tools, Task& task, NodeId peer,
                                             const wire::Message* message);
 
-class PeerExchange : public std::enable_shared_from_this<PeerExchange> {
+class PeerExchange : public PeerStep, public std::enable_shared_from_this<PeerExchange> {
 public:
     PeerExchange(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, Done done)
-        : tools_(tools), task_(std::move(task)), peer_(peer), done_(std::move(done)) {}
+        : PeerStep(tools, std::move(task), peer, std::move(done)) {}
 
     /// `known`: ranges that differ; `unknown`: ranges that may differ.
     void begin(const port::Turn& turn, std::vector<DifferingPiece> known, std::vector<TokenRange> unknown);
@@ -37,6 +37,8 @@ public:
 private:
     using Told = std::function<void(const port::Turn&, const HashReport&, const wire::HashResponse&)>;
     void next(const port::Turn& turn);
+    /// For a step after which the exchange goes on, unless that step fails.
+    Done then_next();
     std::vector<TokenRange> with_alike(const DifferingPiece& piece);
     void compare(const port::Turn& turn, std::vector<TokenRange> pieces);
     void compare_tokens(const port::Turn& turn, const DifferingPiece& piece);
@@ -47,15 +49,10 @@ private:
     void exchange(const port::Turn& turn, const Difference& found);
     void fetch(const port::Turn& turn, std::vector<TokenRange> pieces, Seen* seen, Done then);
     void give(const port::Turn& turn, std::vector<TokenRange> pieces, const Seen* seen);
-    void end(const port::Turn& turn, const Result<void>& outcome);
 
-    RoundTools& tools_;
-    std::shared_ptr<Task> task_;
-    NodeId peer_;
     std::vector<DifferingPiece> left_;  ///< the last is compared first
     std::vector<Token> large_;          ///< tokens that differ, and are still to be compared key by key
     Seen seen_;                         ///< received in the current exchange of tokens
-    Done done_;
 };
 
 }  // namespace ashlar::repair

@@ -23,11 +23,6 @@ const wire::Fault* fault_of(const wire::Message& message, wire::Ref& ref) {
 
 }  // namespace
 
-void PendingRequests::put(const port::Turn& turn, std::uint64_t ref, Open open) {
-    Open& kept = open_.emplace(ref, std::move(open)).first->second;
-    send(turn, kept);
-}
-
 void PendingRequests::send(const port::Turn& turn, Open& open) {
     ++open.tries;
     open.again = turn.now.steady + open.patience;

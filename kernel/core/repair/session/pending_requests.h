@@ -28,13 +28,13 @@ public:
     template <class Ask>
     void ask(const port::Turn& turn, NodeId to, port::Channel channel, Ask question, Then then) {
         question.ref = wire::Ref{++refs_};
-        Open open;
+        Open& open = open_[question.ref.value];
         open.to = to;
         open.channel = channel;
         open.patience = timeout_of(question);
         wire::encode(question, open.bytes);
         open.then = std::move(then);
-        put(turn, question.ref.value, std::move(open));
+        send(turn, open);
     }
     /// Calls `then` after a pause.
     void later(const port::Turn& turn, Duration pause, std::function<void(const port::Turn&)> then) {
@@ -70,7 +70,6 @@ private:
     static Duration timeout_of(const Ask&) {
         return seconds(3);
     }
-    void put(const port::Turn& turn, std::uint64_t ref, Open open);
     void send(const port::Turn& turn, Open& open);
     bool worth_waiting_for(const port::Turn& turn, NodeId peer);
     void fell_silent(const port::Turn& turn, NodeId peer);

@@ -7,11 +7,13 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "ashlar/host.h"
 #include "ashlar/storage_engine.h"
 #include "kit/text.h"
+#include "port/limits.h"
 #include "port/works.h"
 #include "repair/hash_tree/range_hashes.h"
 #include "repair/repair_request.h"
@@ -21,14 +23,15 @@
 #include "tables/epoch_fence.h"
 #include "tables/group_commit.h"
 #include "tables/missed_writes.h"
+#include "tables/past_actors.h"
 
 namespace ashlar::repair {
 
-/// Shared by all rounds of a node.
-struct RoundTools {
+/// What anti-entropy uses; all of it must outlive it.
+struct Dependencies {
     HashTrees& forest;
     RangeHashes& sums;
-    StorageEngine& engine;
+    StorageEngine& engine;  ///< reports every write to the forest
     const Joiner& joiner;
     port::Works& works;
     member::Members& members;
@@ -36,11 +39,20 @@ struct RoundTools {
     const tables::EpochFence& fence;
     tables::EntryCheck& entries;
     tables::GroupCommit& commits;
-    tables::MissedWrites& missed;
+    tables::MissedWrites& missed;    ///< writes that other owners missed
+    tables::MissingRanges& missing;  ///< ranges that this node is missing
+    tables::PastActors& past;        ///< partitions in which actors are over
+    base::BackgroundPace& pace;
+    const port::Limits& limits;
+    Log& log;
+    Meter& meter;
+};
+
+/// Shared by all rounds of a node.
+struct RoundTools : Dependencies {
     PendingRequests& requests;
     TransferPace transfers;
-    std::uint32_t keys_fetched_whole;  ///< Limits::keys_fetched_whole
-    WallTime told{0};                  ///< the latest clock that this node reported in a proof
+    WallTime told{0};  ///< the latest clock that this node reported in a proof
 
     /// The node's name, for log lines and errors.
     std::string name(NodeId node) const {
@@ -66,13 +78,43 @@ struct Task {
         if (keys != 0) tally.differing[peer] += keys;
     }
     void learn(Token token) {
-        auto after = std::upper_bound(pieces.begin(), pieces.end(), token,
-                                      [](Token t, const TokenRange& piece) { return t < piece.first; });
+        const auto after = std::ranges::upper_bound(pieces, token, {}, &TokenRange::first);
         if (after != pieces.begin()) learned[static_cast<std::size_t>(after - pieces.begin()) - 1] = visit;
     }
 };
 
 /// How a part of a round reports that it is done.
 using Done = std::function<void(const port::Turn&, const Result<void>&)>;
+
+/// The response in what PendingRequests has delivered. Fails if there is none, or if it reports a fault.
+template <class Response>
+Result<const Response*> response_in(const wire::Message* message, bool is_down = false) {
+    const auto* response = std::get_if<Response>(message);
+    if (response == nullptr) return fail(Code::timed_out, is_down ? "a replica is down" : "a replica did not respond");
+    if (!response->fault.none()) return response->fault.error();
+    return response;
+}
+
+/// A part of a round that deals with one peer, and reports its outcome once.
+class PeerStep {
+public:
+    static Error stopped() { return fail(Code::closed, "the comparison was stopped"); }
+
+protected:
+    PeerStep(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, Done done)
+        : tools_(tools), task_(std::move(task)), peer_(peer), done_(std::move(done)) {}
+    /// Does a part of the work of `parent`.
+    PeerStep(const PeerStep& parent, Done done)
+        : PeerStep(parent.tools_, parent.task_, parent.peer_, std::move(done)) {}
+
+    void end(const port::Turn& turn, const Result<void>& outcome) { std::exchange(done_, nullptr)(turn, outcome); }
+
+    RoundTools& tools_;
+    std::shared_ptr<Task> task_;
+    NodeId peer_;
+
+private:
+    Done done_;
+};
 
 }  // namespace ashlar::repair

@@ -6,13 +6,8 @@
 
 namespace ashlar::repair {
 
-void SendEntries::end(const port::Turn& turn, const Result<void>& outcome) {
-    const Done done = std::move(done_);
-    done(turn, outcome);
-}
-
 void SendEntries::go_on(const port::Turn& turn) {
-    if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
+    if (task_->stopped) return end(turn, stopped());
     if (last_page_ || pieces_.empty()) return end(turn, {});
     auto work = std::make_unique<EntryScan>(
         tools_.engine.snapshot(), tools_.joiner,
@@ -26,7 +21,7 @@ void SendEntries::go_on(const port::Turn& turn) {
 }
 
 void SendEntries::scanned(const port::Turn& turn, EntryScan& scan) {
-    if (task_->stopped) return end(turn, fail(Code::closed, "the comparison was stopped"));
+    if (task_->stopped) return end(turn, stopped());
     task_->tally.entries_too_large += scan.too_large;
     last_page_ = !scan.more;
     after_ = scan.end;
@@ -45,19 +40,16 @@ void SendEntries::scanned(const port::Turn& turn, EntryScan& scan) {
     const std::size_t bytes = bytes_of(lines);
     // A page that is too large for the background transport is a single entry (entry_scan.h).
     const port::Channel channel = bytes > background_most ? port::Channel::link : port::Channel::background;
-    tools_.requests.ask(turn, peer_, channel, give,
-                        [self = shared_from_this(), entries = lines.size(), bytes](const port::Turn& later,
-                                                                                   const wire::Message* message) {
-                            const auto* answer = message == nullptr ? nullptr : std::get_if<wire::EntriesAck>(message);
-                            if (answer == nullptr)
-                                return self->end(later, fail(Code::timed_out, "a replica did not respond"));
-                            self->taken(later, *answer, entries, bytes);
-                        });
+    auto then = [self = shared_from_this(), entries = lines.size(), bytes](const port::Turn& later,
+                                                                           const wire::Message* message) {
+        const auto answer = response_in<wire::EntriesAck>(message);
+        answer ? self->taken(later, **answer, entries, bytes) : self->end(later, answer.error());
+    };
+    tools_.requests.ask(turn, peer_, channel, give, std::move(then));
 }
 
 void SendEntries::taken(const port::Turn& turn, const wire::EntriesAck& answer, std::size_t entries,
                         std::size_t bytes) {
-    if (!answer.fault.none()) return end(turn, answer.fault.error());
     task_->tally.entries_given += entries;
     task_->tally.bytes_given += bytes;
     tools_.transfers.answered(turn.now.steady, peer_, entries, answer.load_milli);

@@ -5,34 +5,23 @@
 
 namespace ashlar::repair {
 
-class SendEntries : public std::enable_shared_from_this<SendEntries> {
+class SendEntries : public PeerStep, public std::enable_shared_from_this<SendEntries> {
 public:
     /// Skips entries that the peer is known to hold in the same form (`seen`, if given).
-    SendEntries(RoundTools& tools, std::shared_ptr<Task> task, NodeId peer, std::vector<TokenRange> pieces,
-                const Seen* seen, Done done, wire::KeySlices only = {})
-        : tools_(tools),
-          task_(std::move(task)),
-          peer_(peer),
-          pieces_(std::move(pieces)),
-          seen_(seen),
-          done_(std::move(done)),
-          only_(std::move(only)) {}
+    SendEntries(const PeerStep& parent, std::vector<TokenRange> pieces, const Seen* seen, Done done,
+                wire::KeySlices only = {})
+        : PeerStep(parent, std::move(done)), pieces_(std::move(pieces)), seen_(seen), only_(std::move(only)) {}
 
     void go_on(const port::Turn& turn);
 
 private:
     void scanned(const port::Turn& turn, EntryScan& scan);
     void taken(const port::Turn& turn, const wire::EntriesAck& answer, std::size_t entries, std::size_t bytes);
-    void end(const port::Turn& turn, const Result<void>& outcome);
 
-    RoundTools& tools_;
-    std::shared_ptr<Task> task_;
-    NodeId peer_;
     std::vector<TokenRange> pieces_;
     PageEnd after_;
     bool last_page_ = false;
     const Seen* seen_;
-    Done done_;
     wire::KeySlices only_;  ///< of the keys in the ranges
 };
 

@@ -68,12 +68,9 @@ void SyncRound::ask(const port::Turn& turn, NodeId node) {
 }
 
 void SyncRound::heard(const port::Turn& turn, NodeId node, const wire::Message* message) {
-    const auto* answer = message == nullptr ? nullptr : std::get_if<wire::HashResponse>(message);
-    if (answer == nullptr)
-        return failed(
-            node, fail(Code::timed_out, tools_.members.state(node) == PeerState::down ? "a replica is down"
-                                                                                      : "a replica did not respond"));
-    if (!answer->fault.none()) return failed(node, answer->fault.error());
+    const auto response = response_in<wire::HashResponse>(message, tools_.members.state(node) == PeerState::down);
+    if (!response) return failed(node, response.error());
+    const wire::HashResponse* answer = *response;
     if (is_other(node)) tools_.transfers.answered(turn.now.steady, node, 0, answer->load_milli);
     if (answer->forget_before > request_.keep.forget_before) {
         task_->newer_permit = std::max(task_->newer_permit, answer->forget_before);
@@ -88,15 +85,15 @@ void SyncRound::heard(const port::Turn& turn, NodeId node, const wire::Message* 
 void SyncRound::failed(NodeId node, const Error& error) {
     outcome_.withheld_by.insert(node);
     if (node != tools_.members.self().node && !is_other(node)) return;
-    outcome_.tally.silent.insert(node);
+    task_->tally.silent.insert(node);
     outcome_.lasting = outcome_.lasting || (error.code != Code::conflict && error.code != Code::closed);
-    outcome_.tally.problem = kit::text(tools_.name(node), ": ", error.detail);
+    task_->tally.problem = kit::text(tools_.name(node), ": ", error.detail);
 }
 
 void SyncRound::all_said(const port::Turn& turn) {
     if (task_->stopped || task_->newer_permit.us != 0) return end(turn);
     task_->tally.ranges_compared += task_->pieces.size() * request_.others.size();
-    prove(turn);
+    prove();
     std::vector<bool> differs(request_.partitions.size());
     for (const NodeId node : request_.others) {
         const Said& said = said_[node];
@@ -124,7 +121,7 @@ void SyncRound::find_copies() {
     }
 }
 
-void SyncRound::prove(const port::Turn&) {
+void SyncRound::prove() {
     if (!clear_) outcome_.withheld_by.insert(tools_.members.self().node);
     WallTime least = wall_;
     for (const auto& [node, said] : said_) {
@@ -233,12 +230,8 @@ void SyncRound::visit(const port::Turn& turn, std::size_t other, std::vector<Dif
 }
 
 void SyncRound::end(const port::Turn& turn) {
+    outcome_.tally = task_->tally;
     RepairReport& tally = outcome_.tally;
-    std::set<NodeId> silent = std::move(tally.silent);
-    std::string problem = std::move(tally.problem);
-    tally = task_->tally;
-    tally.silent = std::move(silent);
-    tally.problem = std::move(problem);
     if (tally.entries_too_large != 0 && tally.problem.empty())
         tally.problem =
             kit::text(tally.entries_too_large, " entries are too large to send between nodes; resolve their siblings");

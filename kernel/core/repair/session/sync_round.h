@@ -50,7 +50,6 @@ public:
     void begin(const port::Turn& turn);
     /// The round ends soon, and proves nothing.
     void stop() { task_->stopped = true; }
-    const RepairReport& tally() const { return task_->tally; }
 
 private:
     struct Said {
@@ -63,7 +62,7 @@ private:
     void ask(const port::Turn& turn, NodeId node);
     void heard(const port::Turn& turn, NodeId node, const wire::Message* message);
     void all_said(const port::Turn& turn);
-    void prove(const port::Turn& turn);
+    void prove();
     void find_copies();
     void next_visit(const port::Turn& turn);
     void visit(const port::Turn& turn, std::size_t other, std::vector<DifferingPiece> known,
