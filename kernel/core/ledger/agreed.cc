@@ -114,15 +114,8 @@ void put_ring(kit::Writer& out, const Ring& ring) {
 Ring take_ring(kit::Reader& in) {
     Ring out;
     out.epoch.value = in.varint();
-    std::uint64_t members = in.count(11);
-    for (std::uint64_t i = 0; i < members && in.ok(); ++i) out.members.push_back(take_member(in));
-    std::uint64_t claims = in.count(16);
-    for (std::uint64_t i = 0; i < claims && in.ok(); ++i) {
-        Claim claim;
-        claim.first = in.u64();
-        claim.owner.value = in.u64();
-        out.claims.push_back(claim);
-    }
+    out.members = take_list(in, 11, take_member);
+    out.claims = take_list(in, 16, [](kit::Reader& one) { return Claim{one.u64(), NodeId{one.u64()}}; });
     return out;
 }
 
@@ -306,10 +299,8 @@ std::vector<NodeId> Agreed::voters() const {
 
 std::vector<port::Table> gone(const Agreed& before, const Agreed& now) {
     std::vector<port::Table> out;
-    for (const port::Table& table : before.tables) {
-        auto same = [&table](const port::Table& other) { return other.id == table.id; };
-        if (std::none_of(now.tables.begin(), now.tables.end(), same)) out.push_back(table);
-    }
+    for (const port::Table& table : before.tables)
+        if (std::ranges::count(now.tables, table.id, &port::Table::id) == 0) out.push_back(table);
     return out;
 }
 

@@ -62,7 +62,7 @@ void put_machines(kit::Writer& out, const Agreed& agreed) {
 }
 
 void take_machines(kit::Reader& in, Agreed& agreed) {
-    for (std::uint64_t n = in.count(2); n > 0 && in.ok(); --n) agreed.machines.push_back(take_text(in));
+    agreed.machines = take_list(in, 2, take_text);
     if (!rising(agreed.machines, std::less<>())) in.spoil();
     if (in.u8() == 0) return;
     for (Member* member : all_places(agreed)) member->machine = take_u32(in);

@@ -54,11 +54,7 @@ void put_layout(kit::Writer& out, const Ring& ring) {
 Ring take_layout(kit::Reader& in) {
     Ring out;
     out.epoch.value = in.varint();
-    std::vector<Place> places;
-    for (std::uint64_t n = in.count(2); n > 0 && in.ok(); --n) {
-        std::string datacentre = take_text(in);
-        places.emplace_back(std::move(datacentre), take_text(in));
-    }
+    const auto places = take_list(in, 2, [](kit::Reader& one) { return Place{take_text(one), take_text(one)}; });
     for (std::uint64_t n = in.count(10); n > 0 && in.ok(); --n) {
         Member member;
         member.node.value = in.u64();
@@ -147,10 +143,9 @@ void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtak
     for (std::uint64_t n = in.count(8); n > 0 && in.ok(); --n) {
         port::FormerRing& former = move.former.emplace_back();
         former.ring = take_layout(in);
-        for (std::uint64_t tables = in.count(3); tables > 0 && in.ok(); --tables) {
-            const TableId table{take_u32(in)};
-            former.replication.emplace_back(table, take_replication(in));
-        }
+        former.replication = take_list(in, 3, [](kit::Reader& one) {
+            return std::pair{TableId{take_u32(one)}, take_replication(one)};
+        });
     }
     for (std::uint64_t n = in.count(11); n > 0 && in.ok(); --n) {
         port::RingSpan& span = move.spans.emplace_back();
@@ -167,8 +162,7 @@ void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtak
     const std::uint8_t flags = in.u8();
     move.paused = (flags & flag_paused) != 0;
     move.plan = in.u64();
-    if ((flags & flag_leaving) == 0) return;
-    for (std::uint64_t n = in.count(11); n > 0 && in.ok(); --n) move.leaving.push_back(take_member(in));
+    if ((flags & flag_leaving) != 0) move.leaving = take_list(in, 11, take_member);
 }
 
 bool move_holds(const Ring& wanted, const port::RingMove& move) {

@@ -1,5 +1,7 @@
 #include "ledger/changes.h"
 
+#include <utility>
+
 #include "kit/text.h"
 
 namespace ashlar::ledger {
@@ -22,10 +24,8 @@ void Changes::ask(const port::Turn& turn, Edit edit, Then then) {
 void Changes::start(const port::Turn& turn) {
     if (!storing_.empty() || waiting_.empty()) return;
     next_ = ledger_.state();
-    std::vector<Change> asked = std::move(waiting_);
-    waiting_.clear();
     std::vector<std::pair<Change, Error>> refused;
-    for (Change& change : asked) {
+    for (Change& change : std::exchange(waiting_, {})) {
         auto done = change.edit(next_);
         if (done)
             storing_.push_back(std::move(change));
@@ -78,9 +78,7 @@ void Changes::stored(const port::Turn& turn, const Result<void>& outcome) {
         retry_at_ = turn.now.steady + doubt_pause;
         return;
     }
-    std::vector<Change> done = std::move(storing_);
-    storing_.clear();
-    for (Change& change : done) change.then(turn, outcome);
+    for (Change& change : std::exchange(storing_, {})) change.then(turn, outcome);
     start(turn);
 }
 

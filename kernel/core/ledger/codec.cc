@@ -29,10 +29,7 @@ void put_ballot(kit::Writer& out, const wire::Ballot& ballot) {
 }
 
 wire::Ballot take_ballot(kit::Reader& in) {
-    wire::Ballot out;
-    out.round = in.varint();
-    out.node.value = in.u64();
-    return out;
+    return {in.varint(), NodeId{in.u64()}};
 }
 
 void put_vote(kit::Writer& out, const Vote& vote) {
@@ -121,38 +118,21 @@ Bytes encode_body(const State& state) {
     return body;
 }
 
-std::vector<Address> take_addresses(kit::Reader& in) {
-    std::vector<Address> out;
-    for (std::uint64_t n = in.count(9); n > 0 && in.ok(); --n) {
-        Address& address = out.emplace_back();
-        address.node.value = in.u64();
-        address.background_at = take_text(in);
-    }
-    return out;
+Address take_address(kit::Reader& in) {
+    return {NodeId{in.u64()}, take_text(in)};
 }
 
 /// Not canonical: the reader is spoilt.
 base::TokenRanges take_gaps(kit::Reader& in) {
-    base::TokenRanges out;
-    for (std::uint64_t n = in.count(16); n > 0 && in.ok(); --n) {
-        TokenRange& gap = out.emplace_back();
-        gap.first = in.u64();
-        gap.last = in.u64();
-    }
+    base::TokenRanges out = take_list(in, 16, [](kit::Reader& one) { return TokenRange{one.u64(), one.u64()}; });
     if (!base::is_canonical(out)) in.spoil();
     return out;
 }
 
-std::vector<Gap> take_table_gaps(kit::Reader& in) {
-    std::vector<Gap> out;
-    for (std::uint64_t n = in.count(3); n > 0 && in.ok(); --n) {
-        Gap& gap = out.emplace_back();
-        for (std::uint64_t tables = in.count(1); tables > 0 && in.ok(); --tables)
-            gap.tables.push_back(TableId{take_u32(in)});
-        gap.tokens = take_gaps(in);
-        if (gap.tables.empty() || gap.tokens.empty() || !std::ranges::is_sorted(gap.tables)) in.spoil();
-    }
-    return out;
+Gap take_table_gap(kit::Reader& in) {
+    Gap gap{take_list(in, 1, [](kit::Reader& one) { return TableId{take_u32(one)}; }), take_gaps(in)};
+    if (gap.tables.empty() || gap.tokens.empty() || !std::ranges::is_sorted(gap.tables)) in.spoil();
+    return gap;
 }
 
 std::uint64_t checksum(View version_and_length, View body) {
@@ -214,7 +194,7 @@ Result<State> decode(View bytes) {
     state.dropped = take_tables(in);
     if (found_format >= 2) {
         state.replicator = take_text(in);
-        state.addresses = take_addresses(in);
+        state.addresses = take_list(in, 9, take_address);
     }
     if (found_format >= 3) {
         state.times_marked = take_u32(in);
@@ -231,7 +211,7 @@ Result<State> decode(View bytes) {
         }
     }
     if (found_format >= format) {
-        state.table_gaps = take_table_gaps(in);
+        state.table_gaps = take_list(in, 3, take_table_gap);
         for (Address& address : state.addresses) address.protocol = in.u8();
     }
     state.keeps_request_records = found_format == format_with_records;

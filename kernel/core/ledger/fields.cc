@@ -98,12 +98,7 @@ void put_replication(kit::Writer& out, const Replication& replication) {
 Replication take_replication(kit::Reader& in) {
     Replication out;
     out.replicas = take_u32(in);
-    std::uint64_t groups = in.count(2);
-    for (std::uint64_t i = 0; i < groups && in.ok(); ++i) {
-        std::string datacentre = take_text(in);
-        std::uint32_t replicas = take_u32(in);
-        out.per_datacentre.emplace_back(std::move(datacentre), replicas);
-    }
+    out.per_datacentre = take_list(in, 2, [](kit::Reader& one) { return std::pair{take_text(one), take_u32(one)}; });
     return out;
 }
 
@@ -113,10 +108,7 @@ void put_tables(kit::Writer& out, const std::vector<port::Table>& tables) {
 }
 
 std::vector<port::Table> take_tables(kit::Reader& in) {
-    std::vector<port::Table> out;
-    std::uint64_t tables = in.count(16);
-    for (std::uint64_t i = 0; i < tables && in.ok(); ++i) out.push_back(take_table(in));
-    return out;
+    return take_list(in, 16, take_table);
 }
 
 std::uint8_t flags_of(const port::Table& table) {

@@ -17,6 +17,14 @@ bool rising(const std::vector<T>& items, Less less) {
     return std::adjacent_find(items.begin(), items.end(), not_less) == items.end();
 }
 
+/// Reads a count, and so many items with `take`. Each item has at least `least` bytes.
+template <class Take>
+auto take_list(kit::Reader& in, std::uint64_t least, Take take) {
+    std::vector<decltype(take(in))> out;
+    for (std::uint64_t n = in.count(least); n > 0 && in.ok(); --n) out.push_back(take(in));
+    return out;
+}
+
 /// A 32-bit number as varint; a larger one spoils the reader.
 std::uint32_t take_u32(kit::Reader& in);
 /// A name: at most 1024 bytes, longer ones spoil the reader.
