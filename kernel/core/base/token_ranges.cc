@@ -29,16 +29,7 @@ void add(TokenRanges& set, const TokenRange& tokens) {
 }
 
 void take_away(TokenRanges& set, const TokenRange& tokens) {
-    TokenRanges left;
-    for (const TokenRange& range : set) {
-        if (tokens.last < range.first || range.last < tokens.first) {
-            left.push_back(range);
-            continue;
-        }
-        if (range.first < tokens.first) left.push_back(TokenRange{range.first, tokens.first - 1});
-        if (tokens.last < range.last) left.push_back(TokenRange{tokens.last + 1, range.last});
-    }
-    set = std::move(left);
+    set = without(set, {tokens});
 }
 
 TokenRanges common(const TokenRanges& one, const TokenRanges& other) {
@@ -63,8 +54,7 @@ TokenRanges united(const TokenRanges& one, const TokenRanges& other) {
 TokenRanges without(const TokenRanges& one, const TokenRanges& other) {
     TokenRanges out;
     for (TokenRange left : one) {
-        auto at = std::lower_bound(other.begin(), other.end(), left.first,
-                                   [](const TokenRange& range, Token first) { return range.last < first; });
+        auto at = std::ranges::lower_bound(other, left.first, {}, &TokenRange::last);
         for (; at != other.end() && at->first <= left.last; ++at) {
             if (left.first < at->first) out.push_back({left.first, at->first - 1});
             if (at->last >= left.last) break;
@@ -76,8 +66,7 @@ TokenRanges without(const TokenRanges& one, const TokenRanges& other) {
 }
 
 bool holds_any(const TokenRanges& set, const TokenRange& tokens) {
-    auto at = std::lower_bound(set.begin(), set.end(), tokens.first,
-                               [](const TokenRange& range, Token first) { return range.last < first; });
+    auto at = std::ranges::lower_bound(set, tokens.first, {}, &TokenRange::last);
     return at != set.end() && at->first <= tokens.last;
 }
 

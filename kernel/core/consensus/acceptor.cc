@@ -18,7 +18,7 @@ bool may_ask(const ledger::State& state, NodeId node, std::uint64_t voters, std:
     if (state.agreed.epoch().value != 0) return is_voter(state.agreed, node);
     if (voters_hash(0, founders) == voters) return listed(founders);
     auto value = ledger::decode_agreed(state.vote.value);
-    return !value || voters_hash(0, voters_of(*value)) != voters || listed(voters_of(*value));
+    return !value || voters_hash(0, value->voters()) != voters || listed(value->voters());
 }
 
 Result<void> check_ballot(const ledger::State& state, Epoch epoch, const wire::Ballot& ballot) {
@@ -58,18 +58,14 @@ std::uint64_t voters_hash(std::uint64_t origin, std::span<const NodeId> voters) 
     return mark == 0 ? 1 : mark;
 }
 
-std::vector<NodeId> voters_of(const ledger::Agreed& agreed) {
-    return agreed.voters();
-}
-
 bool is_voter(const ledger::Agreed& agreed, NodeId node) {
-    return std::ranges::binary_search(voters_of(agreed), node);
+    return std::ranges::binary_search(agreed.voters(), node);
 }
 
 std::uint64_t mark_of(const ledger::State& state, std::uint64_t founders) {
     if (state.agreed.epoch().value == 0) return state.vote.epoch.value == 1 ? state.vote.voters : founders;
     if (!is_voter(state.agreed, state.node)) return 0;
-    return voters_hash(state.agreed.origin, voters_of(state.agreed));
+    return voters_hash(state.agreed.origin, state.agreed.voters());
 }
 
 Result<VoteResult> promise(ledger::State& state, const wire::Prepare& asked, std::span<const NodeId> founders) {
@@ -103,6 +99,13 @@ Result<VoteResult> accept(ledger::State& state, const wire::Accept& asked) {
     return VoteResult{true, asked.ballot, asked.ballot, {}};
 }
 
+Result<void> require_granted(const Result<VoteResult>& said, VoteResult& keep) {
+    if (!said) return said.error();
+    keep = *said;
+    if (!keep.granted) return fail(Code::conflict, "a higher ballot was promised");
+    return {};
+}
+
 Result<ledger::Agreed> proper_value(const ledger::Agreed& before, View value, std::uint64_t mark) {
     auto agreed = ledger::decode_agreed(value);
     if (!agreed) return agreed;
@@ -110,8 +113,7 @@ Result<ledger::Agreed> proper_value(const ledger::Agreed& before, View value, st
         return fail(Code::corrupt, kit::text("the proposed cluster metadata has epoch ", agreed->epoch().value,
                                              ", which does not follow epoch ", before.epoch().value));
     }
-    bool ours =
-        before.epoch().value == 0 ? voters_hash(0, voters_of(*agreed)) == mark : agreed->origin == before.origin;
+    bool ours = before.epoch().value == 0 ? voters_hash(0, agreed->voters()) == mark : agreed->origin == before.origin;
     if (!ours) return fail(Code::corrupt, "the proposed cluster metadata belongs to a different cluster");
     return agreed;
 }

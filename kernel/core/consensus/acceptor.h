@@ -25,7 +25,6 @@ inline constexpr std::uint64_t round_leap_max = std::uint64_t{1} << 24;
 /// A hash that identifies a sorted list of voters in messages. `origin` is that of the cluster, 0 before the first
 /// ring.
 std::uint64_t voters_hash(std::uint64_t origin, std::span<const NodeId> voters);
-std::vector<NodeId> voters_of(const ledger::Agreed& agreed);
 bool is_voter(const ledger::Agreed& agreed, NodeId node);
 /// The hash of the voters among which this node votes on the epoch after `state.agreed`; 0: it has no vote. `founders`
 /// is the hash of the founders that this node sees. It counts while there is no ring and the node is bound to no list.
@@ -44,6 +43,9 @@ struct VoteResult {
 Result<VoteResult> promise(ledger::State& state, const wire::Prepare& asked, std::span<const NodeId> founders);
 /// Fails in the same cases, and if the value is invalid.
 Result<VoteResult> accept(ledger::State& state, const wire::Accept& asked);
+
+/// For an edit of the ledger: copies a vote's result to `keep`, and fails unless it was granted.
+Result<void> require_granted(const Result<VoteResult>& said, VoteResult& keep);
 
 /// Decodes `value`; fails if the voters with the hash `mark` cannot decide it as the state after `before`.
 Result<ledger::Agreed> proper_value(const ledger::Agreed& before, View value, std::uint64_t mark);

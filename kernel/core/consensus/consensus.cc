@@ -21,13 +21,6 @@ constexpr Duration other_ring_lasts = seconds(130);
 constexpr Duration not_among_lasts = seconds(10);
 constexpr Duration unserved_lasts = seconds(130);
 
-Result<void> not_granted(const Result<VoteResult>& said, VoteResult& keep) {
-    if (!said) return said.error();
-    keep = *said;
-    if (!keep.granted) return fail(Code::conflict, "a higher ballot was promised");
-    return {};
-}
-
 }  // namespace
 
 Consensus::Consensus(Parts parts)
@@ -96,7 +89,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Prepare& a
     parts_.changes.ask(
         turn,
         [verdict, asked, founders = founders_](ledger::State& at) {
-            return not_granted(promise(at, asked, founders), *verdict);
+            return require_granted(promise(at, asked, founders), *verdict);
         },
         [this, verdict, asked, from](const port::Turn& later, const Result<void>& outcome) {
             preparing_.erase(from);
@@ -125,7 +118,7 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Accept& as
         [verdict, value, asked](ledger::State& at) {
             wire::Accept kept = asked;
             kept.value = *value;
-            return not_granted(accept(at, kept), *verdict);
+            return require_granted(accept(at, kept), *verdict);
         },
         [this, verdict, from, epoch = asked.epoch, ballot = asked.ballot](const port::Turn& later,
                                                                           const Result<void>& outcome) {

@@ -18,8 +18,7 @@ std::optional<NodeReplacement> place_of(const Member& member, const wire::Roster
 }
 
 bool is_sighted(const std::vector<PeerView>& sightings, NodeId node) {
-    return std::any_of(sightings.begin(), sightings.end(),
-                       [node](const PeerView& seen) { return seen.entry->node == node; });
+    return std::ranges::any_of(sightings, [node](const PeerView& seen) { return seen.entry->node == node; });
 }
 
 }  // namespace
@@ -61,8 +60,7 @@ std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& s
         if (is_another && (is_member || seen.state != PeerState::down)) bearers.push_back(&seen);
     }
     const std::vector<Member> members = held.members();
-    const bool knows_all =
-        std::all_of(members.begin(), members.end(), [&](const Member& m) { return is_sighted(sightings, m.node); });
+    const bool knows_all = std::ranges::all_of(members, [&](const Member& m) { return is_sighted(sightings, m.node); });
     const std::string takes_in = kit::text("add it with `ashlar cluster plan --join ", self.name, "`");
     if (bearers.empty() && knows_all) return "it is waiting to join; " + takes_in;
     if (after.us == 0)

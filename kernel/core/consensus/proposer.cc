@@ -73,11 +73,11 @@ Result<bool> Proposer::set_out() {
     if (kind == Proposal::Kind::finish && !voted) return false;
     if (kind == Proposal::Kind::found && epoch.value != 1) return false;
     if (epoch.value > 1) {
-        at_.voters = voters_of(state.agreed);
+        at_.voters = state.agreed.voters();
     } else if (kind == Proposal::Kind::finish) {
         auto value = ledger::decode_agreed(state.vote.value);
         if (!value) return value.error();
-        at_.voters = voters_of(*value);
+        at_.voters = value->voters();
     } else {
         at_.voters = at_.proposal.founders;
     }
@@ -136,12 +136,8 @@ void Proposer::open_ballot(const port::Turn& turn) {
     wire::Prepare prepare{at_.epoch, ballot, at_.mark};
     parts_.changes.ask(
         turn,
-        [verdict, prepare, voters = at_.voters](ledger::State& state) -> Result<void> {
-            auto said = promise(state, prepare, voters);
-            if (!said) return said.error();
-            *verdict = std::move(*said);
-            if (!verdict->granted) return fail(Code::conflict, "a higher ballot was promised");
-            return {};
+        [verdict, prepare, voters = at_.voters](ledger::State& state) {
+            return require_granted(promise(state, prepare, voters), *verdict);
         },
         [this, verdict, number = at_.number](const port::Turn& later, const Result<void>& outcome) {
             if (number != at_.number || step_ != Step::binding) return;
@@ -224,13 +220,8 @@ void Proposer::vote_myself(const port::Turn& turn) {
     auto value = std::make_shared<Bytes>(at_.value);
     parts_.changes.ask(
         turn,
-        [verdict, value, epoch = at_.epoch, ballot = at_.round.ballot(),
-         mark = at_.mark](ledger::State& state) -> Result<void> {
-            auto said = accept(state, wire::Accept{epoch, ballot, mark, *value});
-            if (!said) return said.error();
-            *verdict = std::move(*said);
-            if (!verdict->granted) return fail(Code::conflict, "a higher ballot was promised");
-            return {};
+        [verdict, value, epoch = at_.epoch, ballot = at_.round.ballot(), mark = at_.mark](ledger::State& state) {
+            return require_granted(accept(state, wire::Accept{epoch, ballot, mark, *value}), *verdict);
         },
         [this, verdict, number = at_.number, ballot = at_.round.ballot()](const port::Turn& later,
                                                                           const Result<void>& outcome) {
@@ -305,9 +296,7 @@ void Proposer::pump(const port::Turn& turn) {
 
 void Proposer::close(const port::Turn& turn, bool last) {
     const Error nothing = fail(Code::closed, "this node is stopping; the change was not started");
-    std::deque<Proposal> waiting;
-    waiting.swap(waiting_);
-    for (Proposal& proposal : waiting) proposal.then(turn, nothing);
+    for (Proposal& proposal : std::exchange(waiting_, {})) proposal.then(turn, nothing);
     if (step_ == Step::idle || (step_ == Step::alone && !last)) return;
     constexpr const char* unknown =
         "this node is stopping; the change may still take effect, so check before you retry";

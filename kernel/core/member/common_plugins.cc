@@ -14,12 +14,8 @@ constexpr std::string_view single_kinds[] = {"partitioner", "replicator", "failu
 
 /// Maps each of them to "NAME VERSION".
 std::map<std::string_view, std::string_view> single_parts(std::string_view parts) {
-    std::map<std::string_view, std::string_view> out;
-    for (const std::string_view piece : pieces_of(parts)) {
-        const std::size_t space = std::min(piece.find(' '), piece.size());
-        if (std::ranges::count(single_kinds, piece.substr(0, space)) != 0)
-            out[piece.substr(0, space)] = piece.substr(std::min(space + 1, piece.size()));
-    }
+    auto out = values_of(parts);
+    std::erase_if(out, [](const auto& part) { return std::ranges::count(single_kinds, part.first) == 0; });
     return out;
 }
 
@@ -56,6 +52,15 @@ std::vector<std::string_view> pieces_of(std::string_view text) {
     return out;
 }
 
+std::map<std::string_view, std::string_view> values_of(std::string_view text) {
+    std::map<std::string_view, std::string_view> out;
+    for (const std::string_view piece : pieces_of(text)) {
+        const std::size_t space = std::min(piece.find(' '), piece.size());
+        out[piece.substr(0, space)] = piece.substr(std::min(space + 1, piece.size()));
+    }
+    return out;
+}
+
 std::optional<std::uint8_t> format_at(const wire::RosterEntry& node, std::string_view resolver) {
     const auto found = std::ranges::find(node.formats, kit::resolver_tag(resolver), &wire::LoadedFormat::tag);
     return found == node.formats.end() ? std::nullopt : std::optional(found->format);
@@ -76,6 +81,14 @@ std::string differing_parts(std::string_view ours, std::string_view theirs) {
     for (const auto& [kind, plugin] : there)
         if (!here.contains(kind)) put_one(out, here_and_there(kind, "", plugin));
     return out;
+}
+
+void add_differing_settings(std::string& out, std::string_view ours, std::string_view theirs) {
+    auto here = values_of(ours), there = values_of(theirs);
+    for (const auto& [name, value] : here)
+        if (value != there[name]) put_one(out, here_and_there(name, value, there[name]));
+    for (const auto& [name, value] : there)
+        if (!here.contains(name) && !value.empty()) put_one(out, here_and_there(name, "", value));
 }
 
 std::string differing_formats(const wire::RosterEntry& ours, const wire::RosterEntry& theirs, const Resolvers& used,

@@ -6,6 +6,7 @@
 // so it stays as they write it. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,6 +22,10 @@ using Resolvers = std::set<std::string, std::less<>>;
 
 /// The pieces of a text that ';' separates, without the spaces around them.
 std::vector<std::string_view> pieces_of(std::string_view text);
+/// Maps the first word of each piece to the rest of it.
+std::map<std::string_view, std::string_view> values_of(std::string_view text);
+/// Appends each setting that differs, with both values.
+void add_differing_settings(std::string& out, std::string_view ours, std::string_view theirs);
 
 /// In which format a node stores entries of a conflict resolver; nothing: it lacks it, or does not say.
 std::optional<std::uint8_t> format_at(const wire::RosterEntry& node, std::string_view resolver);

@@ -16,33 +16,8 @@ constexpr std::size_t address_max = 300;  ///< a host name of 253 and a port
 constexpr std::size_t parts_max = 1024;
 constexpr std::size_t remembered_max = 256;
 
-/// Maps each name to its value.
-std::map<std::string, std::string> values_of(std::string_view parts) {
-    std::map<std::string, std::string> out;
-    for (const std::string_view piece : pieces_of(parts)) {
-        const std::size_t space = std::min(piece.find(' '), piece.size());
-        out[std::string(piece.substr(0, space))] = piece.substr(std::min(space + 1, piece.size()));
-    }
-    return out;
-}
-
-void put_difference(std::string& out, const std::string& field, const std::string& ours, const std::string& theirs) {
-    if (ours == theirs) return;
-    if (!out.empty()) out += "; ";
-    out += kit::text(field, " is ", ours.empty() ? "none" : ours, " on this node and ",
-                     theirs.empty() ? "none" : theirs, " on the other");
-}
-
-/// Each piece that differs, with both values.
-void put_differences(std::string& out, std::string_view ours, std::string_view theirs) {
-    auto here = values_of(ours), there = values_of(theirs);
-    for (const auto& [kind, said] : here) put_difference(out, kind, said, there[kind]);
-    for (const auto& [kind, said] : there)
-        if (!here.contains(kind)) put_difference(out, kind, "", said);
-}
-
 std::string replicator_name(std::string_view parts) {
-    const std::string said = values_of(parts)["replicator"];
+    const std::string said(values_of(parts)["replicator"]);
     return said.substr(0, said.find(' '));
 }
 
@@ -107,7 +82,7 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
     add(differing_formats(ours, theirs, used, is_first));
     if (ours.settings == theirs.settings) return out;
     if (is_new && !ours.settings.empty() && !theirs.settings.empty())
-        put_differences(out, compared(ours.settings), compared(theirs.settings));
+        add_differing_settings(out, compared(ours.settings), compared(theirs.settings));
     return out;
 }
 

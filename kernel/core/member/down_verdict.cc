@@ -29,8 +29,7 @@ std::size_t own_channels(const Opinion& opinion) {
     std::vector<Channel> channels = opinion.against;
     std::sort(channels.begin(), channels.end());
     channels.erase(std::unique(channels.begin(), channels.end()), channels.end());
-    return static_cast<std::size_t>(
-        std::count_if(channels.begin(), channels.end(), [](Channel c) { return c != Channel::word; }));
+    return static_cast<std::size_t>(std::ranges::count_if(channels, [](Channel c) { return c != Channel::word; }));
 }
 
 bool another_witness(const Roster& roster, NodeId node) {

@@ -104,9 +104,7 @@ std::uint32_t Members::Impl::newer_incarnation() const {
     const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),
                                      [](const auto& peer) { return peer.second.state != PeerState::down; });
     if (later_incarnations.size() * 2 < static_cast<std::size_t>(there)) return 0;
-    return std::max_element(later_incarnations.begin(), later_incarnations.end(),
-                            [](const auto& a, const auto& b) { return a.second < b.second; })
-        ->second;
+    return std::ranges::max_element(later_incarnations, {}, [](const auto& one) { return one.second; })->second;
 }
 
 bool Members::Impl::is_superseded() const {

@@ -7,8 +7,7 @@ namespace ashlar::member {
 std::optional<wire::Ref> ProbeTracker::begin(const Asked& asked) {
     if (asked_.size() >= probes_max) return std::nullopt;
     if (asked.asker != NodeId{}) {
-        const auto relays =
-            std::count_if(asked_.begin(), asked_.end(), [](const auto& one) { return one.second.asker != NodeId{}; });
+        const auto relays = std::ranges::count_if(asked_, [](const auto& one) { return one.second.asker != NodeId{}; });
         if (static_cast<std::size_t>(relays) >= relays_max) return std::nullopt;
     }
     const wire::Ref ref{next_++};
@@ -30,19 +29,13 @@ std::optional<Asked> ProbeTracker::end(const wire::ProbeResponse& answer, NodeId
 }
 
 std::vector<Asked> ProbeTracker::overdue(Instant now, Duration late) {
+    std::erase_if(asked_, [now](const auto& one) { return one.second.late && one.second.until <= now; });
     std::vector<Asked> out;
-    for (auto at = asked_.begin(); at != asked_.end();) {
-        Asked& asked = at->second;
-        if (now < asked.until) {
-            ++at;
-        } else if (asked.late) {
-            at = asked_.erase(at);
-        } else {
-            out.push_back(asked);
-            asked.late = true;
-            asked.until = now + late;
-            ++at;
-        }
+    for (auto& [ref, asked] : asked_) {
+        if (now < asked.until) continue;
+        out.push_back(asked);
+        asked.late = true;
+        asked.until = now + late;
     }
     return out;
 }

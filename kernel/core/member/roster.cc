@@ -159,8 +159,7 @@ bool Roster::make_room(Source by, NodeId& gone) {
     if (by == Source::own && !full) return true;
     if (by == Source::anothers && !full) {
         if (peers.size() < spoken_of_max) return true;
-        const auto spoken_of =
-            std::count_if(peers.begin(), peers.end(), [](const auto& p) { return !p.second.spoken; });
+        const auto spoken_of = std::ranges::count_if(peers, [](const auto& p) { return !p.second.spoken; });
         if (static_cast<std::size_t>(spoken_of) < spoken_of_max) return true;
     }
     auto worst = peers.end();

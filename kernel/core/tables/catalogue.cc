@@ -46,8 +46,7 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
     topology_ = std::move(topology);
     ring_ = topology_->ring();
     loads_.follow(*topology_->layouts().back());
-    std::sort(tables_.begin(), tables_.end(),
-              [](const port::Table& a, const port::Table& b) { return a.name < b.name; });
+    std::ranges::sort(tables_, {}, &port::Table::name);
     served_.clear();
     by_id_.clear();
     // Preference lists are computed while clients wait, so tables with the same replication share them.

@@ -92,7 +92,7 @@ void agreed() {
     ledger::State held = state(1);
     put("fuzz_agreed", "agreed", ledger::encode_agreed(held.agreed));
     put("fuzz_agreed", "ledger", ledger::encode(held));
-    const std::uint64_t voters = consensus::voters_hash(99, consensus::voters_of(held.agreed));
+    const std::uint64_t voters = consensus::voters_hash(99, held.agreed.voters());
     Bytes next = ledger::encode_agreed(state(2).agreed);
     Bytes votes;
     kit::Writer out(votes);
