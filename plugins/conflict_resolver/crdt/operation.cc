@@ -73,8 +73,7 @@ Result<Operation> parse_operation(View value) {
     Operation out;
     for (std::uint64_t i = 0; i < steps && in.ok(); ++i) out.steps.push_back(take_step(in));
     if (!in.done()) return malformed;
-    const bool asks =
-        std::any_of(out.steps.begin(), out.steps.end(), [](const Step& s) { return s.verb == Verb::tell; });
+    const bool asks = std::ranges::any_of(out.steps, [](const Step& s) { return s.verb == Verb::tell; });
     if (asks && (out.steps.size() > 1 || out.steps.front().path.size() > 1)) return malformed;
     if (asks) return out;
     out.facet = facet_of(out.steps.front());

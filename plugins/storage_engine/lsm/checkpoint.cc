@@ -55,14 +55,7 @@ private:
         plan.moment = *moment_;
         plan.prefix = directory_ + "/";
         Rewrite rewrite(context_, std::move(plan));
-        for (;;) {
-            auto done = rewrite.step(~std::uint64_t{0} >> 1);
-            if (!done) {
-                rewrite.abandon();
-                return done.error();
-            }
-            if (*done) break;
-        }
+        if (auto done = rewrite.complete(); !done) return done;
         for (const TablePtr& table : rewrite.outputs()) contents.levels[0].push_back(table->facts());
         return {};
     }

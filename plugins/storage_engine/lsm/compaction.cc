@@ -9,12 +9,6 @@ constexpr Duration settle_again{std::int64_t{24} * 3600 * 1'000'000};
 constexpr Duration look_for_expired{std::int64_t{3600} * 1'000'000};
 constexpr std::uint64_t worth_part = 20;  // one entry in so many is worth a rewrite
 
-std::uint64_t bytes_of(const std::vector<TablePtr>& tables) {
-    std::uint64_t sum = 0;
-    for (const TablePtr& table : tables) sum += table->facts().file_bytes;
-    return sum;
-}
-
 /// The tables of a level that overlap the key range of some others.
 std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, const std::vector<TablePtr>& with) {
     std::vector<TablePtr> out;
@@ -32,12 +26,9 @@ std::vector<TablePtr> overlapping(const std::vector<TablePtr>& level, const std:
 
 /// By what a file written now would be free of: over data at rest a range tombstone is younger than any file can be.
 bool partly_hidden(const Table& table, const RangeTombstones& range_tombstones, Sequence applied) {
-    const TableFacts& f = table.facts();
-    return std::any_of(range_tombstones.all.begin(), range_tombstones.all.end(),
-                       [&](const RangeTombstone& h) {
-                           return f.through < h.sequence && h.sequence <= applied && h.tokens.first <= f.last.token &&
-                                  f.first.token <= h.tokens.last;
-                       });
+    return std::ranges::any_of(range_tombstones.all, [&](const RangeTombstone& h) {
+        return h.sequence <= applied && conceals(h, table.facts());
+    });
 }
 
 }  // namespace

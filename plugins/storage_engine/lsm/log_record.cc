@@ -1,5 +1,7 @@
 #include "log_record.h"
 
+#include "order.h"
+
 namespace ashlar::lsm {
 namespace {
 
@@ -57,9 +59,7 @@ Result<bool> RecordReader::next() {
         for (std::uint64_t i = 0; i < count && in_.ok(); ++i) {
             Write w;
             w.key.token = in_.u64();
-            std::uint64_t table = in_.varint();
-            if (table > ~std::uint32_t{0}) in_.spoil();
-            w.key.table.value = static_cast<std::uint32_t>(table);
+            w.key.table = take_table(in_);
             w.key.key = in_.blob();
             w.entry = in_.blob();
             writes.push_back(w);

@@ -1,6 +1,7 @@
 #include "log_writer.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "kit/invariant.h"
 #include "log_record.h"
@@ -78,8 +79,7 @@ void LogBuffer::leave(std::uint64_t segment) {
 
 void LogBuffer::move_behind(std::uint64_t segment) {
     leave(segment);
-    const auto next = std::find_if(chunks_.begin(), chunks_.end(),
-                                   [&](const Chunk& chunk) { return chunk.segment.number > segment; });
+    const auto next = std::ranges::find_if(chunks_, [&](const Chunk& chunk) { return chunk.segment.number > segment; });
     const FileHeader to = next != chunks_.end() ? next->segment : segment_;
     for (auto chunk = chunks_.begin(); chunk != next; ++chunk) {
         chunk->segment = to;
@@ -178,26 +178,18 @@ Result<void> LogFile::begin(const FileHeader& segment) {
     FileHeader header = segment;
     header.synced = synced_;
     std::string aside(log_aside_name);
+    auto made = disk_.create(aside);
+    if (!made) return is_transient(made.error()) ? made.error() : fail(Code::io, made.error().detail);
+    std::uint64_t reserved_before = std::exchange(reserved_to_, 0);
     auto give_up = [&](const Error& error) {
+        reserved_to_ = reserved_before;
+        made->reset();
         (void)disk_.remove(aside);
         return error;
     };
-    auto made = disk_.create(aside);
-    if (!made) return is_transient(made.error()) ? made.error() : fail(Code::io, made.error().detail);
-    std::uint64_t reserved_before = reserved_to_;
-    reserved_to_ = 0;
-    auto room = make_room(**made, file_header_bytes);
-    if (!room) {
-        reserved_to_ = reserved_before;
-        made->reset();
-        return give_up(room.error());
-    }
+    if (auto room = make_room(**made, file_header_bytes); !room) return give_up(room.error());
     header.extent = reserved_to_;
-    if (auto done = (*made)->append(encode_header(header)); !done) {
-        reserved_to_ = reserved_before;
-        made->reset();
-        return give_up(done.error());
-    }
+    if (auto done = (*made)->append(encode_header(header)); !done) return give_up(done.error());
     if (auto done = (*made)->sync(); !done) return fail(Code::io, done.error().detail);
     if (auto done = disk_.rename(aside, log_name(header.number)); !done) return fail(Code::io, done.error().detail);
     if (auto done = disk_.sync_directory(""); !done) return fail(Code::io, done.error().detail);

@@ -51,8 +51,7 @@ Result<std::unique_ptr<StorageEngine>> make_lsm(Host& host, const Settings& sett
 
 std::size_t Lsm::flushed_tables() const {
     const auto& tables = state_->version->levels[0];
-    return static_cast<std::size_t>(
-        std::count_if(tables.begin(), tables.end(), [](const TablePtr& t) { return !t->damaged(); }));
+    return static_cast<std::size_t>(std::ranges::count_if(tables, [](const TablePtr& t) { return !t->damaged(); }));
 }
 
 /// Whether a batch may come in; makes room in memory if that needs no waiting.
@@ -220,11 +219,8 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     const State& s = *state_;
     std::uint64_t damaged = 0;
     for (std::size_t level = 0; level < level_count; ++level) {
-        std::uint64_t bytes = 0;
-        for (const TablePtr& table : s.version->levels[level]) {
-            bytes += table->facts().file_bytes;
-            damaged += table->damaged() ? 1 : 0;
-        }
+        const std::uint64_t bytes = bytes_of(s.version->levels[level]);
+        for (const TablePtr& table : s.version->levels[level]) damaged += table->damaged() ? 1 : 0;
         if (s.version->levels[level].empty() && !of_empty_levels) continue;
         const std::string label = kit::text("{level=\"", level, "\"}");
         take(kit::text("level_", level, "_tables"), s.version->levels[level].size(), "ashlar_lsm_tables" + label,

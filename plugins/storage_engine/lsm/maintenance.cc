@@ -16,12 +16,6 @@ constexpr Duration look_for_work_every = seconds(60);
 constexpr std::uint32_t read_failures_max = 3;  // then a file counts as damaged
 constexpr std::uint32_t failures_max = 10;      // in a row, a pause of the kernel between them: then writes wait for it
 
-/// Some of the file, perhaps.
-bool conceals(const RangeTombstone& range_tombstone, const TableFacts& facts) {
-    return facts.through < range_tombstone.sequence && range_tombstone.tokens.first <= facts.last.token &&
-           facts.first.token <= range_tombstone.tokens.last;
-}
-
 bool due(WallTime last, WallTime now, Duration every) {
     return now < last || last + every <= now;  // the wall clock may jump back
 }
@@ -222,15 +216,11 @@ void Maintenance::install(const Task& task) {
     Version next = *state_.version;
     if (task.flushed != nullptr) install_flush(task, next);
     if (task.compaction) {
-        auto leaves = [&](const TablePtr& table) {
-            const Compaction& c = *task.compaction;
-            return std::find(c.upper.begin(), c.upper.end(), table) != c.upper.end() ||
-                   std::find(c.lower.begin(), c.lower.end(), table) != c.lower.end();
-        };
         bool moved = task.compaction->kind == Compaction::Kind::move;
-        for (auto& level : next.levels) std::erase_if(level, leaves);
         std::vector<TablePtr> gone = task.compaction->upper;
         gone.insert(gone.end(), task.compaction->lower.begin(), task.compaction->lower.end());
+        for (auto& level : next.levels)
+            std::erase_if(level, [&](const TablePtr& table) { return std::ranges::count(gone, table) != 0; });
         auto& output = next.levels[task.compaction->output_level];
         for (const TablePtr& table : gone) {
             if (moved)

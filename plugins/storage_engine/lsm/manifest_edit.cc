@@ -20,16 +20,15 @@ void put_field(kit::Writer& w, Field field) {
     w.u8(static_cast<std::uint8_t>(field));
 }
 
+void put_number(kit::Writer& w, Field field, std::uint64_t number) {
+    put_field(w, field);
+    w.varint(number);
+}
+
 void put_range(kit::Writer& w, TokenRange tokens, TableId table) {
     w.u64(tokens.first);
     w.u64(tokens.last);
     w.varint(table.value);
-}
-
-TableId take_table(kit::Reader& in) {
-    std::uint64_t table = in.varint();
-    if (table > ~std::uint32_t{0}) in.spoil();
-    return TableId{static_cast<std::uint32_t>(table)};
 }
 
 void put_retired(kit::Writer& w, const Retired& retired) {
@@ -77,34 +76,21 @@ Retired take_retired(kit::Reader& in) {
 
 void encode_edit(Bytes& out, const Edit& edit) {
     kit::Writer w(out);
-    for (std::uint64_t number : edit.removed) {
-        put_field(w, Field::removed);
-        w.varint(number);
-    }
+    for (std::uint64_t number : edit.removed) put_number(w, Field::removed, number);
     for (const auto& [level, facts] : edit.added) {
         put_field(w, Field::added);
         w.u8(static_cast<std::uint8_t>(level));
         encode_facts(w, facts);
     }
-    if (edit.log_floor) {
-        put_field(w, Field::log_floor);
-        w.varint(*edit.log_floor);
-    }
-    if (edit.log_begun) {
-        put_field(w, Field::log_begun);
-        w.varint(*edit.log_begun);
-    }
-    if (edit.flushed) {
-        put_field(w, Field::flushed);
-        w.varint(*edit.flushed);
-    }
+    if (edit.log_floor) put_number(w, Field::log_floor, *edit.log_floor);
+    if (edit.log_begun) put_number(w, Field::log_begun, *edit.log_begun);
+    if (edit.flushed) put_number(w, Field::flushed, *edit.flushed);
     if (edit.retired) {
         put_field(w, Field::retired);
         put_retired(w, *edit.retired);
     }
     if (edit.used) {
-        put_field(w, Field::used);
-        w.varint(edit.used->size());
+        put_number(w, Field::used, edit.used->size());
         for (TableId table : *edit.used) w.varint(table.value);
     }
     put_field(w, Field::end);

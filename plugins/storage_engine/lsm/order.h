@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "ashlar/types.h"
+#include "kit/bytes.h"
 #include "kit/hash.h"
 
 namespace ashlar::lsm {
@@ -52,5 +53,12 @@ struct OwnedKey {
     explicit OwnedKey(const EntryKey& from) : token(from.token), table(from.table), key(from.key) {}
     EntryKey view() const { return EntryKey{token, table, key}; }
 };
+
+/// A number beyond 32 bits spoils the reader.
+inline TableId take_table(kit::Reader& in) {
+    const std::uint64_t table = in.varint();
+    if (table > ~std::uint32_t{0}) in.spoil();
+    return TableId{static_cast<std::uint32_t>(table)};
+}
 
 }  // namespace ashlar::lsm

@@ -260,14 +260,7 @@ Result<void> Recovery::flush_frozen() {
         plan.split = false;
         plan.moment = s.moment();
         Rewrite rewrite(context_, std::move(plan));
-        for (;;) {
-            auto done = rewrite.step(~std::uint64_t{0} >> 1);
-            if (!done) {
-                rewrite.abandon();
-                return done.error();
-            }
-            if (*done) break;
-        }
+        if (auto done = rewrite.complete(); !done) return done;
         Version next = *s.version;
         next.frozen.erase(next.frozen.begin());
         for (const TablePtr& table : rewrite.outputs()) {

@@ -51,6 +51,14 @@ Result<bool> Rewrite::step(std::uint64_t budget_bytes) {
     return false;
 }
 
+Result<void> Rewrite::complete() {
+    Result<bool> done = false;
+    while (done && !*done) done = step(~std::uint64_t{0} >> 1);
+    if (done) return {};
+    abandon();
+    return done.error();
+}
+
 Result<void> Rewrite::take(const EntryKey& key, View entry) {
     // Most entries never change by themselves, and one look shows that.
     const auto some_day = context_.joiner.settle(key.table, entry, Keep{end_of_time, end_of_time});

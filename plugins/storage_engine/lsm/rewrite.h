@@ -37,6 +37,8 @@ public:
     // Lane.
     /// Handles about so many bytes of input. True when all is written and synced, its names too.
     Result<bool> step(std::uint64_t budget_bytes);
+    /// Does all the work at once, and abandons it if that fails.
+    Result<void> complete();
     void abandon();
     /// Whether step() failed at a sync: then the disk is not to be trusted.
     bool sync_failed() const { return sync_failed_; }

@@ -83,9 +83,7 @@ public:
           cache_(cache) {
         if (span_.reverse) std::reverse(tables_.begin(), tables_.end());
         // Whole tables before the start need not be looked at.
-        while (!tables_.empty() && leads(*tables_[table_])) {
-            if (++table_ == tables_.size()) break;
-        }
+        while (table_ < tables_.size() && leads(*tables_[table_])) ++table_;
     }
 
     Result<bool> next() override {

@@ -61,13 +61,8 @@ std::uint64_t State::little_room() const {
 }
 
 void State::publish(Version next) {
-    const auto bytes_of = [&](std::size_t level) {
-        std::uint64_t sum = 0;
-        for (const TablePtr& table : next.levels[level]) sum += table->facts().file_bytes;
-        return sum;
-    };
     // All flushed tables go into the next level at once; below, a table with those that it overlaps.
-    compaction_bytes = bytes_of(0) + bytes_of(1);
+    compaction_bytes = bytes_of(next.levels[0]) + bytes_of(next.levels[1]);
     version = std::make_shared<const Version>(std::move(next));
 }
 

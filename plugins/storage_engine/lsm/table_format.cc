@@ -16,23 +16,12 @@ void put_key(kit::Writer& out, const EntryKey& key) {
     out.blob(key.key);
 }
 
-std::uint32_t narrow(kit::Reader& in, std::uint64_t value) {
-    if (value > ~std::uint32_t{0}) in.spoil();
-    return static_cast<std::uint32_t>(value);
-}
-
 OwnedKey take_key(kit::Reader& in) {
     OwnedKey key;
     key.token = in.u64();
-    key.table.value = narrow(in, in.varint());
+    key.table = take_table(in);
     key.key = in.blob();
     return key;
-}
-
-View table_and_key(const EntryKey& key, Bytes& room) {
-    room.clear();
-    put_order_key(room, key);
-    return View(room).substr(8);
 }
 
 }  // namespace
@@ -79,7 +68,7 @@ TableSizes decode_table_sizes(kit::Reader& in) {
     TableSizes out;
     const std::uint64_t tables = in.count(3);
     for (std::uint64_t i = 0; i < tables && in.ok(); ++i) {
-        TableSize& held = out[TableId{narrow(in, in.varint())}];
+        TableSize& held = out[take_table(in)];
         held.keys = in.varint();
         held.bytes = in.varint();
     }
@@ -87,19 +76,19 @@ TableSizes decode_table_sizes(kit::Reader& in) {
 }
 
 void BlockIndex::add(const EntryKey& last, const EntryKey* next, BlockPlace place) {
-    bool token_suffices = next == nullptr || next->token != last.token;
-    tokens_.push_back(last.token);
-    ends_.push_back(place.offset + place.bytes);
-    if (token_suffices) {
-        bounds_.push_back(0);
-        return;
-    }
-    Bytes room;
-    View full = table_and_key(last, room);
-    bounds_.push_back(static_cast<std::uint32_t>(keys_.size() + 1));
+    Bytes full;
+    if (next != nullptr && next->token == last.token) put_order_key(full, last);
+    push(last.token, place.offset + place.bytes, full.erase(0, sizeof(Token)));
+}
+
+void BlockIndex::push(Token token, std::uint64_t end, View table_and_key) {
+    tokens_.push_back(token);
+    ends_.push_back(end);
+    bounds_.push_back(table_and_key.empty() ? 0 : static_cast<std::uint32_t>(keys_.size() + 1));
+    if (table_and_key.empty()) return;
     kit::Writer w(keys_);
-    w.u32(static_cast<std::uint32_t>(full.size()));
-    w.bytes(full);
+    w.u32(static_cast<std::uint32_t>(table_and_key.size()));
+    w.bytes(table_and_key);
 }
 
 View BlockIndex::bound(std::size_t i) const {
@@ -133,16 +122,9 @@ bool BlockIndex::decode(View bytes, std::uint64_t data_bytes) {
         if (length < seal_bytes || length > ~std::uint32_t{0} || length > data_bytes - end) return false;
         if (!tokens_.empty() && token < tokens_.back()) return false;
         end += length;
-        tokens_.push_back(token);
-        ends_.push_back(end);
-        bounds_.push_back(0);
-        if (!full) continue;
-        View key = in.blob();
-        if (key.size() < 4) return false;
-        bounds_.back() = static_cast<std::uint32_t>(keys_.size() + 1);
-        kit::Writer w(keys_);
-        w.u32(static_cast<std::uint32_t>(key.size()));
-        w.bytes(key);
+        const View key = full ? in.blob() : View();
+        if (full && key.size() < 4) return false;
+        push(token, end, key);
     }
     return in.done() && end == data_bytes;
 }

@@ -59,6 +59,8 @@ public:
     std::size_t memory_bytes() const;
 
 private:
+    /// `table_and_key` is empty if the token alone is the bound.
+    void push(Token token, std::uint64_t end, View table_and_key);
     std::size_t first_not_below(Token token) const;
     bool behind(std::size_t i, const EntryKey& key) const;  ///< the key lies behind block i
     View bound(std::size_t i) const;

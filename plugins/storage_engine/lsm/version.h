@@ -18,6 +18,18 @@ inline constexpr std::size_t level_count = 7;
 
 using MemtablePtr = std::shared_ptr<const Memtable>;
 
+inline std::uint64_t bytes_of(const std::vector<TablePtr>& tables) {
+    std::uint64_t sum = 0;
+    for (const TablePtr& table : tables) sum += table->facts().file_bytes;
+    return sum;
+}
+
+/// Whether a range tombstone may hide some of a file.
+inline bool conceals(const RangeTombstone& range_tombstone, const TableFacts& facts) {
+    return facts.through < range_tombstone.sequence && range_tombstone.tokens.first <= facts.last.token &&
+           facts.first.token <= range_tombstone.tokens.last;
+}
+
 struct Version {
     std::vector<MemtablePtr> frozen;                        ///< oldest first
     std::array<std::vector<TablePtr>, level_count> levels;  ///< 0: any order; deeper: by key, not overlapping
