@@ -6,27 +6,36 @@
 namespace ashlar::test {
 namespace {
 
-/// Responses that the node has sent to this address and that were not delivered yet.
-std::size_t answers_to(const TestNode& node, const std::string& address) {
-    return static_cast<std::size_t>(std::ranges::count_if(node.said, [&address](const TestNode::Said& said) {
+/// The error texts of the responses that the node has sent to this address. A response without an error has an empty
+/// text.
+std::vector<std::string> answers_to(const TestNode& node, const std::string& address) {
+    std::vector<std::string> out;
+    for (const TestNode::Said& said : node.said) {
         wire::Message message;
-        return said.to == address && wire::decode(said.message, message, said.protocol) &&
-               std::holds_alternative<wire::HashResponse>(message);
-    }));
+        if (said.to != address || !wire::decode(said.message, message, said.protocol)) continue;
+        if (const auto* response = std::get_if<wire::HashResponse>(&message)) out.emplace_back(response->fault.detail);
+    }
+    return out;
+}
+
+void ask(TestNode& node, const wire::Sender& from, TableId table) {
+    wire::HashRequest request;
+    request.table = table;
+    request.epoch = node.node->ring().epoch;
+    request.pieces = {TokenRange{}};
+    const wire::Message question = request;
+    node.step(port::Heard{from, port::Channel::background, &question});
+    node.settle();
 }
 
 TEST(ExchangeResponder, AnswersANewcomerAsSoonAsItsAddressIsKnown) {
     TestCluster cluster(3);
     TestNode& node = cluster.at(1);
     const wire::Sender newcomer{NodeId{9}, 1};
-    wire::HashRequest request;
-    request.table = TableId{1};
-    request.epoch = node.node->ring().epoch;
-    request.pieces = {TokenRange{}};
-    const wire::Message question = request;
-    node.step(port::Heard{newcomer, port::Channel::background, &question});
-    node.settle();
-    EXPECT_EQ(answers_to(node, "n9:9"), 0u);
+    const TableId unknown{77};
+    ask(node, newcomer, TableId{1});
+    ask(node, newcomer, unknown);
+    EXPECT_EQ(answers_to(node, "n9:9").size(), 0u);
 
     wire::RosterEntry entry = *node.node->facts().standings.back().entry;
     entry.node = newcomer.node;
@@ -38,7 +47,11 @@ TEST(ExchangeResponder, AnswersANewcomerAsSoonAsItsAddressIsKnown) {
     node.pass(milliseconds(200));
     node.step(port::Woken{});
     node.settle();
-    EXPECT_EQ(answers_to(node, "n9:9"), 1u);
+    ask(node, newcomer, unknown);
+    const std::vector<std::string> answers = answers_to(node, "n9:9");
+    ASSERT_EQ(answers.size(), 3u);
+    EXPECT_NE(answers[2], "");
+    EXPECT_EQ(answers[1], answers[2]) << "a response that had to wait must be the same as one that is sent at once";
 }
 
 }  // namespace

@@ -46,10 +46,15 @@ void ExchangeResponder::say(const port::Turn& turn, NodeId to, port::Channel cha
     // A node that has just joined may ask before gossip has told its address here, and would wait long for its answer.
     if (peer.address.empty() && tries < address_tries_most && !closed_ && under_way_ < under_way_most) {
         ++under_way_;
-        return tools_.requests.later(turn, address_pause, [this, to, channel, message, tries](const port::Turn& later) {
-            --under_way_;
-            say(later, to, channel, message, tries + 1);
-        });
+        // The message points into memory that its caller is about to free, so only an encoded copy can wait.
+        Bytes bytes;
+        wire::encode(message, bytes);
+        return tools_.requests.later(turn, address_pause,
+                                     [this, to, channel, bytes = std::move(bytes), tries](const port::Turn& later) {
+                                         --under_way_;
+                                         if (wire::Message kept; wire::decode(bytes, kept))
+                                             say(later, to, channel, kept, tries + 1);
+                                     });
     }
     // A response that cannot be sent counts as lost: the request will be repeated.
     (void)turn.effects.send(peer, channel, message);
