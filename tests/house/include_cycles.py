@@ -24,7 +24,7 @@ def resolve(name: str, source: str, files: set[str], by_name: dict[str, list[str
     if beside in files:
         return beside
     candidates = [file for file in by_name.get(os.path.basename(name), []) if f"/{file}".endswith(f"/{name}")]
-    return max(candidates, key=lambda file: len(os.path.commonpath([file, source])), default=None)
+    return max(candidates, key=lambda file: len(os.path.commonpath([file, source]))) if candidates else None
 
 
 def graph_of(root: pathlib.Path) -> Graph:
