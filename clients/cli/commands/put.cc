@@ -188,7 +188,8 @@ void describe_put(Verb& put) {
     auto& asked = put.does<Put>(run);
     auto& typed = put.keep<TypedPut>();
     put.key(asked.key);
-    put.option("value", &typed.value, "The value, or - to read it from standard input");
+    // CLI11 2.4 rejects a positional argument that has the same name as an option.
+    put.option("new_value", &typed.value, "The value, or - to read it from standard input");
     put.option("--value", &typed.plain_value, "The value, taken literally even if it begins with a dash");
     put.option("-f,--file", &typed.file, "Read the value from this file").offers(Offers::files);
     put.option("-x,--stdin", &typed.standard_input, "Read the value from standard input");

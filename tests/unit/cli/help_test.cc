@@ -81,6 +81,16 @@ TEST(Help, EveryCommandAndOptionIsDescribed) {
     });
 }
 
+/// With such a pair, CLI11 2.4 would reject the whole grammar, and every command would fail.
+TEST(Help, NoPositionalArgumentHasTheNameOfAnOption) {
+    for_each_command([](const std::string& command, const Verb& verb) {
+        for (const Option& positional : verb.options)
+            for (const Option& option : verb.options)
+                EXPECT_EQ((option.names + ",").find("--" + positional.names + ","), std::string::npos)
+                    << command << " " << option.names;
+    });
+}
+
 TEST(Help, NoOptionIsDeclaredUnderAReleasedName) {
     for_each_command([](const std::string& command, const Verb& verb) {
         for (const Option& option : verb.options) {
