@@ -26,7 +26,7 @@ struct Format {
     std::uint8_t protocol;  ///< the first whose nodes read it
 };
 /// Each has all parts of those before it, from 300 on.
-constexpr Format formats[] = {{1, 1}, {200, 4}, {300, 5}, {400, 6}, {500, 7}, {700, 10}, {800, 11}};
+constexpr Format formats[] = {{1, 1}, {200, 4}, {300, 5}, {400, 6}, {500, 7}, {700, 10}, {800, 11}, {1000, 13}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
 /// A release with a new setting gets a format here, and a protocol, so that no older node is asked to read it.
