@@ -131,6 +131,8 @@ struct Seat {
     std::uint64_t founding_seed = 0;  ///< the same at all of them
     Duration replace_dead_node_after{0};
     std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks
+    /// It encodes and paces the cluster metadata as only the nodes of a large cluster otherwise do.
+    bool acts_large = false;
     bool joins = false;                          ///< it founds no ring, and is taken into one later
 };
 

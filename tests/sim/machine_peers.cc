@@ -65,6 +65,10 @@ void Machine::describe_self(node::Parts& parts) const {
     parts.cluster.cluster = node::Identity{}.cluster;
     parts.cluster.seeds = seat_.seeds;
     parts.consensus.replace_dead_node_after = seat_.replace_dead_node_after;
+    if (seat_.acts_large) {
+        parts.consensus.compact_from = 0;
+        parts.consensus.bytes_per_window = 1;
+    }
     parts.self = described();
 }
 

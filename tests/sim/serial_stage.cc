@@ -131,7 +131,7 @@ bool SerialStage::intercepts(std::size_t to, const wire::Sender& sender, const w
         return !comparing_.contains(from) || !comparing_.contains(to);
     if (is_one_of<wire::Prepare, wire::Accept>(message))
         return may_move_ != Move::arrived && (*machine)->moves() && move_at(**machine) == may_move_;
-    return is_one_of<wire::PushState>(message) && ignorant_.contains(to);
+    return is_one_of<wire::PushState, wire::Decided>(message) && ignorant_.contains(to);
 }
 
 void SerialStage::deliver_late_write(std::size_t place) {

@@ -33,6 +33,7 @@ public:
     bool decided() const { return accepts_ >= majority(); }
     bool has_earlier() const { return earlier_.round != 0; }
     const Bytes& earlier() const { return value_; }
+    const wire::Ballot& earlier_ballot() const { return earlier_; }
 
     bool has_promise(NodeId voter) const { return has(voter, promise_bit); }
     bool has_vote(NodeId voter) const { return has(voter, vote_bit); }

@@ -21,6 +21,15 @@ inline std::string called(const wire::RosterEntry& entry) {
     return kit::text(entry.name, " (", kit::hex16(entry.node.value), ")");
 }
 
+/// "n1, n2 and 5 more". Calls `name_of` for the first few items only, which keeps the sentence short and cheap.
+template <class Items, class NameOf>
+std::string first_names(const Items& items, NameOf name_of) {
+    constexpr std::size_t most = 8;
+    std::string out;
+    for (std::size_t i = 0; i < items.size() && i < most; ++i) out += (i == 0 ? "" : ", ") + name_of(items[i]);
+    return items.size() <= most ? out : kit::text(out, " and ", items.size() - most, " more");
+}
+
 class ClusterView {
 public:
     virtual ~ClusterView() = default;
@@ -36,6 +45,9 @@ public:
     void say(const port::Turn& turn, NodeId node, const wire::Message& message) const {
         port::Peer to = peer(node);
         if (!to.address.empty()) turn.effects.send(to, port::Channel::background, message);
+    }
+    std::string names(const std::vector<NodeId>& nodes) const {
+        return first_names(nodes, [this](NodeId node) { return name(node); });
     }
     /// The node's name, for log lines and errors.
     std::string name(NodeId node) const {

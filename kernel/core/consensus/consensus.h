@@ -13,8 +13,10 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -38,6 +40,9 @@ struct Rules {
     /// A wiped member that is back under its name for this long takes its old place; 0: only the operator decides that.
     Duration replace_dead_node_after{0};
     Duration usual_deadline = seconds(10);  ///< of a proposal without its own
+    /// Members times partitions from which the state is compact: the older formats would send 16 MiB for each epoch.
+    std::uint64_t compact_from = 1 << 20;
+    std::size_t bytes_per_window = 4 << 20;  ///< of the SendBudget; a little less than 1 Gbit/s
 };
 
 struct Parts {
@@ -75,10 +80,14 @@ public:
     /// the vote; names the silent nodes), timed_out (may still be decided), or the error of the edit.
     /// `dead`: members that an operator gives up with it (BallotRound).
     void propose(const port::Turn& turn, Edit edit, Instant deadline, Then then, std::vector<NodeId> dead = {});
+    /// Whether this node should now propose a change that any member might propose, and that it has wanted since
+    /// `since`. The k-th living member waits 2 s times log2(k), and all of them wait while another one proposes.
+    bool has_turn(Instant now, Instant since) const;
     void hear(const port::Turn& turn, NodeId from, const wire::Prepare& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::Promise& promise);
     void hear(const port::Turn& turn, NodeId from, const wire::Accept& asked);
     void hear(const port::Turn& turn, NodeId from, const wire::Accepted& said);
+    void hear(const port::Turn& turn, NodeId from, const wire::Decided& said);
     void hear(const port::Turn& turn, NodeId from, const wire::StateRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::PushState& given);
     /// Another node holds a newer epoch than this one: requests it.
@@ -96,11 +105,19 @@ public:
 private:
     /// Whether a request is about the next epoch. If not, its sender or this node is behind and gets the newer state.
     bool timely(const port::Turn& turn, NodeId from, Epoch epoch);
-    void learn(const port::Turn& turn, const ledger::Agreed& decided, bool tell, Then then);
-    void tell_all(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now);
+    /// `decision` is given if this node's proposer has decided the state, and so must tell the others.
+    void learn(const port::Turn& turn, ledger::Agreed decided, std::optional<Decision> decision, Then then);
+    // state_exchange.cc
+    void take_state(const port::Turn& turn, NodeId from, Epoch epoch, View bytes);
+    void tell_all(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
+                  const Decision& decision);
+    void send_states(const port::Turn& turn);
+    View encoded_state();
+    // roster_watch.cc
     void look_around(const port::Turn& turn);
+    void find_newer_state(const port::Turn& turn, const std::vector<PeerView>& seen);
     void found(const port::Turn& turn, const Founders& seen);
-    void await_ring(const port::Turn& turn);
+    void await_ring(const port::Turn& turn, const std::vector<PeerView>& seen);
     void propose_replacement(const port::Turn& turn, const std::vector<PeerView>& seen);
     void finish_old_votes(const port::Turn& turn);
     /// Logs a problem, and shows it in the status for this long.
@@ -111,6 +128,7 @@ private:
     const ledger::State& state() const { return parts_.changes.state(); }
 
     Parts parts_;
+    SendBudget budget_;
     Proposer proposer_;
     struct Counters {
         Meter::Counter& refused;
@@ -125,7 +143,19 @@ private:
     base::Repeats said_;
     std::set<NodeId> preparing_, voting_;   ///< nodes whose requests wait for the ledger: one each
     Epoch learning_;                        ///< the epoch that waits for the ledger; 0: none
+    /// The last Accept that was heard. Its decision may arrive before this node's vote is stored.
+    struct Offer {
+        Epoch epoch;
+        wire::Ballot ballot;
+        std::shared_ptr<const Bytes> value;
+    } offer_;
     std::map<NodeId, Since<Epoch>> given_;  ///< the epoch last sent to each node, and when
+    std::deque<NodeId> owed_;               ///< nodes that get the state as soon as the budget allows
+    std::set<NodeId> is_owed_;              ///< the same nodes
+    Epoch encoded_epoch_;
+    Bytes encoded_;                    ///< the state of encoded_epoch_
+    std::size_t living_before_ = 0;    ///< members that are up and have a lower ID than this node
+    Instant rival_at_{INT64_MIN / 2};  ///< when another node last asked for a vote on the next epoch
     Instant look_at_;
     Instant asked_at_{INT64_MIN / 2};
     Instant stranger_asked_at_{INT64_MIN / 2};

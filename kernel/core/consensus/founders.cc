@@ -5,17 +5,20 @@
 #include <string_view>
 
 #include "consensus/acceptor.h"
+#include "kit/hash.h"
 #include "port/machine.h"
 
 namespace ashlar::consensus {
 namespace {
 
-/// Names only the first few, to keep the sentence short.
+using Entries = std::vector<const wire::RosterEntry*>;
+
 std::string listed(const std::vector<std::string>& all) {
-    constexpr std::size_t most = 8;
-    std::string out;
-    for (std::size_t i = 0; i < std::min(all.size(), most); ++i) out += (i == 0 ? "" : ", ") + all[i];
-    return all.size() <= most ? out : kit::text(out, " and ", all.size() - most, " more");
+    return first_names(all, [](const std::string& name) { return name; });
+}
+
+std::string listed(const Entries& all) {
+    return first_names(all, [](const wire::RosterEntry* entry) { return called(*entry); });
 }
 
 bool counts(const PeerView& seen) {
@@ -36,16 +39,22 @@ std::vector<std::string> at_odds(const std::vector<PeerView>& sightings, std::ui
 /// Nodes that share a name. A node that comes back with an empty disk is recognised by its name alone
 /// (node_replacement.h).
 std::string namesakes(const std::vector<PeerView>& sightings) {
-    std::map<std::string_view, std::vector<std::string>> bearers;
+    std::vector<std::uint64_t> hashes;
     for (const PeerView& seen : sightings)
-        if (counts(seen))
-            bearers[seen.entry->name].push_back(
-                kit::text(kit::hex16(seen.entry->node.value), " at ", seen.entry->background_at));
+        if (counts(seen)) hashes.push_back(kit::hash64(seen.entry->name));
+    std::ranges::sort(hashes);
+    if (std::ranges::adjacent_find(hashes) == hashes.end()) return {};
+    std::map<std::string_view, Entries> bearers;
+    for (const PeerView& seen : sightings)
+        if (counts(seen)) bearers[seen.entry->name].push_back(seen.entry);
+    const auto located = [](const wire::RosterEntry* entry) {
+        return kit::text(kit::hex16(entry->node.value), " at ", entry->background_at);
+    };
     std::string out;
     for (const auto& [name, nodes] : bearers)
         if (nodes.size() > 1)
-            out +=
-                kit::text(out.empty() ? "" : "; ", nodes.size(), " nodes are named ", name, " (", listed(nodes), ")");
+            out += kit::text(out.empty() ? "" : "; ", nodes.size(), " nodes are named ", name, " (",
+                             first_names(nodes, located), ")");
     return out;
 }
 
@@ -67,7 +76,7 @@ std::vector<std::string> too_old(const std::vector<PeerView>& sightings) {
 Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t expect) {
     Founders out;
     std::vector<NodeId> ids;
-    std::vector<std::string> names, apart;
+    Entries entries, apart;
     bool all_well = true;
     for (const PeerView& seen : sightings) {
         if (seen.state == PeerState::down) continue;
@@ -78,9 +87,7 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
         }
         if (entry.join != wire::JoinMode::unset) continue;  // it founds no ring
         ids.push_back(entry.node);
-        names.push_back(called(entry));
-        out.founders.push_back(port::member_of(entry));
-        out.machines.push_back(entry.machine);
+        entries.push_back(&entry);
         // A slow node votes like any other.
         all_well = all_well && seen.state <= PeerState::slow && !entry.stopping;
     }
@@ -88,8 +95,12 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
     // A single node makes its ring at its first start (kernel/core/node). If it has none later, it must not make
     // another.
     out.complete = expect > 1 && ids.size() == expect && out.formed.value == 0;
-    for (const PeerView& seen : sightings)
-        if (counts(seen) && seen.entry->known != out.mark) apart.push_back(called(*seen.entry));
+    for (const wire::RosterEntry* entry : entries) {
+        if (entry->known != out.mark) apart.push_back(entry);
+        if (!out.complete) continue;
+        out.founders.push_back(port::member_of(*entry));
+        out.machines.push_back(entry->machine);
+    }
     out.apart = listed(apart);
     if (out.formed.value != 0) return out;
     const std::vector<std::string> odd = at_odds(sightings, expect);
@@ -108,7 +119,7 @@ Founders find_founders(const std::vector<PeerView>& sightings, std::uint32_t exp
                                 ". Give each node a unique node.name, and restart the nodes that you change");
     } else if (expect > 1 && ids.size() > expect) {
         out.problem = kit::text("cannot form the cluster: cluster.initial_size is ", expect, ", but ", ids.size(),
-                                " new nodes are up: ", listed(names),
+                                " new nodes are up: ", listed(entries),
                                 ". Stop the nodes that do not belong to the cluster, or set cluster.initial_size to "
                                 "the number of nodes on all of them");
     }

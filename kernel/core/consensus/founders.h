@@ -1,8 +1,8 @@
 // Finds the nodes that would make the first ring, as this node's roster shows them.
 //
 // The founders are the nodes that hold no ring and are not down. A hash identifies their list, and each node reports
-// the hash that it sees (RosterEntry::known). The founders are complete when they are as many as cluster.initial_size
-// says. They are ready when none is suspect, all report the same hash, none expects another number, and no two share a
+// the hash that it sees (RosterEntry::known) once they are complete, that is, as many as cluster.initial_size says.
+// They are ready when none is suspect, all report the same hash, none expects another number, and no two share a
 // name. A problem is a sentence that tells the operator what to do. Pure.
 #pragma once
 
@@ -16,7 +16,7 @@
 namespace ashlar::consensus {
 
 struct Founders {
-    std::vector<Member> founders;       ///< sorted by node
+    std::vector<Member> founders;       ///< sorted by node; empty unless they are complete
     std::vector<std::string> machines;  ///< of each
     std::uint64_t mark = 0;             ///< hash of the founders, complete or not
     bool complete = false;              ///< as many as expected

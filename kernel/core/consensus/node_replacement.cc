@@ -18,7 +18,7 @@ std::optional<NodeReplacement> place_of(const Member& member, const wire::Roster
 }
 
 bool is_sighted(const std::vector<PeerView>& sightings, NodeId node) {
-    return std::ranges::any_of(sightings, [node](const PeerView& seen) { return seen.entry->node == node; });
+    return std::ranges::binary_search(sightings, node, {}, [](const PeerView& seen) { return seen.entry->node; });
 }
 
 }  // namespace
@@ -32,8 +32,9 @@ std::optional<NodeReplacement> find_replacement(const ledger::Agreed& held, cons
         std::optional<NodeReplacement> found;
         std::size_t bearers = 0;
         for (const ledger::Address& address : noted) {
+            if (address.name != empty.name) continue;
             const Member* member = held.member(address.node);
-            if (address.name != empty.name || member == nullptr || is_sighted(sightings, address.node)) continue;
+            if (member == nullptr || is_sighted(sightings, address.node)) continue;
             ++bearers;
             found = place_of(*member, empty);
         }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "consensus/acceptor.h"
+#include "consensus/compact_state.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
 
@@ -14,6 +15,7 @@ namespace {
 
 constexpr std::size_t waiting_max = 64;
 constexpr Duration say_again = milliseconds(250);
+constexpr std::uint32_t repeat_doublings = 2;
 constexpr Duration pause_least = milliseconds(40);
 constexpr std::uint32_t pause_doublings = 5;
 
@@ -96,6 +98,7 @@ Result<void> Proposer::make_value() {
     if (at_.proposal.kind == Proposal::Kind::finish || !at_.own.empty()) return {};
     ledger::Agreed next = parts_.changes.state().agreed;
     if (auto done = at_.proposal.edit(next); !done) return done;
+    next.is_compact = should_be_compact(parts_.changes.state(), next, parts_.cluster_view, parts_.compact_from);
     ledger::follow(parts_.changes.state().agreed, at_.epoch, next);
     next.stamp = at_.stamp = parts_.random.next();
     Bytes value = ledger::encode_agreed(next);
@@ -115,12 +118,13 @@ void Proposer::decide_alone(const port::Turn& turn) {
     if (vote.epoch == at_.epoch && vote.accepted.round != 0) value = vote.value;
     auto decided = ledger::decode_agreed(value);
     if (!decided) return end(turn, decided.error());
-    parts_.learn(turn, *decided, [this, number = at_.number](const port::Turn& later, const Result<void>& outcome) {
-        if (outcome || number != at_.number || step_ != Step::alone) return;
-        // Another decision is being stored: continue from its result.
-        if (outcome.error().code == Code::conflict) return collide(later, {});
-        end(later, outcome);
-    });
+    parts_.learn(turn, std::move(*decided), {},
+                 [this, number = at_.number](const port::Turn& later, const Result<void>& outcome) {
+                     if (outcome || number != at_.number || step_ != Step::alone) return;
+                     // Another decision is being stored: continue from its result.
+                     if (outcome.error().code == Code::conflict) return collide(later, {});
+                     end(later, outcome);
+                 });
 }
 
 void Proposer::open_ballot(const port::Turn& turn) {
@@ -158,10 +162,9 @@ void Proposer::open_ballot(const port::Turn& turn) {
 
 void Proposer::say_prepare(const port::Turn& turn) {
     at_.again = turn.now.steady + say_again;
-    for (NodeId voter : at_.voters) {
-        if (voter == self() || at_.round.has_promise(voter)) continue;
-        parts_.cluster_view.say(turn, voter, wire::Prepare{at_.epoch, at_.round.ballot(), at_.mark});
-    }
+    const wire::Message prepare = wire::Prepare{at_.epoch, at_.round.ballot(), at_.mark, at_.round.earlier_ballot()};
+    for (NodeId voter : at_.voters)
+        if (voter != self() && !at_.round.has_promise(voter)) parts_.cluster_view.say(turn, voter, prepare);
 }
 
 Result<void> Proposer::promised(const port::Turn& turn, NodeId from, const wire::Promise& promise) {
@@ -173,6 +176,8 @@ Result<void> Proposer::promised(const port::Turn& turn, NodeId from, const wire:
             return fail(Code::corrupt,
                         kit::text("invalid promise: it reports a vote for ballot ", promise.accepted.round, " of node ",
                                   kit::hex16(promise.accepted.node.value), ", which is impossible"));
+    }
+    if (promise.accepted.round != 0 && promise.accepted > at_.round.earlier_ballot()) {
         auto proper = proper_value(parts_.changes.state().agreed, promise.value, at_.mark);
         if (!proper) return fail(Code::corrupt, "invalid promise: " + proper.error().detail);
     }
@@ -200,17 +205,29 @@ void Proposer::put_to_vote(const port::Turn& turn) {
     if (at_.value.empty()) return end(turn, {});
     if (at_.value == at_.own) at_.exposed = true;
     step_ = Step::voting;
+    at_.next_voter = 0;
+    at_.passes = 0;
     say_accept(turn);
 }
 
+/// Sends the value to the voters that have not accepted it, over several turns if the budget requires that.
 void Proposer::say_accept(const port::Turn& turn) {
     at_.again = turn.now.steady + say_again;
-    if (!at_.vote_stored && !at_.round.has_vote(self())) vote_myself(turn);
+    if (at_.next_voter == 0 && !at_.vote_stored && !at_.round.has_vote(self())) vote_myself(turn);
     if (step_ != Step::voting) return;
-    for (NodeId voter : at_.voters) {
+    for (; at_.next_voter < at_.voters.size(); ++at_.next_voter) {
+        const NodeId voter = at_.voters[at_.next_voter];
         if (voter == self() || at_.round.has_vote(voter)) continue;
+        if (!parts_.budget.take(turn.now.steady, at_.value.size())) {
+            at_.again = parts_.budget.renewed();
+            return;
+        }
         parts_.cluster_view.say(turn, voter, wire::Accept{at_.epoch, at_.round.ballot(), at_.mark, at_.value});
     }
+    at_.next_voter = 0;
+    // On a network that is slower than the budget, the last pass is still queued, and another would only delay it.
+    const Duration pass = parts_.budget.time_for(at_.value.size(), at_.voters.size());
+    at_.again = at_.again + Duration{pass.us << std::min(at_.passes++, repeat_doublings)};
 }
 
 /// This node's vote is one of many: if its disk fails, a majority of the others is enough.
@@ -257,7 +274,9 @@ void Proposer::see_decided(const port::Turn& turn) {
     at_.again = turn.now.steady + say_again;
     auto decided = ledger::decode_agreed(at_.value);
     if (!decided) return end(turn, decided.error());
-    parts_.learn(turn, *decided, [](const port::Turn&, const Result<void>&) {});
+    Decision decision{at_.round.ballot(), at_.voters};
+    if (at_.passes == 0) decision.offered.resize(at_.next_voter);
+    parts_.learn(turn, std::move(*decided), std::move(decision), [](const port::Turn&, const Result<void>&) {});
 }
 
 void Proposer::collide(const port::Turn& turn, const wire::Ballot& with) {
@@ -311,11 +330,12 @@ Error Proposer::too_late() const {
                     kit::text(epoch, " was not stored in time, but the change may still take effect", slow_disk));
     if (step_ == Step::binding && !at_.exposed)
         return fail(Code::unavailable, kit::text("the change was not started in ", epoch, slow_disk));
-    std::string silent;
+    std::vector<NodeId> waited_for;
     for (NodeId voter : at_.voters) {
         bool said = step_ == Step::preparing ? at_.round.has_promise(voter) : at_.round.has_vote(voter);
-        if (voter != self() && !said) silent += (silent.empty() ? "" : ", ") + parts_.cluster_view.name(voter);
+        if (voter != self() && !said) waited_for.push_back(voter);
     }
+    const std::string silent = parts_.cluster_view.names(waited_for);
     if (at_.exposed) {
         return fail(Code::timed_out, kit::text(epoch, " was not committed in time; the change may still take effect",
                                                silent.empty() ? "" : "; no response from ", silent));

@@ -4,8 +4,8 @@
 // result to the vote under a ballot. Its own promise is durable before it sends the ballot, so no ballot is used twice.
 // If another state is decided for that epoch, the edit is applied again to the newer state. After a higher ballot the
 // proposer pauses for a random time, longer after each collision, so that competing proposers let each other finish.
-// Lost messages are sent again. A ring of one member decides alone: promise, vote and outcome are one store. Loop only.
-// Paper: Lamport, "Paxos Made Simple", 2001.
+// Lost messages are sent again, less often if they are large. A ring of one member decides alone: promise, vote and
+// outcome are one store. Loop only. Paper: Lamport, "Paxos Made Simple", 2001.
 #pragma once
 
 #include <deque>
@@ -16,6 +16,7 @@
 #include "ashlar/host.h"
 #include "consensus/ballot_round.h"
 #include "consensus/cluster_view.h"
+#include "consensus/send_budget.h"
 #include "ledger/changes.h"
 
 namespace ashlar::consensus {
@@ -34,15 +35,23 @@ struct Proposal {
     std::vector<NodeId> dead{};  ///< edit: voters that an operator gives up with it
 };
 
+/// How this node's proposer decided a value.
+struct Decision {
+    wire::Ballot ballot;
+    std::vector<NodeId> offered;  ///< the voters that were sent the value under this ballot, sorted
+};
+
 class Proposer {
 public:
     /// Stores a decided state in the ledger, calls Proposer::learned and tells the other nodes.
-    using Learn = std::function<void(const port::Turn&, const ledger::Agreed&, Then)>;
+    using Learn = std::function<void(const port::Turn&, ledger::Agreed, Decision, Then)>;
     struct Parts {
         ledger::Changes& changes;
         ClusterView& cluster_view;
         Random& random;
         Log& log;
+        SendBudget& budget;
+        std::uint64_t compact_from;  ///< as in Rules
         Learn learn;
     };
     explicit Proposer(Parts parts) : parts_(std::move(parts)) {}
@@ -79,6 +88,8 @@ private:
         BallotRound round;
         Bytes value;                    ///< put to the vote
         std::uint64_t heard_round = 0;  ///< the highest that other proposers use
+        std::size_t next_voter = 0;     ///< where sending `value` to all voters continues
+        std::uint32_t passes = 0;       ///< how often it was sent to all of them
         std::uint32_t collisions = 0;
         bool vote_stored = false;  ///< this node's own vote is being stored
         Instant again;             ///< when to send again, or to continue

@@ -15,7 +15,9 @@ public:
     port::Peer peer(NodeId node) const override { return members_.peer(node, port::Channel::background); }
     std::vector<PeerView> all() const override {
         std::vector<PeerView> out;
-        for (const member::MemberStatus& standing : members_.standings())
+        const std::vector<member::MemberStatus> standings = members_.standings();
+        out.reserve(standings.size());
+        for (const member::MemberStatus& standing : standings)
             out.push_back(PeerView{standing.entry, standing.state, standing.is_hearsay});
         return out;
     }

@@ -1,6 +1,7 @@
 // Checks the roster for what concerns consensus: nodes with a newer state, founders of the first ring, members to
 // replace, and votes without an outcome.
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "consensus/acceptor.h"
@@ -14,8 +15,16 @@ namespace {
 /// If the lists differ for so long, gossip does not solve it.
 constexpr Duration apart_too_long = seconds(10);
 constexpr Duration challenge_pause = seconds(60);
-/// A vote whose proposer had this long, and up to as long again, is completed by another node.
-constexpr Duration old_vote = seconds(2);
+/// A proposer has this long to decide, beyond the time to send its value, before another node proposes.
+constexpr Duration proposer_time = seconds(2);
+
+/// How long a node waits for the nodes before it: proposer_time times log2 of its place, interpolated linearly. So the
+/// wait stays short even if only the last of many nodes has something to propose.
+Duration wait_behind(std::size_t nodes) {
+    const std::size_t place = nodes + 1, floor = std::bit_floor(place);
+    const std::size_t steps = static_cast<std::size_t>(std::countr_zero(floor)) * floor + place - floor;
+    return Duration{proposer_time.us * static_cast<std::int64_t>(steps) / static_cast<std::int64_t>(floor)};
+}
 
 std::vector<NodeId> ids_of(const std::vector<Member>& members) {
     std::vector<NodeId> out;
@@ -25,30 +34,45 @@ std::vector<NodeId> ids_of(const std::vector<Member>& members) {
 
 }  // namespace
 
-/// Finds nodes with a newer state and requests it; before the first ring, finds the founders.
-void Consensus::look_around(const port::Turn& turn) {
+bool Consensus::has_turn(Instant now, Instant since) const {
+    const Instant turn = since + wait_behind(living_before_);
+    // A node that proposes again and again without success must not hold the others up for ever.
+    return now >= turn && (now - rival_at_ >= proposer_time || now - turn >= parts_.rules.usual_deadline);
+}
+
+/// Requests a newer state, if gossip shows one, and finds this node's place among the living members.
+void Consensus::find_newer_state(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const ledger::Agreed& held = state().agreed;
-    if (parts_.cluster_view.self().epoch != held.epoch()) parts_.cluster_view.self().epoch = held.epoch();
-    std::vector<NodeId> newer;  // members first: another node may belong to another ring
-    std::size_t members = 0;
+    std::vector<NodeId> newer, newer_outside;
     NodeId stranger;
-    for (const PeerView& seen : parts_.cluster_view.all()) {
-        NodeId node = seen.entry->node;
-        if (seen.state == PeerState::down || seen.entry->epoch.value == 0 || node == state().node) continue;
-        bool member = held.member(node) != nullptr;
-        if (!member) stranger = node;
-        if (seen.entry->epoch <= held.epoch()) continue;
-        newer.insert(member ? newer.begin() : newer.end(), node);
-        members += member ? 1 : 0;
+    living_before_ = 0;
+    auto in_ring = held.ring.members.begin();
+    for (const PeerView& peer : seen) {
+        const NodeId node = peer.entry->node;
+        if (peer.state == PeerState::down || node == state().node) continue;
+        while (in_ring != held.ring.members.end() && in_ring->node < node) ++in_ring;
+        const bool member =
+            (in_ring != held.ring.members.end() && in_ring->node == node) || held.member(node) != nullptr;
+        if (node < state().node && (member || held.epoch().value == 0)) ++living_before_;
+        if (!member && peer.entry->epoch.value != 0) stranger = node;
+        if (peer.entry->epoch > held.epoch()) (member ? newer : newer_outside).push_back(node);
     }
+    // Members are preferred, because another node may belong to another ring.
+    if (newer.empty()) newer = std::move(newer_outside);
     if (!newer.empty()) {
-        std::size_t among = members != 0 ? members : newer.size();
-        catch_up(turn, newer[parts_.random.next() % among]);
+        catch_up(turn, newer[parts_.random.next() % newer.size()]);
     } else if (stranger.value != 0 && turn.now.steady - challenged_at_ >= challenge_pause) {
         // The node has left this ring, or never belonged to it: its state tells which.
         challenged_at_ = turn.now.steady;
         say_to(turn, stranger, wire::StateRequest{Epoch{0}});
     }
+}
+
+void Consensus::look_around(const port::Turn& turn) {
+    const ledger::Agreed& held = state().agreed;
+    if (parts_.cluster_view.self().epoch != held.epoch()) parts_.cluster_view.self().epoch = held.epoch();
+    const std::vector<PeerView> seen = parts_.cluster_view.all();
+    find_newer_state(turn, seen);
     if (held.epoch().value != 0 && held.member(state().node) == nullptr) {
         say(turn, parts_.rules.tick + parts_.rules.tick,
             kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
@@ -58,23 +82,23 @@ void Consensus::look_around(const port::Turn& turn) {
     }
     founders_.clear();
     if (held.epoch().value == 0 && parts_.rules.joins)
-        await_ring(turn);
+        await_ring(turn, seen);
     else if (held.epoch().value == 0)
-        found(turn, find_founders(parts_.cluster_view.all(), parts_.rules.expect));
+        found(turn, find_founders(seen, parts_.rules.expect));
     if (parts_.rules.replace_dead_node_after.us != 0 && held.member(state().node) != nullptr)
-        propose_replacement(turn, parts_.cluster_view.all());
+        propose_replacement(turn, seen);
 }
 
-/// Each member waits for a random extra time, so that usually one proposes. If another does, too, its edit fails.
+/// Usually only the first living member proposes. If another does, too, its edit fails.
 void Consensus::propose_replacement(const port::Turn& turn, const std::vector<PeerView>& seen) {
     auto now = find_replacement(state().agreed, seen, state().addresses);
     if (now != replacement_.what || !now) {
         replacement_.what = now;
-        auto spread = static_cast<std::int64_t>(parts_.random.next() % static_cast<std::uint64_t>(old_vote.us));
-        replacement_.since = turn.now.steady + microseconds(spread);
+        replacement_.since = turn.now.steady;
         return;
     }
-    if (turn.now.steady - replacement_.since < parts_.rules.replace_dead_node_after || !proposer_.idle()) return;
+    if (!has_turn(turn.now.steady, replacement_.since + parts_.rules.replace_dead_node_after) || !proposer_.idle())
+        return;
     replacement_.since = turn.now.steady;
     const std::uint8_t needed =
         std::max(ledger::protocol_of(state().agreed),
@@ -95,8 +119,7 @@ void Consensus::propose_replacement(const port::Turn& turn, const std::vector<Pe
 }
 
 /// Members send their state to this node as soon as they hear of it; that says what it waits for (prospects()).
-void Consensus::await_ring(const port::Turn& turn) {
-    const std::vector<PeerView> seen = parts_.cluster_view.all();
+void Consensus::await_ring(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const bool is_heard = std::ranges::any_of(
         seen, [](const PeerView& peer) { return peer.state != PeerState::down && peer.entry->epoch.value != 0; });
     if (!is_heard)
@@ -108,14 +131,15 @@ void Consensus::await_ring(const port::Turn& turn) {
 void Consensus::found(const port::Turn& turn, const Founders& seen) {
     const Duration looks = parts_.rules.tick + parts_.rules.tick;
     wire::RosterEntry& self = parts_.cluster_view.self();
-    if (self.known != seen.mark) self.known = seen.mark;
+    // Every change is gossiped to all nodes, so the many incomplete lists of a large cluster are not reported.
+    self.known = seen.complete ? seen.mark : 0;
     self.expect = parts_.rules.expect;
     const ledger::Vote& vote = state().vote;
     bool bound = vote.epoch.value == 1;
     // The operator must change this list first, so the node does not bind itself to it.
     if (seen.complete && seen.problem.empty()) founders_ = ids_of(seen.founders);
     if (!seen.problem.empty()) say(turn, looks, seen.problem);
-    const bool is_apart = seen.complete && !seen.apart.empty();
+    const bool is_apart = seen.complete && seen.problem.empty() && !seen.apart.empty();
     if (is_apart != disagreeing_.what) disagreeing_ = {is_apart, turn.now.steady};
     if (is_apart && turn.now.steady - disagreeing_.since >= apart_too_long) {
         say(turn, looks,
@@ -161,11 +185,14 @@ void Consensus::finish_old_votes(const port::Turn& turn) {
     bool open = vote.epoch.value == state().agreed.epoch().value + 1 && vote.accepted.round != 0;
     if (!open || !proposer_.idle() || vote.promised != old_vote_.what) {
         old_vote_.what = open ? vote.promised : wire::Ballot{};
-        auto spread = static_cast<std::int64_t>(parts_.random.next() % static_cast<std::uint64_t>(old_vote.us));
-        old_vote_.since = turn.now.steady + microseconds(spread);
+        old_vote_.since = turn.now.steady;
         return;
     }
-    if (turn.now.steady - old_vote_.since < old_vote) return;
+    // The proposer may not be known to be down yet, but nobody waits for it.
+    const std::size_t before = living_before_ - (living_before_ != 0 && vote.promised.node < state().node ? 1 : 0);
+    const std::size_t voters = std::max<std::size_t>(state().agreed.ring.members.size(), founders_.size());
+    const Duration sending = budget_.time_for(vote.value.size(), voters);
+    if (turn.now.steady - old_vote_.since < proposer_time + sending + sending + wait_behind(before)) return;
     Proposal proposal;
     proposal.kind = Proposal::Kind::finish;
     proposal.deadline = turn.now.steady + parts_.rules.usual_deadline;

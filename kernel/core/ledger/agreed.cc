@@ -1,11 +1,12 @@
 // The agreed state as bytes: format 1 while nothing moves, which every release reads, 200 with partitions under way,
 // 300 where a table has a setting that those cannot say, or a later plan has overtaken partitions, 400 once a plan has
 // chosen the replicator, 500 once versions are named with an epoch, 700 while a table or the cluster has a later
-// setting, and 800 while a table is grouped or serial, or a member has a machine. docs/internals/disk.md, section
-// "Ledger", has the tables.
+// setting, 800 while a table is grouped or serial, or a member has a machine, and 1000 in a large cluster or after a
+// recovery. docs/internals/disk.md, section "Ledger", has the tables.
 #include "ledger/agreed.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -16,6 +17,7 @@
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
 #include "ledger/agreed_move.h"
+#include "ledger/compact_ring.h"
 #include "ledger/fields.h"
 
 namespace ashlar::ledger {
@@ -78,6 +80,28 @@ void take_later(kit::Reader& in, Agreed& agreed) {
     }
 }
 
+void put_recoveries(kit::Writer& out, const std::vector<Recovery>& recoveries) {
+    out.varint(recoveries.size());
+    for (const Recovery& recovery : recoveries) {
+        out.varint(recovery.after.value);
+        put_nodes(out, recovery.survivors);
+        put_nodes(out, recovery.lost);
+    }
+}
+
+Recovery take_recovery(kit::Reader& in) {
+    return {Epoch{in.varint()}, take_nodes(in), take_nodes(in)};
+}
+
+bool recoveries_hold(const Agreed& agreed) {
+    const auto holds = [&agreed](const Recovery& one) {
+        return one.after < agreed.epoch() && !one.survivors.empty() && !one.lost.empty() &&
+               rising(one.survivors, std::less<>()) && rising(one.lost, std::less<>());
+    };
+    return std::ranges::all_of(agreed.recoveries, holds) &&
+           rising(agreed.recoveries, [](const Recovery& a, const Recovery& b) { return a.after < b.after; });
+}
+
 bool rest_on_one_ring(const Agreed& a, const Agreed& b) {
     return !a.move.any() && !b.move.any() && a.ring.members == b.ring.members && a.ring.claims == b.ring.claims &&
            a.replicator == b.replicator;
@@ -125,8 +149,9 @@ bool ring_holds(const Ring& ring) {
     if (!rising(ring.members, [](const Member& a, const Member& b) { return a.node < b.node; })) return false;
     if (!rising(ring.claims, [](const Claim& a, const Claim& b) { return a.first < b.first; })) return false;
     if (ring.claims.empty() || ring.claims.front().first != 0) return false;
-    return std::all_of(ring.claims.begin(), ring.claims.end(),
-                       [&ring](const Claim& claim) { return ring.member(claim.owner) != nullptr; });
+    const MemberIndex index(ring);
+    return std::ranges::all_of(ring.claims,
+                               [&](const Claim& claim) { return index.of(claim.owner) < ring.members.size(); });
 }
 
 bool tables_hold(const Agreed& agreed) {
@@ -147,6 +172,7 @@ std::uint64_t format_of(const Agreed& agreed) {
         setting = std::max(setting, kit::newest_setting(kit::table_settings, table));
     if (agreed.owned_since.value != 0 || agreed.purged_before.us != 0) setting = std::max(setting, 800u);
     if (has_machines(agreed)) setting = std::max(setting, 800u);
+    if (agreed.is_compact || !agreed.recoveries.empty()) setting = std::max(setting, 1000u);
     const std::uint32_t rest = agreed.named_from.value != 0 ? 500
                                : !agreed.replicator.empty() ? 400
                                : !agreed.move.any()         ? 1
@@ -162,7 +188,12 @@ Bytes encode_agreed(const Agreed& agreed) {
     const bool moves = agreed.move.any(), overtaken = moves && is_overtaken(agreed.move);
     out.varint(format);
     if (format >= 300) out.u8(overtaken ? kind_overtaken : moves ? kind_moving : 0);
-    moves ? put_move(out, agreed.ring, agreed.move, overtaken) : put_ring(out, agreed.ring);
+    if (moves)
+        put_move(out, agreed.ring, agreed.move, overtaken, format >= 1000);
+    else if (format >= 1000)
+        put_compact_ring(out, agreed.ring);
+    else
+        put_ring(out, agreed.ring);
     put_tables(out, agreed.tables);
     out.varint(agreed.last_table);
     out.u64(agreed.origin);
@@ -179,6 +210,10 @@ Bytes encode_agreed(const Agreed& agreed) {
         out.varint(agreed.owned_since.value);
         out.i64(agreed.purged_before.us);
         put_machines(out, agreed);
+    }
+    if (format >= 1000) {
+        out.u8(agreed.is_compact ? 1 : 0);
+        put_recoveries(out, agreed.recoveries);
     }
     return bytes;
 }
@@ -197,7 +232,7 @@ Result<Agreed> decode_agreed(View bytes) {
     if (moves)
         take_move(in, out.ring, out.move, kind == kind_overtaken);
     else
-        out.ring = take_ring(in);
+        out.ring = found >= 1000 ? take_compact_ring(in) : take_ring(in);
     out.tables = take_tables(in);
     out.last_table = take_u32(in);
     out.origin = in.u64();
@@ -215,8 +250,12 @@ Result<Agreed> decode_agreed(View bytes) {
         out.purged_before.us = in.i64();
         take_machines(in, out);
     }
+    if (found >= 1000) {
+        out.is_compact = in.u8() == 1;
+        out.recoveries = take_list(in, 19, take_recovery);
+    }
     bool holds = in.done() && ring_holds(out.ring) && tables_hold(out) && replicators_hold(out) &&
-                 out.owned_since <= out.epoch() && out.purged_before.us >= 0 &&
+                 recoveries_hold(out) && out.owned_since <= out.epoch() && out.purged_before.us >= 0 &&
                  out.purged_before.us < kit::SerialEntry::number_max / 4 && out.named_from <= out.epoch() &&
                  out.named_from.value <= slice_max && (out.placed.value == 0 || (out.placed < out.epoch() && !moves));
     for (const port::FormerRing& former : out.move.former) holds = holds && ring_holds(former.ring);
@@ -263,6 +302,7 @@ const Member* Agreed::member(NodeId node) const {
 
 std::vector<Member> Agreed::members() const {
     std::vector<Member> out = ring.members;
+    if (!move.any()) return out;
     for (auto former = move.former.rbegin(); former != move.former.rend(); ++former)
         out.insert(out.end(), former->ring.members.begin(), former->ring.members.end());
     out.insert(out.end(), move.leaving.begin(), move.leaving.end());
@@ -280,8 +320,10 @@ void keep_first_of_each(std::vector<Member>& members) {
 std::vector<NodeId> Agreed::voters() const {
     std::vector<NodeId> out;
     const auto add = [&out, this](const Ring& of) {
+        const auto before = std::ssize(out);
         for (const Member& member : of.members)
             if (!std::ranges::binary_search(move.dead, member.node)) out.push_back(member.node);
+        std::inplace_merge(out.begin(), out.begin() + before, out.end());
     };
     const auto is_read = [this](std::size_t layout) {
         return std::ranges::any_of(move.spans, [this, layout](const port::RingSpan& span) {
@@ -292,9 +334,13 @@ std::vector<NodeId> Agreed::voters() const {
     for (std::size_t i = 0; i < move.former.size(); ++i)
         if (is_read(i)) add(move.former[i].ring);
     if (!move.any() || is_read(move.former.size())) add(ring);
-    std::ranges::sort(out);
     out.erase(std::unique(out.begin(), out.end()), out.end());
     return out;
+}
+
+bool Agreed::has_lost(NodeId node) const {
+    return std::ranges::any_of(recoveries,
+                               [node](const Recovery& one) { return std::ranges::binary_search(one.lost, node); });
 }
 
 std::vector<port::Table> gone(const Agreed& before, const Agreed& now) {

@@ -19,8 +19,8 @@
 
 namespace ashlar::ledger {
 
-/// What the background transport carries in one message, with room to spare. A member is about 50 bytes, a claim 16, a
-/// table about 60.
+/// What the background transport carries in one message, with room to spare. A member is about 50 bytes, a claim 16
+/// (2 in format 1000), a table about 60.
 inline constexpr std::size_t agreed_bytes_max = 2 * 1024 * 1024 - 64 * 1024;
 
 /// Who changed the state, for those who ask later.
@@ -33,6 +33,14 @@ struct NotedChange {
     bool operator==(const NotedChange&) const = default;
 };
 inline constexpr std::size_t history_max = 100;
+
+/// A change that a minority of the voters decided, after an operator had force-removed all the others.
+struct Recovery {
+    Epoch after;                    ///< the last epoch that the survivors knew
+    std::vector<NodeId> survivors;  ///< the voters that decided it, sorted
+    std::vector<NodeId> lost;       ///< the members that it removed, sorted
+    bool operator==(const Recovery&) const = default;
+};
 
 struct Agreed {
     Ring ring;                        ///< the wanted one; its epoch is that of all of this; 0: nothing is agreed yet
@@ -56,6 +64,9 @@ struct Agreed {
     // Both are 0 unless a table is serial.
     Epoch owned_since;       ///< from this epoch on its keys have had the owners that they have now
     WallTime purged_before;  ///< its tombstones may be purged up to then, and all that is written is later
+    /// The cluster is so large that it uses format 1000 for its size alone (consensus/compact_state.h).
+    bool is_compact = false;
+    std::vector<Recovery> recoveries;  ///< all that the cluster has been through, oldest first
     Epoch epoch() const { return ring.epoch; }
     bool has_serial_table() const;
     /// The number of the ring for requests and clients: a grant is no new ring.
@@ -67,6 +78,8 @@ struct Agreed {
     /// Who votes on the next epoch, sorted: the members. While partitions move, those of the rings that are read now,
     /// without the nodes given up for dead. So nodes that only join take no majority with them when they fail.
     std::vector<NodeId> voters() const;
+    /// Whether a recovery has removed the node.
+    bool has_lost(NodeId node) const;
     bool operator==(const Agreed&) const = default;
 };
 

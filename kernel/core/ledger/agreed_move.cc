@@ -1,11 +1,9 @@
 // The agreed state while partitions move, formats 200 and 300. docs/internals/disk.md, section "Ledger", has the table.
 #include <algorithm>
-#include <bit>
 #include <functional>
-#include <map>
-#include <string>
 
 #include "ledger/agreed_move.h"
+#include "ledger/compact_ring.h"
 #include "ledger/fields.h"
 
 namespace ashlar::ledger {
@@ -13,75 +11,6 @@ namespace {
 
 constexpr std::uint8_t flag_paused = 1;
 constexpr std::uint8_t flag_leaving = 2;
-
-using Place = std::pair<std::string, std::string>;  ///< data centre and rack
-
-/// Equal partitions need no borders: a ring of 65,536 has half a million bytes of them.
-bool is_even(const std::vector<Claim>& claims) {
-    if (claims.size() < 2 || !std::has_single_bit(claims.size())) return false;
-    const Token width = ~Token{0} / claims.size() + 1;
-    for (std::size_t i = 0; i < claims.size(); ++i)
-        if (claims[i].first != width * i) return false;
-    return true;
-}
-
-void put_layout(kit::Writer& out, const Ring& ring) {
-    std::map<Place, std::uint64_t> places;
-    for (const Member& member : ring.members) places.try_emplace({member.datacentre, member.rack}, 0);
-    out.varint(ring.epoch.value);
-    out.varint(places.size());
-    std::uint64_t number = 0;
-    for (auto& [place, index] : places) {
-        out.blob(place.first);
-        out.blob(place.second);
-        index = number++;
-    }
-    out.varint(ring.members.size());
-    for (const Member& member : ring.members) {
-        out.u64(member.node.value);
-        out.varint(places[{member.datacentre, member.rack}]);
-        out.varint(member.capacity);
-    }
-    out.varint(ring.claims.size());
-    const bool even = is_even(ring.claims);
-    out.u8(even ? 1 : 0);
-    for (const Claim& claim : ring.claims) {
-        if (!even) out.u64(claim.first);
-        out.varint(static_cast<std::uint64_t>(ring.member(claim.owner) - ring.members.data()));
-    }
-}
-
-Ring take_layout(kit::Reader& in) {
-    Ring out;
-    out.epoch.value = in.varint();
-    const auto places = take_list(in, 2, [](kit::Reader& one) { return Place{take_text(one), take_text(one)}; });
-    for (std::uint64_t n = in.count(10); n > 0 && in.ok(); --n) {
-        Member member;
-        member.node.value = in.u64();
-        const std::uint64_t place = in.varint();
-        if (place >= places.size()) {
-            in.spoil();
-            break;
-        }
-        member.datacentre = places[place].first;
-        member.rack = places[place].second;
-        member.capacity = take_u32(in);
-        out.members.push_back(std::move(member));
-    }
-    const std::uint64_t claims = in.count(1);
-    const bool even = in.u8() == 1;
-    const Token width = claims < 2 ? 0 : ~Token{0} / claims + 1;
-    for (std::uint64_t i = 0; i < claims && in.ok(); ++i) {
-        const Token first = even ? width * i : in.u64();
-        const std::uint64_t owner = in.varint();
-        if (owner >= out.members.size()) {
-            in.spoil();
-            break;
-        }
-        out.claims.push_back(Claim{first, out.members[owner].node});
-    }
-    return out;
-}
 
 bool spans_hold(const port::RingMove& move, Epoch epoch) {
     if (move.spans.empty() || move.spans.front().first != 0) return false;
@@ -110,11 +39,11 @@ bool is_overtaken(const port::RingMove& move) {
                                [](const port::RingSpan& span) { return span.towards != port::RingSpan::wanted; });
 }
 
-void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, bool overtaken) {
-    put_layout(out, wanted);
+void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, bool overtaken, bool as_differences) {
+    put_compact_ring(out, wanted);
     out.varint(move.former.size());
     for (const port::FormerRing& former : move.former) {
-        put_layout(out, former.ring);
+        put_compact_ring(out, former.ring, as_differences ? &wanted : nullptr);
         out.varint(former.replication.size());
         for (const auto& [table, replication] : former.replication) {
             out.varint(table.value);
@@ -129,8 +58,7 @@ void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, 
         out.varint(span.term.value);
         if (overtaken) out.varint(move.next_of(span));
     }
-    out.varint(move.dead.size());
-    for (NodeId node : move.dead) out.u64(node.value);
+    put_nodes(out, move.dead);
     out.u8((move.paused ? flag_paused : 0) | (move.leaving.empty() ? 0 : flag_leaving));
     out.u64(move.plan);
     if (move.leaving.empty()) return;
@@ -139,10 +67,13 @@ void put_move(kit::Writer& out, const Ring& wanted, const port::RingMove& move, 
 }
 
 void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtaken) {
-    wanted = take_layout(in);
-    for (std::uint64_t n = in.count(8); n > 0 && in.ok(); --n) {
+    wanted = take_compact_ring(in);
+    const std::uint64_t formers = in.count(8);
+    // A few bytes of differences stand for a whole ring, so the number of rings is checked before they are read.
+    if (formers > port::RingMove::former_max) in.spoil();
+    for (std::uint64_t n = formers; n > 0 && in.ok(); --n) {
         port::FormerRing& former = move.former.emplace_back();
-        former.ring = take_layout(in);
+        former.ring = take_compact_ring(in, &wanted);
         former.replication = take_list(in, 3, [](kit::Reader& one) {
             return std::pair{TableId{take_u32(one)}, take_replication(one)};
         });
@@ -158,7 +89,7 @@ void take_move(kit::Reader& in, Ring& wanted, port::RingMove& move, bool overtak
         if (!overtaken) continue;
         if (const std::uint32_t next = take_u32(in); next != move.former.size()) span.towards = next;
     }
-    for (std::uint64_t n = in.count(8); n > 0 && in.ok(); --n) move.dead.push_back(NodeId{in.u64()});
+    move.dead = take_nodes(in);
     const std::uint8_t flags = in.u8();
     move.paused = (flags & flag_paused) != 0;
     move.plan = in.u64();

@@ -32,7 +32,10 @@ void Changes::start(const port::Turn& turn) {
         else
             refused.emplace_back(std::move(change), done.error());
     }
-    if (!storing_.empty()) store(turn);
+    if (storing_.empty())
+        next_ = {};
+    else
+        store(turn);
     for (auto& [change, why] : refused) change.then(turn, why);
 }
 
@@ -78,6 +81,7 @@ void Changes::stored(const port::Turn& turn, const Result<void>& outcome) {
         retry_at_ = turn.now.steady + doubt_pause;
         return;
     }
+    next_ = {};
     for (Change& change : std::exchange(storing_, {})) change.then(turn, outcome);
     start(turn);
 }

@@ -70,6 +70,15 @@ std::string take_text(kit::Reader& in) {
     return {};
 }
 
+void put_nodes(kit::Writer& out, const std::vector<NodeId>& nodes) {
+    out.varint(nodes.size());
+    for (const NodeId node : nodes) out.u64(node.value);
+}
+
+std::vector<NodeId> take_nodes(kit::Reader& in) {
+    return take_list(in, 8, [](kit::Reader& one) { return NodeId{one.u64()}; });
+}
+
 void put_member(kit::Writer& out, const Member& member) {
     out.u64(member.node.value);
     out.blob(member.datacentre);

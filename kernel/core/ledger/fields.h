@@ -29,6 +29,8 @@ auto take_list(kit::Reader& in, std::uint64_t least, Take take) {
 std::uint32_t take_u32(kit::Reader& in);
 /// A name: at most 1024 bytes, longer ones spoil the reader.
 std::string take_text(kit::Reader& in);
+void put_nodes(kit::Writer& out, const std::vector<NodeId>& nodes);
+std::vector<NodeId> take_nodes(kit::Reader& in);
 void put_member(kit::Writer& out, const Member& member);
 Member take_member(kit::Reader& in);
 void put_replication(kit::Writer& out, const Replication& replication);

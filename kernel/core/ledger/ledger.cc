@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/work_of.h"
+#include "kit/hash.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
 
@@ -59,14 +60,14 @@ Error about_ledger(const Error& error) {
 }
 
 /// not_found: there is no file.
-Result<State> read_file(Disk& disk) {
+Result<Bytes> read_bytes(Disk& disk) {
     auto file = disk.open(file_name);
     if (!file) return about_ledger(file.error());
     if ((*file)->size() > bytes_max) return fail(Code::corrupt, "the node metadata file is corrupt: it is too large");
     Bytes bytes;
     auto read = (*file)->read(0, static_cast<std::size_t>((*file)->size()), bytes);
     if (!read) return about_ledger(read.error());
-    return decode(bytes);
+    return bytes;
 }
 
 Error with_advice(const Error& error) {
@@ -89,23 +90,28 @@ void check_progress(const State& before, const State& next) {
 
 class Ledger::Store final : public Work {
 public:
-    Store(Ledger& ledger, State state) : ledger_(ledger), state_(std::move(state)), bytes_(encode(state_)) {
+    Store(Ledger& ledger, State state) : ledger_(ledger), state_(std::move(state)) {
         if (ledger.has_state_ && ledger.state_.node == state_.node) check_progress(ledger.state_, state_);
     }
-    void run() noexcept override { outcome_ = write_file(ledger_.disk_, bytes_, renamed_); }
+    void run() noexcept override {
+        const Bytes bytes = encode(state_);
+        hash_ = kit::hash64(bytes);
+        outcome_ = write_file(ledger_.disk_, bytes, renamed_);
+    }
     Result<void> finish() noexcept override {
         // A failure before the rename leaves what is on the disk as it was, in doubt or not.
         if (renamed_) ledger_.doubtful_ = !outcome_.has_value();
         if (!outcome_) return about_ledger(outcome_.error());
         ledger_.state_ = std::move(state_);
         ledger_.has_state_ = true;
+        ledger_.stored_hash_ = hash_;
         return {};
     }
 
 private:
     Ledger& ledger_;
     State state_;
-    Bytes bytes_;
+    std::uint64_t hash_ = 0;
     bool renamed_ = false;
     Result<void> outcome_;
 };
@@ -191,8 +197,10 @@ Result<void> forget_held(State& state, const base::TokenRanges& tokens, std::uin
 
 Result<std::unique_ptr<Ledger>> Ledger::open(Disk& disk) {
     std::unique_ptr<Ledger> ledger(new Ledger(disk));
-    auto state = read_file(disk);
-    if (!state && state.error().code == Code::not_found) return ledger;
+    const auto bytes = read_bytes(disk);
+    if (!bytes && bytes.error().code == Code::not_found) return ledger;
+    if (!bytes) return with_advice(bytes.error());
+    auto state = decode(*bytes);
     if (!state) return with_advice(state.error());
     ledger->state_ = std::move(*state);
     ledger->has_state_ = true;
@@ -210,8 +218,11 @@ std::unique_ptr<Work> Ledger::store(State state) {
 }
 
 std::unique_ptr<Work> Ledger::check() {
-    return base::work_of([&disk = disk_] {
-        const auto found = read_file(disk);
+    return base::work_of([&disk = disk_, stored = stored_hash_]() -> Result<void> {
+        const auto bytes = read_bytes(disk);
+        if (!bytes) return bytes.error();
+        if (kit::hash64(*bytes) == stored) return {};
+        const auto found = decode(*bytes);
         return found ? Result<void>() : found.error();
     });
 }

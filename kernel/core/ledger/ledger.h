@@ -140,6 +140,7 @@ private:
     explicit Ledger(Disk& disk) : disk_(disk) {}
     Disk& disk_;
     State state_;
+    std::uint64_t stored_hash_ = 0;  ///< of the file as last written, which check() need not decode
     bool has_state_ = false;
     bool doubtful_ = false;
 };

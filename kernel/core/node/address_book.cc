@@ -30,7 +30,8 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
     for (const Member& member : ring.members) {
         if (member.node == changes_.state().node) continue;
         const wire::RosterEntry* entry = members_.entry(member.node);
-        auto old = std::find_if(held.begin(), held.end(), [&](const auto& a) { return a.node == member.node; });
+        auto old = std::ranges::lower_bound(held, member.node, {}, &ledger::Address::node);
+        if (old != held.end() && old->node != member.node) old = held.end();
         if (entry != nullptr && !entry->background_at.empty()) {
             ledger::Address& now =
                 out.emplace_back(ledger::Address{member.node, entry->background_at, entry->name, entry->incarnation,

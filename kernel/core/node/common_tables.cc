@@ -17,11 +17,14 @@ member::Resolvers resolvers_of(const std::vector<port::Table>& tables) {
 
 Result<void> check_resolvers(const ledger::Agreed& before, const ledger::Agreed& next, const member::Members& members) {
     const member::Resolvers known = resolvers_of(before.tables);
+    const std::vector<Member> all = next.members();
+    member::Resolvers checked;
     for (const port::Table& table : next.tables) {
+        if (!checked.insert(table.resolver).second) continue;
         const auto format = member::format_at(members.self(), table.resolver);
         const bool is_new = !known.contains(table.resolver);
         std::set<std::string> lacking, different;
-        for (const Member& member : next.members()) {
+        for (const Member& member : all) {
             const wire::RosterEntry* entry = members.entry(member.node);
             if ((!is_new && before.member(member.node) != nullptr) || entry == nullptr ||
                 std::ranges::binary_search(next.move.dead, member.node))

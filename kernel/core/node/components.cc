@@ -38,10 +38,12 @@ Node::Components::Components(Parts given)
       past_actors(changes, members, parts.limits),
       life(parts.random->next()),
       silent_nodes(members),
-      promises(changes, catalogue, missing, parts.limits, *parts.meter,
-               [this](const port::Turn& turn, auto edit, auto then) {
-                   consensus.propose(turn, readable(std::move(edit)), Instant{}, std::move(then));
-               }),
+      promises(
+          changes, catalogue, missing, parts.limits, *parts.meter,
+          [this](const port::Turn& turn, auto edit, auto then) {
+              consensus.propose(turn, readable(std::move(edit)), Instant{}, std::move(then));
+          },
+          [this](Instant now, Instant since) { return consensus.has_turn(now, since); }),
       serial_owner(serial_parts()),
       serial_leader(serial_parts(), *parts.meter, life,
                     [this](const port::Turn& turn, const wire::SerialResponse& response) {
@@ -118,8 +120,9 @@ request::SettingChanges::Propose Node::Components::propose() {
 /// Contexts name many actors: from the next epoch on all name versions with it, so that those of before can be
 /// forgotten. If that fails, it is asked again as long as keys need it.
 void Node::Components::cut_epochs(const port::Turn& turn) {
-    if (!past_actors.takes_cut(turn)) return;
-    const auto cut = [was = changes.state().agreed.named_from](ledger::Agreed& state) -> Result<void> {
+    if (past_actors.takes_cut(turn) && !wanted_cut) wanted_cut = {changes.state().agreed.named_from, turn.now.steady};
+    if (!wanted_cut || !consensus.has_turn(turn.now.steady, wanted_cut->since)) return;
+    const auto cut = [was = std::exchange(wanted_cut, std::nullopt)->what](ledger::Agreed& state) -> Result<void> {
         if (state.named_from != was) return fail(Code::conflict, "another node has already made this change");
         state.named_from = Epoch{state.epoch().value + 1};
         return {};

@@ -114,6 +114,8 @@ struct Node::Components {
     std::pair<Epoch, std::uint32_t>
         gaps_seen;                    ///< of lacks_only_what_comes(): the epoch, and how often any were marked
     bool gaps_come = false;           ///< what it found
+    /// Agreed::named_from when this node began to want a later one, until it has its turn to propose that.
+    std::optional<consensus::Since<Epoch>> wanted_cut;
     std::uint64_t served_before = 0;  ///< requests as a replica, at the last BusyMeasured
     Instant busy_at{0};               ///< when that was
     Instant disk_look{0};             ///< when the disk's free space is next told to the others

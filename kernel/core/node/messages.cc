@@ -104,6 +104,7 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::Promise& m) { vote(m); },
                    [&](const wire::Accept& m) { vote(m); },
                    [&](const wire::Accepted& m) { vote(m); },
+                   [&](const wire::Decided& m) { vote(m); },
                    [&](const wire::StateRequest& m) { vote(m); },
                    [&](const wire::PushState& m) { vote(m); },
                    // Anti-entropy: requests and results of other nodes' rounds, and responses to this node's own.

@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kinds = std::variant_size_v<Message>;
 
 constexpr std::uint8_t greeting_kind = 0, digest_kind = 9, delta_kind = 10, rights_kind = 40, first_of_11 = 42;
+constexpr std::uint8_t first_of_13 = 47;
 static_assert(std::is_same_v<std::variant_alternative_t<greeting_kind, Message>, Greeting> &&
               std::is_same_v<std::variant_alternative_t<digest_kind, Message>, GossipDigest> &&
               std::is_same_v<std::variant_alternative_t<delta_kind, Message>, GossipDelta> &&
@@ -35,7 +36,7 @@ constexpr auto decoders(std::index_sequence<I...>) {
 
 bool is_known_kind(std::size_t kind, std::uint8_t protocol) {
     if (protocol < protocol_min) return kind == greeting_kind || kind == digest_kind || kind == delta_kind;
-    return kind < (protocol < 10 ? rights_kind : protocol < 11 ? first_of_11 : kinds);
+    return kind < (protocol < 10 ? rights_kind : protocol < 11 ? first_of_11 : protocol < 13 ? first_of_13 : kinds);
 }
 
 bool is_known(const Message& message, std::uint8_t protocol) {
@@ -76,7 +77,7 @@ const char* name_of(const Message& message) {
         "sync_result",    "forward_ready",   "forward_start",    "load_request",     "load_response",
         "group_request",  "group_response",  "group_result",     "hints_request",    "hints_response",
         "rights_request", "rights_response", "serial_request",   "serial_response",  "serial_read",
-        "serial_write",   "serial_vote"};
+        "serial_write",   "serial_vote",     "decided"};
     return names[message.index()];
 }
 

@@ -189,6 +189,9 @@ struct Prepare {
     Epoch epoch;  ///< the one to be decided
     Ballot ballot;
     std::uint64_t voters = 0;  ///< hash of who votes: another list is refused
+    // Since protocol 13.
+    Ballot known{};              ///< the proposer has the value of this ballot, and needs none that is not newer
+    std::vector<NodeId> lost{};  ///< of a recovery: the nodes that it force-removes, sorted
 };
 struct Promise {
     Epoch epoch;
@@ -196,7 +199,7 @@ struct Promise {
     bool granted = false;
     Ballot promised;  ///< when refused: by what
     Ballot accepted;  ///< round 0: nothing accepted yet
-    View value;
+    View value;       ///< empty unless `accepted` is above Prepare::known
 };
 struct Accept {
     Epoch epoch;
@@ -209,6 +212,12 @@ struct Accepted {
     Ballot ballot;
     bool granted = false;
     Ballot promised;
+};
+inline constexpr std::uint8_t protocol_of_decisions = 13;
+/// The value of this ballot's Accept was decided. A node that lacks the value sends a StateRequest.
+struct Decided {
+    Epoch epoch;
+    Ballot ballot;
 };
 /// Who holds an older state asks; who learns or is asked gives the decided one.
 struct StateRequest {
@@ -334,7 +343,7 @@ using Message =
                  RelayRequest, HashRequest, HashResponse, FetchRequest, FetchResponse, PushEntries, EntriesAck,
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
                  GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
-                 SerialRead, SerialWrite, SerialVote>;
+                 SerialRead, SerialWrite, SerialVote, Decided>;
 
 /// Whose words a frame carries.
 struct Sender {

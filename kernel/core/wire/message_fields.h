@@ -298,6 +298,14 @@ void fields(Io& io, M& m, const Prepare*) {
     io.number(m.epoch.value);
     ballot_fields(io, m.ballot);
     io.word(m.voters);
+    if (!io.speaks(protocol_of_decisions)) return;
+    ballot_fields(io, m.known);
+    io.list(m.lost, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const Decided*) {
+    io.number(m.epoch.value);
+    ballot_fields(io, m.ballot);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const Promise*) {

@@ -22,6 +22,12 @@ void deal(Ring& ring) {
 
 }  // namespace
 
+port::Peer TestClusterView::peer(NodeId node) const {
+    const auto entry = entries.find(node);
+    if (entry == entries.end()) return port::Peer{node, "there:1"};
+    return port::Peer{node, "there:1", std::min(entry->second.protocol_max, entries.at(own).protocol_max)};
+}
+
 std::vector<consensus::PeerView> TestClusterView::all() const {
     std::vector<consensus::PeerView> out;
     for (const auto& [node, entry] : entries)
@@ -65,6 +71,7 @@ void TestNode::start() {
     entry.name = name;
     entry.datacentre = "dc1";
     entry.rack = "r";
+    entry.protocol_max = protocol;
     gazette.entries[id] = entry;
     rules.expect = expect;
     consensus = std::make_unique<consensus::Consensus>(consensus::Parts{
@@ -125,10 +132,12 @@ void TestNode::arm() {
     });
 }
 
-void TestNode::propose(consensus::Edit edit, Duration time, std::function<void(const Result<void>&)> then) {
+void TestNode::propose(consensus::Edit edit, Duration time, std::function<void(const Result<void>&)> then,
+                       std::vector<NodeId> dead) {
     step([&](const port::Turn& turn) {
-        consensus->propose(turn, std::move(edit), all_.now.steady + time,
-                           [then](const port::Turn&, const Result<void>& outcome) { then(outcome); });
+        consensus->propose(
+            turn, std::move(edit), all_.now.steady + time,
+            [then](const port::Turn&, const Result<void>& outcome) { then(outcome); }, std::move(dead));
     });
 }
 
@@ -136,19 +145,21 @@ bool TestNode::send(const port::Peer& to, port::Channel channel, const wire::Mes
     EXPECT_EQ(channel, port::Channel::background);
     EXPECT_NE(to.node, id) << "nobody writes to itself";
     auto bytes = std::make_shared<Bytes>();
-    wire::encode(message, *bytes);
+    EXPECT_TRUE(wire::is_known(message, to.protocol)) << wire::name_of(message);
+    wire::encode(message, *bytes, to.protocol);
     ++all_.said;
+    if (all_.tap && !all_.tap(id, to.node, message, bytes->size())) return true;
     std::size_t copies = all_.random.below(1'000'000) < all_.faults.repeat ? 2 : 1;
     for (std::size_t i = 0; i < copies; ++i) {
         if (all_.random.below(1'000'000) < all_.faults.loss) continue;
         Duration delay{1 +
                        static_cast<std::int64_t>(all_.random.below(static_cast<std::uint64_t>(all_.faults.delay.us)))};
-        all_.after(delay, [this, bytes, target = to.node] {
+        all_.after(delay, [this, bytes, target = to.node, spoken = to.protocol] {
             if (all_.is_cut(id, target)) return;
             for (auto& voter : all_.seated) {
                 if (voter->id != target || !voter->up) continue;
                 wire::Message heard;
-                ASSERT_TRUE(wire::decode(*bytes, heard));
+                ASSERT_TRUE(wire::decode(*bytes, heard, spoken));
                 voter->hear(id, heard);
             }
         });

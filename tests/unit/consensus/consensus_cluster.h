@@ -22,7 +22,7 @@ class ConsensusCluster;
 /// The roster of one node: the entries that gossip has brought it so far.
 class TestClusterView final : public consensus::ClusterView {
 public:
-    port::Peer peer(NodeId node) const override { return port::Peer{node, "there:1"}; }
+    port::Peer peer(NodeId node) const override;
     std::vector<consensus::PeerView> all() const override;
     wire::RosterEntry& self() override { return entries[own]; }
 
@@ -42,7 +42,8 @@ public:
     void crash();
     void step(const std::function<void(const port::Turn&)>& what);
     void hear(NodeId from, const wire::Message& message);
-    void propose(consensus::Edit edit, Duration time, std::function<void(const Result<void>&)> then);
+    void propose(consensus::Edit edit, Duration time, std::function<void(const Result<void>&)> then,
+                 std::vector<NodeId> dead = {});
     const ledger::Agreed& agreed() const { return ledger_->state().agreed; }
     const ledger::State& state() const { return ledger_->state(); }
     std::uint64_t life() const { return life_; }
@@ -51,6 +52,7 @@ public:
     std::string name;
     std::uint32_t expect = 1;
     bool up = false;
+    std::uint8_t protocol = wire::protocol_max;  ///< the newest that it speaks
     consensus::Rules rules;
     bool noted = true;  ///< its states are compared with those of the others
     std::unique_ptr<sim::FaultyDisk> disk;
@@ -118,6 +120,8 @@ public:
     std::set<std::pair<NodeId, NodeId>> cuts;
     std::uint64_t crashes = 0;
     std::uint64_t said = 0;  ///< messages of all nodes
+    /// Sees every message as it is sent, with its size, and returns whether it is delivered.
+    std::function<bool(NodeId from, NodeId to, const wire::Message&, std::size_t bytes)> tap;
 
 private:
     void gossip();

@@ -33,7 +33,11 @@ public:
         all_.faults.delay = milliseconds(static_cast<std::int64_t>(1 + random.below(400)));
         all_.faults.failure = random.below(3) * 50'000;
         all_.faults.crash = random.below(3) * 60'000;
-        for (auto& voter : all_.seated) voter->start();
+        for (auto& voter : all_.seated) {
+            if (seed % 2 == 0) voter->rules.bytes_per_window = 1;
+            if (seed % 5 == 0 && voter->id.value % 2 == 0) voter->protocol = wire::protocol_of_decisions - 1;
+            voter->start();
+        }
     }
 
     void run() {

@@ -116,7 +116,7 @@ TEST_F(LedgerDeathTest, TheTermOfSerialTablesNeverFalls) {
     tables::MissingRanges missing(changes);
     tables::Catalogue catalogue(*node.replicator, {}, {});
     const port::Limits limits;
-    request::SerialPromises promises(changes, catalogue, missing, limits, node.host->meter(), {});
+    request::SerialPromises promises(changes, catalogue, missing, limits, node.host->meter(), {}, {});
     catalogue.replace(state.agreed);
     EXPECT_EQ(promises.ballot_to_lead(TableId{1}, 0).term, Epoch{5});
     state.agreed.ring.epoch = Epoch{4};

@@ -15,6 +15,7 @@ port::Ticket ask_for_table(TestCluster& cluster, const std::string& name) {
 /// Epoch 2 is decided, but only node 1 knows it: the others have voted and have not heard the result.
 void make_table_unheard(TestCluster& cluster, const std::string& name) {
     cluster.hold_back("push_state");
+    cluster.hold_back("decided");
     port::Ticket ticket = ask_for_table(cluster, name);
     cluster.run(milliseconds(200));
     auto made = cluster.at(1).take(ticket);

@@ -79,7 +79,7 @@ std::vector<Message> one_of_each() {
         GossipDelta{{entry}, {RosterMark{NodeId{4}, 5, 6}}},
         Probe{Ref{5}, NodeId{3}},
         ProbeResponse{Ref{5}, NodeId{3}, false},
-        Prepare{Epoch{5}, ballot, 77},
+        Prepare{Epoch{5}, ballot, 77, ballot, {NodeId{3}, NodeId{4}}},
         Promise{Epoch{5}, ballot, true, ballot, Ballot{}, "value"},
         Accept{Epoch{5}, ballot, 77, "value"},
         Accepted{Epoch{5}, ballot, false, ballot},
@@ -125,6 +125,7 @@ std::vector<Message> one_of_each() {
                    seconds(6)},
         SerialWrite{Ref{17}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, "entry"},
         SerialVote{Ref{17}, Fault{2, "why"}, 3, true, "entry", true, true},
+        Decided{Epoch{5}, ballot},
     };
 }
 

@@ -16,12 +16,13 @@ constexpr Duration propose_pause = seconds(1);
 }  // namespace
 
 SerialPromises::SerialPromises(ledger::Changes& changes, tables::Catalogue& catalogue, tables::MissingRanges& missing,
-                               const port::Limits& limits, Meter& meter, Propose propose)
+                               const port::Limits& limits, Meter& meter, Propose propose, HasTurn has_turn)
     : changes_(changes),
       catalogue_(catalogue),
       missing_(missing),
       limits_(limits),
       propose_(std::move(propose)),
+      has_turn_(std::move(has_turn)),
       takeovers_(meter.metric("ashlar_serial_takeovers_total",
                               "Serial table partitions whose leadership this node took over from another node.")),
       forgotten_round_(changes.state().round_lease),
@@ -126,6 +127,7 @@ void SerialPromises::pump(const port::Turn& turn) {
         may_have_lost_ = false;
         losses_seen_ = missing_.losses();
     }
+    purge_wanted_at_ = wants_purge() ? std::min(purge_wanted_at_, turn.now.steady) : port::never;
     if (!wants_epoch() || is_proposing_ || turn.now.steady < propose_at_) return;
     const auto make_up = [this, losses = missing_.losses()] {
         may_have_lost_ = false;
@@ -134,6 +136,7 @@ void SerialPromises::pump(const port::Turn& turn) {
     propose_at_ = turn.now.steady + propose_pause;
     // Nothing is read from a node without a vote, and before anything is, another epoch begins.
     if (!std::ranges::binary_search(changes_.state().agreed.voters(), catalogue_.self())) return make_up();
+    if (!has_lost() && !has_turn_(turn.now.steady, purge_wanted_at_)) return;
     is_proposing_ = true;
     const WallTime purge = wants_purge() ? catalogue_.wanted_purge() : WallTime{0};
     propose_(

@@ -24,6 +24,8 @@ class SerialPromises {
 public:
     using Edit = std::function<Result<void>(ledger::Agreed&)>;
     using Propose = std::function<void(const port::Turn&, Edit, ledger::Changes::Then)>;
+    /// Whether this node should now propose what it has wanted since the second instant (Consensus::has_turn).
+    using HasTurn = std::function<bool(Instant, Instant)>;
     /// Why a ballot is not taken.
     struct Refusal {
         Error error;                 ///< conflict: it may be in a moment, or a higher one is
@@ -31,7 +33,7 @@ public:
     };
 
     SerialPromises(ledger::Changes& changes, tables::Catalogue& catalogue, tables::MissingRanges& missing,
-                   const port::Limits& limits, Meter& meter, Propose propose);
+                   const port::Limits& limits, Meter& meter, Propose propose, HasTurn has_turn);
 
     /// Nothing: it is promised. The caller has compared the term, unless it is an earlier one.
     std::optional<Refusal> promise(const port::Turn& turn, TableId table, Token token, const kit::SerialBallot& ballot);
@@ -66,6 +68,7 @@ private:
     tables::MissingRanges& missing_;
     const port::Limits& limits_;
     Propose propose_;
+    HasTurn has_turn_;
     Meter::Counter& takeovers_;
     const std::uint64_t forgotten_round_;  ///< earlier runs may have promised up to this one
     std::uint64_t round_seen_ = 0;
@@ -77,6 +80,7 @@ private:
     std::uint64_t losses_seen_ = 0;
     bool is_proposing_ = false;
     Instant propose_at_{0};
+    Instant purge_wanted_at_ = port::never;
     struct {
         WallTime before{0};
         Instant known_since{0};

@@ -1,0 +1,137 @@
+// How a decided state reaches the other nodes, and which states this node takes from them.
+#include <algorithm>
+#include <utility>
+
+#include "consensus/acceptor.h"
+#include "consensus/consensus.h"
+#include "kit/text.h"
+#include "wire/codec.h"
+
+namespace ashlar::consensus {
+namespace {
+
+constexpr Duration ask_pause = milliseconds(200);
+/// A state is sent to the same node again after this time: if it is still behind, it asks again.
+constexpr Duration give_pause = milliseconds(200);
+/// A bound for false claims: epochs are made by operators and node replacements, so no node can have missed so many.
+constexpr std::uint64_t epoch_leap_max = std::uint64_t{1} << 24;
+/// How long a problem stays in the status after its last occurrence. A lasting one occurs again before that.
+constexpr Duration other_ring_lasts = seconds(130);
+constexpr Duration not_among_lasts = seconds(10);
+
+}  // namespace
+
+void Consensus::hear(const port::Turn& turn, NodeId from, const wire::StateRequest& ask) {
+    if (ask.have < state().agreed.epoch()) give(turn, from);
+    if (ask.have > state().agreed.epoch()) catch_up(turn, from);
+}
+
+void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Decided& said) {
+    if (said.epoch <= std::max(state().agreed.epoch(), learning_)) return;
+    const ledger::Vote& vote = state().vote;
+    if (offer_.value != nullptr && offer_.epoch == said.epoch && offer_.ballot == said.ballot)
+        return take_state(turn, from, said.epoch, *offer_.value);
+    if (vote.epoch == said.epoch && vote.accepted == said.ballot) return take_state(turn, from, said.epoch, vote.value);
+    catch_up(turn, from);
+}
+
+void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState& given) {
+    // Several nodes often send the same state, which need not be decoded again.
+    if (given.epoch == learning_ && learning_.value != 0) return;
+    if (given.epoch == state().agreed.epoch() && given.epoch.value != 0 && given.state == encoded_state()) return;
+    take_state(turn, from, given.epoch, given.state);
+}
+
+void Consensus::take_state(const port::Turn& turn, NodeId from, Epoch epoch, View bytes) {
+    const ledger::Agreed& held = state().agreed;
+    auto agreed = ledger::decode_agreed(bytes);
+    if (!agreed) return refuse(turn, from, fail(Code::corrupt, agreed.error().detail));
+    if (agreed->epoch() != epoch || epoch.value == 0)
+        return refuse(turn, from, fail(Code::corrupt, "the cluster metadata does not have the announced epoch"));
+    if (held.epoch().value != 0 && agreed->origin != held.origin) {
+        counters_.refused.add();
+        return say(turn, other_ring_lasts,
+                   kit::text(parts_.cluster_view.name(from),
+                             " belongs to a different cluster with the same cluster.name: rename one of the two "
+                             "clusters, or start that node with an empty data directory"));
+    }
+    if (agreed->epoch() < held.epoch()) return;
+    // The sender must be in one of the two rings. A node that has left knows what its last ring decided.
+    if (held.member(from) == nullptr && agreed->member(from) == nullptr)
+        return refuse(turn, from,
+                      fail(Code::not_authorized, "cluster metadata from a node that is not a cluster member"));
+    if (epoch.value - held.epoch().value > epoch_leap_max)
+        return refuse(turn, from,
+                      fail(Code::corrupt, kit::text("implausible epoch ", epoch.value, ": this node is at epoch ",
+                                                    held.epoch().value)));
+    if (agreed->epoch() == held.epoch()) {
+        if (bytes == encoded_state()) return;
+        counters_.broken.add();
+        return write(turn, LogLevel::error, "consensus invariant",
+                     kit::text("consensus invariant violated: ", parts_.cluster_view.name(from),
+                               " and this node have different cluster metadata for epoch ", epoch.value,
+                               ". The other node's metadata was rejected; please report this bug"));
+    }
+    if (held.epoch().value == 0 && agreed->member(state().node) == nullptr) {
+        return say(turn, not_among_lasts,
+                   kit::text("this node is not a member of the cluster (", agreed->ring.members.size(),
+                             " nodes, epoch ", epoch.value, "): ",
+                             prospects(*agreed, parts_.cluster_view.all(), parts_.cluster_view.self(),
+                                       parts_.rules.replace_dead_node_after)));
+    }
+    learn(turn, std::move(*agreed), std::nullopt, [](const port::Turn&, const Result<void>&) {});
+}
+
+/// A voter that was sent the value only hears which ballot was decided, so the state reaches each node once.
+void Consensus::tell_all(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
+                         const Decision& decision) {
+    std::set<NodeId> all;
+    for (const ledger::Agreed* state : {&before, &now})
+        for (const Member& member : state->members()) all.insert(member.node);
+    all.erase(state().node);
+    for (const NodeId node : all) {
+        if (std::ranges::binary_search(decision.offered, node) &&
+            parts_.cluster_view.peer(node).protocol >= wire::protocol_of_decisions)
+            say_to(turn, node, wire::Decided{Epoch{before.epoch().value + 1}, decision.ballot});
+        else if (is_owed_.insert(node).second)
+            owed_.push_back(node);
+    }
+    send_states(turn);
+}
+
+void Consensus::catch_up(const port::Turn& turn, NodeId who) {
+    // Separate timers, so that a node outside the ring cannot keep this one from asking a member.
+    const bool member = state().agreed.member(who) != nullptr;
+    Instant& last = member ? asked_at_ : stranger_asked_at_;
+    if (turn.now.steady - last < ask_pause) return;
+    last = turn.now.steady;
+    say_to(turn, who, wire::StateRequest{std::max(state().agreed.epoch(), learning_)});
+}
+
+void Consensus::give(const port::Turn& turn, NodeId who) {
+    if (given_.size() > wire::members_max) given_.clear();
+    auto [at, first] = given_.try_emplace(who);
+    const bool again = !first && at->second.what == state().agreed.epoch();
+    if (again && turn.now.steady - at->second.since < give_pause) return;
+    at->second = {state().agreed.epoch(), turn.now.steady};
+    if (owed_.size() < wire::members_max && is_owed_.insert(who).second) owed_.push_back(who);
+    send_states(turn);
+}
+
+void Consensus::send_states(const port::Turn& turn) {
+    while (!owed_.empty() && budget_.take(turn.now.steady, encoded_state().size())) {
+        const NodeId node = owed_.front();
+        owed_.pop_front();
+        is_owed_.erase(node);
+        say_to(turn, node, wire::PushState{state().agreed.epoch(), encoded_state()});
+    }
+}
+
+View Consensus::encoded_state() {
+    const Epoch held = state().agreed.epoch();
+    if (std::exchange(encoded_epoch_, held) != held || encoded_.empty())
+        encoded_ = ledger::encode_agreed(state().agreed);
+    return encoded_;
+}
+
+}  // namespace ashlar::consensus
