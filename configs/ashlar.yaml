@@ -153,8 +153,8 @@ limits:
   connections_per_address: 4000
   # Maximum number of connections to the admin port. (integer; 1 to 10000)
   admin_connections: 64
-  # Maximum number of connections from other nodes to each port. One address may use a quarter of them.
-  # (integer; 8 to 65536)
+  # Maximum number of connections from other nodes to each port, which must exceed the number of nodes. One
+  # address may use a quarter of them. (integer; 8 to 65536)
   peer_connections: 1024
   # Disk space for hinted handoff. When it is exhausted, writes go to the next fallback node or fail. (bytes;
   # 1 MiB to 1024 GiB)
@@ -174,6 +174,9 @@ limits:
   # Size of the send queue for each other node. When a queue is full, requests to that node fail. (bytes; 1
   # MiB to 1 GiB)
   peer_queue_bytes: 16 MiB
+  # Total memory for the send queues to other nodes. It is at least twice limits.peer_queue_bytes. (bytes; 1
+  # MiB to 64 GiB)
+  peer_buffer_bytes: 128 MiB
   # Maximum number of requests from one connection that are processed concurrently. Further requests wait in
   # the socket buffer. (integer; 1 to 10000)
   pipeline_depth: 128

@@ -191,8 +191,10 @@ struct MemberRows {
                "Maximum number of client connections from one address."),
         SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr,
                     "Maximum number of connections to the admin port."},
-        member("limits.peer_connections", &PeerLimits::connections, 8, 65'536,
-               "Maximum number of connections from other nodes to each port. One address may use a quarter of them."),
+        member(
+            "limits.peer_connections", &PeerLimits::connections, 8, 65'536,
+            "Maximum number of connections from other nodes to each port, which must exceed the number of nodes. One "
+            "address may use a quarter of them."),
         member("limits.hint_bytes", &Limits::hint_bytes, mib, 1024 * gib,
                "Disk space for hinted handoff. When it is exhausted, writes go to the next fallback node or fail."),
         member("limits.clock_skew", &Limits::clock_skew, second, 24 * hour,
@@ -211,6 +213,8 @@ struct MemberRows {
                "quiet level. A higher value lets them finish sooner."),
         member("limits.peer_queue_bytes", &PeerLimits::queue_bytes, mib, gib,
                "Size of the send queue for each other node. When a queue is full, requests to that node fail."),
+        member("limits.peer_buffer_bytes", &PeerLimits::all_queues_bytes, mib, 64 * gib,
+               "Total memory for the send queues to other nodes. It is at least twice limits.peer_queue_bytes."),
         member("limits.pipeline_depth", &ListenerLimits::pipeline_depth, 1, 10'000,
                "Maximum number of requests from one connection that are processed concurrently. Further requests wait "
                "in the socket buffer."),

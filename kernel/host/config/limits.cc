@@ -58,6 +58,8 @@ ListenerLimits admin_limits(const Config& config) {
 PeerLimits peer_limits(const Config& config) {
     PeerLimits out = configured_limits(config);
     out.connections_per_address = out.connections / 4;
+    // A queue may take only as much as it leaves free.
+    out.all_queues_bytes = std::max(out.all_queues_bytes, 2 * out.queue_bytes);
     return out;
 }
 

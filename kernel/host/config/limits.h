@@ -43,11 +43,15 @@ struct PeerLimits {
     Duration unsent = seconds(10);           ///< so is a peer that does not take queued data for this long
     Duration redial_min = milliseconds(50);  ///< after the first failure; doubles up to redial_max
     Duration redial_max = seconds(2);
-    Duration refused_rest = seconds(30);  ///< pause before dialling a node again that was refused
-    Duration plain = seconds(30);         ///< a node that did not speak TLS is dialled without it for this long
-    Duration unused = seconds(60);        ///< a peer without messages for this long is no longer dialled
-    Duration stale = seconds(2);          ///< a background message that waits this long is dropped
-    Duration name_rest = seconds(2);      ///< pause before resolving a host name again that has no working address
+    Duration refused_rest = seconds(30);       ///< pause before dialling a node again that was refused
+    Duration plain = seconds(30);              ///< a node that did not speak TLS is dialled without it for this long
+    Duration unused = seconds(60);             ///< a peer without messages for this long is no longer dialled
+    Duration stale = seconds(2);               ///< a background message that waits this long is dropped
+    Duration name_rest = seconds(2);           ///< pause before resolving a host name again that has no working address
+    std::size_t all_queues_bytes = 128 << 20;  ///< The QueueBudget.
+    std::size_t links_kept = 64;               ///< A node with more links than this closes the idle ones.
+    /// A link without messages for this long is idle. It exceeds `unused`, so that the other end does not dial again.
+    Duration idle_link = seconds(65);
 };
 
 /// The structs whose members are settings, as the operator wrote them. Rows in config_schema.cc name the members.

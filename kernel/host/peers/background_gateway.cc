@@ -303,9 +303,11 @@ void BackgroundGateway::close_revoked() {
 }
 
 Result<std::shared_ptr<const BackgroundGateway::Way>> BackgroundGateway::way_to(const std::string& address) {
-    std::erase_if(ways_, [](const auto& one) { return one.second.expired(); });
-    if (const auto known = ways_.find(address); known != ways_.end())
-        return std::shared_ptr<const Way>(known->second.lock());
+    if (ways_.size() > 2 * ways_after_sweep_) {
+        std::erase_if(ways_, [](const auto& one) { return one.second.expired(); });
+        ways_after_sweep_ = ways_.size();
+    }
+    if (const auto known = ways_[address].lock()) return std::shared_ptr<const Way>(known);
     const auto way = std::make_shared<Way>(shared_.reactor, address);
     error_code error;
     way->acceptor_.open(stream_protocol(), error);

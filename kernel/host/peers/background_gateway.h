@@ -87,6 +87,7 @@ private:
     std::vector<Shared> openings_;
     std::map<std::string, Guest, std::less<>> guests_;  ///< who has connected to ZeroMQ, by the name of the Unix socket
     std::map<std::string, std::weak_ptr<Way>, std::less<>> ways_;  ///< by address
+    std::size_t ways_after_sweep_ = 0;
     std::vector<std::weak_ptr<BackgroundRelay>> dialled_;
 };
 

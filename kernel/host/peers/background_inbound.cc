@@ -151,12 +151,12 @@ void BackgroundInbound::judge() {
     left_ = 0;
     for (auto& [address, share] : shares_) share.left = 0;
     for (auto& [descriptor, connection] : connections_) {
-        if (!connection.is_counted) continue;
+        if (!connection.is_counted || connection.left() == 0) continue;
         left_ += connection.left();
         shares_[connection.from.address].left += connection.left();
     }
     unread_.set(static_cast<std::int64_t>(left_));
-    for (;;) {
+    while (left_ > std::min(limits_.background_unread_bytes, limits_.background_unread_bytes_per_address)) {
         Place worst = connections_.end();
         for (auto at = connections_.begin(); at != connections_.end(); ++at) {
             if (!at->second.is_counted) continue;

@@ -11,8 +11,8 @@
 namespace ashlar::host {
 namespace {
 
-/// Addresses with an open socket: gossip and hints need few, and ZeroMQ allows 1,023 sockets.
-constexpr std::size_t senders_max = 512;
+/// Opening a socket takes a dozen system calls, so a message to all members is spread over several turns.
+constexpr std::size_t opened_at_once = 64;
 constexpr Duration unused = seconds(60);
 /// Frames handed to ZeroMQ in one go; clients wait meanwhile.
 constexpr int said_at_once = 64;
@@ -45,13 +45,16 @@ Result<ParsedAddress> parse(View address) {
 
 }  // namespace
 
-BackgroundSenders::BackgroundSenders(PeerContext shared, const PeerLimits& limits, PeerErrorLog& notes,
-                                     zmq::context_t& context, BackgroundGateway& gateway, DnsResolver::LookUp look_up)
+BackgroundSenders::BackgroundSenders(PeerContext shared, const PeerLimits& limits, QueueBudget& budget,
+                                     PeerErrorLog& notes, zmq::context_t& context, BackgroundGateway& gateway,
+                                     DnsResolver::LookUp look_up)
     : shared_(shared),
       unexpected_(notes.counters().port.refused("unexpected_direction", "background_refused_backwards")),
       notes_(notes),
       context_(context),
       gateway_(gateway),
+      budget_(budget),
+      addresses_kept_(limits.connections),
       stale_(limits.stale),
       names_(shared.reactor, limits.name_rest, std::move(look_up)),
       ticker_(shared.reactor) {
@@ -72,7 +75,11 @@ bool BackgroundSenders::add(Sender& sender, const port::Peer& to, const wire::Me
     if (is_other && !sender.next.empty()) return false;
     if (is_other) sender.writer.take(sender.next);
     sender.writer.speak(to.protocol);
-    return sender.writer.add(message, background_bytes_max);
+    const std::size_t allowed = budget_.allowance();
+    const std::size_t room = allowed - std::min(allowed, sender.frame.size() + sender.next.size());
+    const bool is_taken = sender.writer.add(message, std::min(room, background_bytes_max));
+    sender.queued.set(sender.waiting());
+    return is_taken;
 }
 
 bool BackgroundSenders::send(const port::Peer& to, const wire::Message& message) {
@@ -94,20 +101,28 @@ BackgroundSenders::Sender* BackgroundSenders::sender_to(View address) {
     auto found = senders_.find(address);
     if (found != senders_.end()) return found->second.get();
     if (!serving_ || address.empty()) return nullptr;
-    if (senders_.size() >= senders_max) make_room();
+    if (senders_.size() >= addresses_kept_) make_room();
+    if (senders_.size() >= addresses_max) return nullptr;
     auto parsed = parse(address);
     if (!parsed) {
         notes_.tell(LogLevel::warn, std::string(address), PeerProblem::dial_failed, parsed.error().detail, now());
         return nullptr;
     }
-    auto sender = std::make_unique<Sender>(
-        Sender{parsed->name, parsed->port, {}, nullptr, writer_of(self_), {}, {}, now(), now(), {}});
-    const bool is_reachable = sender->name.empty() ? open(*sender, parsed->number) : reach(*sender);
-    if (!is_reachable) {
-        notes_.tell(LogLevel::warn, std::string(address), PeerProblem::dial_failed, sender->why, now());
-        return nullptr;
-    }
+    auto sender = std::make_unique<Sender>(writer_of(self_), budget_);
+    sender->name = parsed->name;
+    sender->port = parsed->port;
+    sender->at = parsed->number;
+    sender->used = sender->waiting_since = now();
     return senders_.emplace(std::string(address), std::move(sender)).first->second.get();
+}
+
+/// Opens the first socket of a sender. False: that failed, and the sender is of no use.
+bool BackgroundSenders::begin(const std::string& address, Sender& sender) {
+    sender.is_new = false;
+    if (sender.name.empty() ? open(sender, sender.at) : reach(sender)) return true;
+    notes_.tell(LogLevel::warn, address, PeerProblem::dial_failed, sender.why, now());
+    notes_.counters().not_taken.add();
+    return false;
 }
 
 /// Connects to the current address of the host name, or waits if it has none yet. False: the connection failed.
@@ -142,7 +157,7 @@ bool BackgroundSenders::open(Sender& sender, const std::string& at) {
 
 void BackgroundSenders::reach_all() {
     for (auto& [address, sender] : senders_) {
-        if (sender->name.empty() || (sender->socket && !sender->is_doubted)) continue;
+        if (sender->is_new || sender->name.empty() || (sender->socket && !sender->is_doubted)) continue;
         if (!reach(*sender)) notes_.tell(LogLevel::warn, address, PeerProblem::dial_failed, sender->why, now());
         if (sender->socket) speak(*sender);
     }
@@ -150,16 +165,21 @@ void BackgroundSenders::reach_all() {
 
 /// Makes the greeting the next frame.
 void BackgroundSenders::greet(Sender& sender) {
-    sender.frame = greeting_frame(self_);
+    greeting_frame(self_).swap(sender.frame);
+    sender.queued.set(sender.waiting());
     sender.greets = true;
     sender.waiting_since = now();
 }
 
-/// Closes the least recently used socket.
+/// Closes the least recently used socket, unless even that one may still have something to send.
 void BackgroundSenders::make_room() {
-    auto oldest = std::min_element(senders_.begin(), senders_.end(),
-                                   [](const auto& a, const auto& b) { return a.second->used < b.second->used; });
-    senders_.erase(oldest);
+    if (now() < no_idle_until_) return;
+    const auto rank = [](const auto& one) { return std::pair(one.second->waiting() != 0, one.second->used); };
+    const auto oldest = std::ranges::min_element(senders_, {}, rank);
+    if (oldest->second->waiting() == 0 && now() - oldest->second->used > stale_)
+        senders_.erase(oldest);
+    else
+        no_idle_until_ = now() + microseconds(stale_.us / 2);
 }
 
 void BackgroundSenders::speak(Sender& sender) {
@@ -176,10 +196,11 @@ void BackgroundSenders::speak(Sender& sender) {
             if (sender.frame.empty()) sender.writer.take(sender.frame);
             sender.waiting_since = now();
         }
-        if (sender.socket->send(sender.frame)) {
-            notes_.counters().bytes_out.add(static_cast<std::int64_t>(sender.frame.size()));
+        const std::size_t size = sender.frame.size();
+        if (sender.socket->send(sender.frame, budget_.in_zeromq())) {
+            notes_.counters().bytes_out.add(static_cast<std::int64_t>(size));
             notes_.counters().frames_out.add();
-            sender.frame.clear();
+            sender.queued.set(sender.waiting());
             sender.greets = false;
             sender.is_doubted = false;
             sender.lost_since.reset();
@@ -203,7 +224,7 @@ void BackgroundSenders::drop_stale(const std::string& address, Sender& sender) {
                     now());
     // Messages queued meanwhile get their full time: the peer may have just come back, and they may be sent because of
     // that.
-    sender.next.clear();
+    Bytes().swap(sender.next);
     if (!sender.writer.empty()) sender.writer.take(sender.next);
     greet(sender);
     if (sender.name.empty()) return;
@@ -218,7 +239,7 @@ void BackgroundSenders::tick() {
         Instant time = now();
         for (auto at = senders_.begin(); at != senders_.end();) {
             Sender& sender = *at->second;
-            const bool waits = !sender.socket || !sender.frame.empty();
+            const bool waits = !sender.is_new && (!sender.socket || !sender.frame.empty());
             if (waits && time - sender.waiting_since > stale_) drop_stale(at->first, sender);
             at = time - sender.used > unused ? senders_.erase(at) : std::next(at);
         }
@@ -228,13 +249,21 @@ void BackgroundSenders::tick() {
 
 void BackgroundSenders::end_turn() {
     // speak() queues no messages, so the list does not grow here.
-    for (const std::string& address : dirty_) {
-        auto found = senders_.find(address);
-        if (found == senders_.end()) continue;
-        found->second->dirty = false;
-        speak(*found->second);
-    }
-    dirty_.clear();
+    std::size_t opened = 0;
+    std::erase_if(dirty_, [&](const std::string& address) {
+        const auto found = senders_.find(address);
+        if (found == senders_.end()) return true;
+        Sender& sender = *found->second;
+        if (sender.is_new && ++opened > opened_at_once) return false;
+        if (sender.is_new && !begin(address, sender)) {
+            senders_.erase(found);
+            return true;
+        }
+        sender.dirty = false;
+        speak(sender);
+        return true;
+    });
+    if (!dirty_.empty()) shared_.reactor.run_again();
 }
 
 }  // namespace ashlar::host

@@ -9,6 +9,8 @@ namespace {
 
 /// Messages handled in one go; clients wait meanwhile.
 constexpr int heard_at_once = 64;
+/// A socket that was closed keeps its place in ZeroMQ for a moment, during which its address may get a new one.
+constexpr int sockets_max = 2 * BackgroundSenders::addresses_max;
 
 View bytes_of(const zmq::message_t& part) {
     return {part.data<char>(), part.size()};
@@ -21,16 +23,17 @@ int descriptor_of(zmq::message_t& part) {
 
 }  // namespace
 
-BackgroundTransport::BackgroundTransport(PeerContext shared, const PeerLimits& limits, PortSecurity& security,
-                                         DnsResolver::LookUp look_up)
+BackgroundTransport::BackgroundTransport(PeerContext shared, const PeerLimits& limits, QueueBudget& budget,
+                                         PortSecurity& security, DnsResolver::LookUp look_up)
     : shared_(shared),
       notes_({shared.meter, "background", "background"}, shared.log),
       own_frames_(shared.meter.status_only("background_frames_of_this_node")),
+      context_(1, sockets_max),
       security_(security),
       mode_(security.mode()),
       gateway_(shared, limits, notes_, security),
       connections_(shared, limits, notes_, gateway_),
-      senders_(shared, limits, notes_, context_, gateway_, std::move(look_up)) {}
+      senders_(shared, limits, budget, notes_, context_, gateway_, std::move(look_up)) {}
 
 BackgroundTransport::~BackgroundTransport() = default;
 

@@ -29,7 +29,7 @@ namespace ashlar::host {
 
 class BackgroundTransport {
 public:
-    BackgroundTransport(PeerContext shared, const PeerLimits& limits, PortSecurity& security,
+    BackgroundTransport(PeerContext shared, const PeerLimits& limits, QueueBudget& budget, PortSecurity& security,
                         DnsResolver::LookUp look_up = host::look_up);
     ~BackgroundTransport();
     BackgroundTransport(const BackgroundTransport&) = delete;

@@ -31,6 +31,7 @@ enum class PeerProblem : std::uint8_t {
     closed_moved,
     closed_superseded,
     closed_shutdown,
+    closed_idle,
     dropped,  ///< what waited for it too long
 };
 
@@ -57,6 +58,7 @@ inline constexpr View peer_problem_names[] = {"none",
                                               "closed_moved",
                                               "closed_superseded",
                                               "closed_shutdown",
+                                              "closed_idle",
                                               "dropped"};
 static_assert(std::size(peer_problem_names) == static_cast<std::size_t>(PeerProblem::dropped) + 1);
 

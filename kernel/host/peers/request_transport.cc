@@ -22,9 +22,10 @@ constexpr Duration accept_rest = milliseconds(500);
 
 }  // namespace
 
-RequestTransport::RequestTransport(PeerContext shared, PeerLimits limits)
+RequestTransport::RequestTransport(PeerContext shared, PeerLimits limits, QueueBudget& budget)
     : shared_(shared),
       limits_(limits),
+      budget_(budget),
       notes_({shared.meter, "peers", "peer_link"}, shared.log),
       counters_(notes_.counters()),
       acceptor_(shared.reactor.io()),
@@ -223,6 +224,11 @@ void RequestTransport::closed(PeerConnection& connection, PeerProblem problem, c
         if (here != per_address_.end() && --here->second == 0) per_address_.erase(here);
     }
     if (!serving_) return;
+    // The other node does not say why it closes a link. If no request can be waiting for an answer, it does not matter.
+    const bool was_hung_up = problem == PeerProblem::closed_by_peer || problem == PeerProblem::closed_error;
+    if (problem == PeerProblem::closed_idle ||
+        (was_hung_up && connection.greeted() && now() - connection.last_message() >= limits_.unused))
+        return retire(self);
     bool is_refused = is_refusal(problem);
     bool is_ours = connection.greeted() || connection.dialled();
     // A dial to a free port of this machine may connect to itself. That needs no long pause.
@@ -247,6 +253,16 @@ void RequestTransport::closed(PeerConnection& connection, PeerProblem problem, c
     // A connection without a greeting carried no message; those queued for it were handed over.
     bool is_replaced = found != peers_.end() && found->second.connection && found->second.connection->greeted();
     if (connection.greeted() || !is_replaced) tell_lost(node);
+}
+
+/// Forgets an idle link that was closed. The next message dials again at once.
+void RequestTransport::retire(const Shared& connection) {
+    notes_.tell(LogLevel::debug, connection->address(), PeerProblem::closed_idle, "an idle link was closed", now());
+    const auto found = peers_.find(connection->peer().node);
+    if (found == peers_.end() || found->second.connection != connection) return;
+    found->second.connection = other_of(found->first);
+    found->second.failures = 0;
+    found->second.next_dial = Instant{};
 }
 
 RequestTransport::Shared RequestTransport::other_of(NodeId node) const {
@@ -300,7 +316,9 @@ void RequestTransport::tick() {
     }
     next = std::min(next, redial(time));
     if (!accepting_ && acceptor_.is_open()) accept();
-    wake_by(std::max(next, time + milliseconds(1)));
+    // Every tick visits all links, so a node with many of them lets their deadlines gather.
+    const Duration least = has_many_links() ? microseconds(limits_.heartbeat.us / 8) : milliseconds(1);
+    wake_by(std::max(next, time + least));
 }
 
 Instant RequestTransport::redial(Instant time) {

@@ -23,6 +23,20 @@ constexpr int accepted_handshake_ms = 6000;
 constexpr int reconnect_ms = 50;  // plus up to as much at random
 constexpr int reconnect_max_ms = 1000;
 
+/// Owns the bytes of a message while ZeroMQ has it. ZeroMQ may destroy it on any thread.
+struct HeldMessage {
+    HeldMessage(std::shared_ptr<std::atomic<std::size_t>> counter, Bytes& message)
+        : held(std::move(counter)), size(message.size()) {
+        bytes.swap(message);
+        *held += size;
+    }
+    ~HeldMessage() { *held -= size; }
+
+    std::shared_ptr<std::atomic<std::size_t>> held;
+    std::size_t size;
+    Bytes bytes;
+};
+
 }  // namespace
 
 ZmqSocket::ZmqSocket(Reactor& reactor, zmq::socket_t socket) : socket_(std::move(socket)), watch_(reactor.io()) {}
@@ -110,9 +124,16 @@ int ZmqSocket::events() {
     }
 }
 
-bool ZmqSocket::send(View message) {
+bool ZmqSocket::send(Bytes& message, const std::shared_ptr<std::atomic<std::size_t>>& held) {
     try {
-        return socket_.send(zmq::buffer(message), zmq::send_flags::dontwait).has_value();
+        auto owned = std::make_unique<HeldMessage>(held, message);
+        Bytes& bytes = owned->bytes;
+        zmq::message_t part(
+            bytes.data(), bytes.size(), [](void*, void* hint) { delete static_cast<HeldMessage*>(hint); }, owned.get());
+        (void)owned.release();
+        if (socket_.send(part, zmq::send_flags::dontwait)) return true;
+        message.swap(bytes);
+        return false;
     } catch (const zmq::error_t&) {
         return false;
     }

@@ -5,6 +5,7 @@
 // pending wait may outlive the socket's owner.
 #pragma once
 
+#include <atomic>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <functional>
 #include <memory>
@@ -40,7 +41,8 @@ public:
     bool readable() { return (events() & ZMQ_POLLIN) != 0; }
     bool writable() { return (events() & ZMQ_POLLOUT) != 0; }
     /// False: the queue is full, or there is no connection.
-    bool send(View message);
+    /// Otherwise ZeroMQ takes the message over, and its size is added to `held` until ZeroMQ has sent or dropped it.
+    bool send(Bytes& message, const std::shared_ptr<std::atomic<std::size_t>>& held);
     /// Receives one part of a message. False: there is none.
     bool receive(zmq::message_t& part);
     /// Reports opened and closed connections to a PAIR socket that connects to `endpoint`.

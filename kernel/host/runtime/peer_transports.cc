@@ -9,11 +9,15 @@
 namespace ashlar::host {
 
 PeerTransports::PeerTransports(PeerContext shared, const Setup& setup, PortSecurity& security)
-    : setup_(setup), security_(security), log_(shared.log), questions_(shared.reactor, shared.handler) {
+    : setup_(setup),
+      security_(security),
+      log_(shared.log),
+      questions_(shared.reactor, shared.handler),
+      budget_(peer_limits(setup.config).all_queues_bytes) {
     if (!setup.clustered) return;
     const PeerContext ours{shared.reactor, questions_, shared.random, shared.meter, shared.log};
-    link_ = std::make_unique<RequestTransport>(ours, peer_limits(setup.config));
-    background_ = std::make_unique<BackgroundTransport>(ours, peer_limits(setup.config), security);
+    link_ = std::make_unique<RequestTransport>(ours, peer_limits(setup.config), budget_);
+    background_ = std::make_unique<BackgroundTransport>(ours, peer_limits(setup.config), budget_, security);
 }
 
 Result<void> PeerTransports::bind() {

@@ -59,6 +59,7 @@ private:
     IdentityCheckRunner questions_;
     std::optional<node::IdentityCheck> inquiry_;
     std::string duplicate_at_;
+    QueueBudget budget_;
     std::unique_ptr<RequestTransport> link_;
     std::unique_ptr<BackgroundTransport> background_;
     std::string link_at_;        ///< as bound

@@ -14,8 +14,9 @@ constexpr std::size_t files_wanted = 4096;
 /// For each of limits.peer_connections: one on the peer link. On the background port one that has not said yet who it
 /// is, and one that has, with both ends of its Unix socket to ZeroMQ.
 constexpr std::size_t for_accepted = 5;
-/// Outgoing background connections to 256 nodes, with the descriptors that the gateway and ZeroMQ need for them.
-constexpr std::size_t background_speaking = 256 * 5;
+/// For each node that this one sends to: one on the peer link, and on the background transport the TCP connection,
+/// ZeroMQ's mailbox, and the gateway's Unix socket with both ends of the connection to it.
+constexpr std::size_t for_dialled = 6;
 
 std::size_t number(const Config& config, const char* setting) {
     return static_cast<std::size_t>(config.section("limits").integer(setting));
@@ -25,7 +26,7 @@ std::size_t number(const Config& config, const char* setting) {
 
 std::size_t descriptors_needed(const Config& config, bool clustered) {
     // Other nodes connect to two ports, and this node opens connections to them.
-    const std::size_t peers = clustered ? for_accepted * number(config, "peer_connections") + background_speaking : 0;
+    const std::size_t peers = clustered ? (for_accepted + for_dialled) * number(config, "peer_connections") : 0;
     const auto io = 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
     return own + io + number(config, "connections") + number(config, "admin_connections") + peers + files_wanted;
 }
@@ -36,7 +37,7 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
     const std::size_t fixed = own + 2 * static_cast<std::size_t>(config.section("threads").integer("io"));
     const std::size_t left = limit > fixed ? limit - fixed : 0;
 
-    // Half for clients, three eighths for other nodes, and the rest for files.
+    // Half for clients, three eighths for other nodes, and the rest for files. A large cluster takes from the clients.
     auto lower = [&](const char* setting, std::size_t most) {
         const std::size_t least = std::max<std::size_t>(most, 2);
         if (number(config, setting) > least)
@@ -44,9 +45,14 @@ DescriptorShares share_descriptors(Config& config, std::size_t limit, bool clust
                          kit::text("the open file limit is ", limit));
         return number(config, setting);
     };
-    std::size_t taken = lower("connections", left / 2) + lower("admin_connections", left / 16);
-    // Accepted connections, and as many as one port has that this node opens.
-    if (clustered) taken += (for_accepted + 1) * lower("peer_connections", left / 16);
+    std::size_t peers = 0;
+    if (clustered) {
+        const std::size_t accepted = lower("peer_connections", left / 16);
+        const auto founders = static_cast<std::size_t>(config.section("cluster").integer("initial_size"));
+        peers = for_accepted * accepted + std::max(accepted, for_dialled * std::min(accepted, founders));
+    }
+    const std::size_t clients = std::min(left / 2, left - std::min(left, peers + left / 16 * 2));
+    const std::size_t taken = peers + lower("connections", clients) + lower("admin_connections", left / 16);
     const std::size_t files = std::max<std::size_t>(left > taken ? left - taken : 0, 8);
     return {files, kit::text("the open file limit is ", limit, ", but ", needed, " descriptors are needed for ",
                              number(config, "connections"), " client connections and ", files,

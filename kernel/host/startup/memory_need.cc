@@ -6,6 +6,7 @@
 #include <array>
 #include <fstream>
 
+#include "host/config/limits.h"
 #include "host/os/cgroup.h"
 #include "kit/text.h"
 
@@ -50,7 +51,8 @@ std::uint64_t memory_needed(const Config& config, bool clustered) {
     std::uint64_t out = own_bytes + bytes("buffer_bytes") + bytes("scan_bytes");
     out += static_cast<std::uint64_t>(config.section("threads").integer("io")) * io_thread_bytes;
     const auto nodes = static_cast<std::uint64_t>(config.section("cluster").integer("initial_size"));
-    if (clustered && nodes > 1) out += (nodes - 1) * bytes("peer_queue_bytes");
+    const PeerLimits peers = peer_limits(config);
+    if (clustered && nodes > 1) out += std::min<std::uint64_t>((nodes - 1) * peers.queue_bytes, peers.all_queues_bytes);
     if (config.section("security").text("mode") != "off")
         out += handshakes_bytes + bytes("connections") * tls_connection_bytes;
     const std::string engine = "storage_engine." + config.section("storage_engine").text("use");
@@ -82,7 +84,7 @@ MemoryLimit memory_share(const Config& config) {
 
 void fit_memory(Config& config, const MemoryLimit& limit) {
     if (limit.bytes >= 1024 * mebibyte) return;
-    // Without programs, stacks and queues to other nodes.
+    // Without programs and stacks. The queues to other nodes fit into what the other shares leave.
     constexpr std::uint64_t least = 32 * mebibyte;
     const std::uint64_t usable = limit.bytes / 10 * 9;
     const std::uint64_t room = std::max(least, usable - std::min(usable, 128 * mebibyte));
@@ -96,6 +98,7 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
         Share{"storage_engine.memory.capacity_bytes", room / 2},
         Share{"limits.buffer_bytes", room * 3 / 10},
         Share{"limits.scan_bytes", room / 16},
+        Share{"limits.peer_buffer_bytes", room / 5},
     };
     for (const Share& share : shares) {
         const auto bytes = static_cast<std::int64_t>(share.bytes / mebibyte * mebibyte);

@@ -99,6 +99,11 @@ Result<Setup> judged(const Written& written, PluginRegistry registry) {
     setup.warnings = written.passed_over;
     setup.warnings.insert(setup.warnings.end(), notes.warnings.begin(), notes.warnings.end());
     setup.warnings.insert(setup.warnings.end(), setup.config.warnings().begin(), setup.config.warnings().end());
+    const std::int64_t founders = setup.config.section("cluster").integer("initial_size");
+    if (founders > setup.config.section("limits").integer("peer_connections"))
+        setup.warnings.push_back(
+            kit::text("cluster.initial_size is ", founders,
+                      ", so not all nodes can connect to this one: raise limits.peer_connections"));
     mistakes += check_all(setup);
     if (mistakes.empty()) return setup;
     if (mistakes.back() == '\n') mistakes.pop_back();

@@ -371,6 +371,15 @@ TEST(DescriptorShares, ClientsLeaveWhatOthersNeed) {
         }
 }
 
+TEST(DescriptorShares, ALargeClusterGetsWhatItsConnectionsNeed) {
+    auto config = configured("cluster: {initial_size: 1000}");
+    EXPECT_EQ(share_descriptors(*config, 65'536, true).note, "") << "the service's limit is enough";
+    const DescriptorShares few = share_descriptors(*config, 20'000, true);
+    const Settings& limits = config->section("limits");
+    EXPECT_EQ(limits.integer("peer_connections"), 1024);
+    EXPECT_LE(static_cast<std::size_t>(limits.integer("connections")) + few.files + 11 * 1000, 20'000u);
+}
+
 TEST(Config, PrintedDefaultsReadBackAsTheDefaults) {
     auto written = read_config_text(default_config(kernel_schema()), "printed");
     ASSERT_TRUE(written.has_value()) << written.error().detail;

@@ -88,8 +88,8 @@ public:
 
     explicit PeerNode(StationWish wish)
         : wish_(std::move(wish)),
-          link_({reactor_, *this, random_, meter_, log_}, wish_.limits),
-          background_({reactor_, *this, random_, meter_, log_}, wish_.limits, security_, wish_.look_up) {
+          link_({reactor_, *this, random_, meter_, log_}, wish_.limits, budget_),
+          background_({reactor_, *this, random_, meter_, log_}, wish_.limits, budget_, security_, wish_.look_up) {
         security_.use(wish_.security, wish_.keys);
         link_.secure(security_);
         link_at_ = must(link_.bind(*parse_address(wish_.link)));
@@ -170,6 +170,11 @@ public:
     RequestTransport& link() { return link_; }
     BackgroundTransport& background() { return background_; }
     std::int64_t figure(const std::string& name) { return meter_.counter(name).value; }
+    std::size_t queued_bytes() {
+        std::size_t out = 0;
+        on_loop([&] { out = budget_.used(); });
+        return out;
+    }
     const KeptLog& log() const { return log_; }
     void echo() { echo_ = true; }
     int answers() const { return answers_; }
@@ -217,6 +222,7 @@ private:
     Metrics meter_;
     KeptLog log_;
     PortSecurity security_{reactor_, log_};
+    QueueBudget budget_{wish_.limits.all_queues_bytes};
     RequestTransport link_;
     BackgroundTransport background_;
     std::string link_at_;

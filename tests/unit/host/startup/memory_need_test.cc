@@ -53,6 +53,19 @@ TEST(MemoryNeed, TheSettingsAddUp) {
         std::string::npos);
 }
 
+TEST(MemoryNeed, SixteenNodesOnEachOfTwentyMachinesGetNoWarning) {
+    for (const auto& [mode, share] : {std::pair{"off", 1355u}, {"required", 1355u}, {"off", 1024u}, {"off", 400u}}) {
+        auto config = Config::make(kernel_schema(), {{"cluster.initial_size", "320", "command line", false},
+                                                     {"security.mode", mode, "command line", false}});
+        ASSERT_TRUE(config);
+        const MemoryLimit limit{share * mib, false, true};
+        fit_memory(*config, limit);
+        // This schema lacks the engine's settings, whose defaults allow 448 MiB, or 55% of a smaller share.
+        const std::uint64_t engine = std::min(448 * mib, (limit.bytes / 10 * 9 - 128 * mib) / 100 * 55);
+        EXPECT_EQ(memory_note(memory_needed(*config, true) + engine, limit), "") << mode << " " << share;
+    }
+}
+
 TEST(MemoryNeed, WhatNobodyHasSetFitsTheLimit) {
     auto config = Config::make(kernel_schema(), {{"limits.scan_bytes", "30 MiB", "command line", false}});
     ASSERT_TRUE(config);
