@@ -1,0 +1,103 @@
+// The event loop of one node of a large cluster. It stands in for kernel/host: it runs the kernel in turns, carries out
+// its effects in virtual time, and counts what the node sends and how much CPU time each turn takes.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "large/kernel.h"
+#include "large/switch.h"
+#include "large/tally.h"
+#include "wire/frame.h"
+
+namespace ashlar::sim::large {
+
+class Loop final : port::Effects, Switch::Endpoint, Log {
+public:
+    Loop(Agenda& agenda, Switch& network, const Options& options, Observer& observer);
+
+    Result<void> start();
+    /// The machine loses its power, so its peers get no notice.
+    void kill();
+    bool is_running() const override { return kernel_ != nullptr; }
+    /// Valid while the node is running.
+    Kernel& kernel() { return *kernel_; }
+    NodeId id() const { return self_.node; }
+    const std::string& name() const { return name_; }
+
+    /// Makes an admin call, whose outcome replaces that of the call before it.
+    void administer(port::AdminCall call);
+    const std::optional<Result<port::AdminAnswer>>& outcome() const { return outcome_; }
+    /// Called for each message before the node handles it. It must not kill the node.
+    std::function<void(const wire::Message&)> on_message;
+
+private:
+    struct Frame {
+        port::Channel channel;
+        Bytes bytes;
+    };
+    using Input = std::variant<Frame, port::AdminRequest, port::Event>;
+    struct Outgoing {
+        NodeId node;
+        wire::FrameWriter writer;
+    };
+
+    // Effects.
+    void reply(port::Ticket, const port::Reply&) override {}
+    void refuse(port::Ticket ticket, const port::Failure& failure) override;
+    void answer(port::Ticket ticket, const port::AdminAnswer& answer) override;
+    bool send(const port::Peer& to, port::Channel channel, const wire::Message& message) override;
+    void run(port::WorkQueue queue, port::WorkId id, Work& work, Instant until) override;
+    void wake_at(Instant when) override;
+    void stopped() override {}
+
+    // Switch::Endpoint.
+    void receive(port::Channel channel, Bytes frame) override;
+
+    // Log.
+    void write(LogLevel level, View line) noexcept override;
+
+    void post(Input input);
+    void turn();
+    void handle(const Input& input);
+    void step(const port::Event& event, View what);
+    void flush();
+    void count_alarms();
+
+    Agenda& agenda_;
+    Switch& network_;
+    const Options& options_;
+    Observer& observer_;
+    const std::uint32_t port_;
+    const std::string name_;
+    std::unique_ptr<Kernel> kernel_;
+    wire::Sender self_;
+    std::deque<Input> inbox_;
+    std::map<std::pair<std::string, port::Channel>, Outgoing> outbox_;
+    std::map<port::WorkQueue, Instant> workers_busy_until_;
+    std::optional<Result<port::AdminAnswer>> outcome_;
+    port::Ticket ticket_{0};
+    bool has_turn_scheduled_ = false;
+    Instant busy_until_{0};
+    Instant busy_measured_{0};
+    Instant wakes_at_ = port::never;
+    // The most expensive step of the present turn.
+    Duration step_began_{0};
+    Duration longest_step_{0};
+    View longest_step_of_;
+    // What count_alarms() saw last.
+    const Meter::Counter* suspects_ = nullptr;
+    const Meter::Counter* marked_down_ = nullptr;
+    std::vector<PeerState> peer_states_;  ///< By port.
+    std::uint64_t counted_changes_ = 0;
+    std::int64_t counted_downs_ = 0;
+    bool had_suspects_ = false;
+};
+
+}  // namespace ashlar::sim::large

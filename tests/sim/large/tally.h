@@ -1,0 +1,53 @@
+// What all nodes of a large cluster have done since a phase began.
+#pragma once
+
+#include <time.h>
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "ashlar/types.h"
+
+namespace ashlar::sim::large {
+
+/// The CPU time that this thread has used.
+inline Duration cpu_time() {
+    timespec now{};
+    ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return microseconds(now.tv_sec * 1'000'000 + now.tv_nsec / 1000);
+}
+
+struct Tally {
+    struct Traffic {
+        std::uint64_t messages = 0;
+        std::uint64_t bytes = 0;
+    };
+    Traffic sent;
+    std::map<View, Traffic> sent_by_type;
+    std::uint64_t false_suspicions = 0;  ///< Times that a node began to suspect a running node.
+    std::uint64_t false_downs = 0;
+    std::uint64_t true_suspicions = 0;
+    std::uint64_t true_downs = 0;
+
+    // These are CPU times, which differ from run to run.
+    Duration loop_cpu{0};
+    Duration worker_cpu{0};
+    Duration longest_turn{0};
+    std::string longest_turn_of;   ///< The node, and the most expensive event of that turn.
+    std::uint64_t long_turns = 0;  ///< Turns that took longer than `long_turn`.
+    static constexpr Duration long_turn = milliseconds(50);
+};
+
+/// What the nodes report to, and what they cannot know themselves.
+struct Observer {
+    Tally tally;
+    struct Node {
+        NodeId id;
+        bool is_dead = false;
+    };
+    std::vector<Node> nodes;  ///< By port.
+};
+
+}  // namespace ashlar::sim::large
