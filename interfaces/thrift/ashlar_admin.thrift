@@ -80,6 +80,8 @@ struct NodeStanding {
   22: i64 disk_free_bytes
   /** Its node.machine setting. Absent if it does not share a machine. */
   30: optional string machine
+  /** The host:port of its admin API. Absent if it runs 0.9.2 or earlier, or has not been heard from. */
+  31: optional string admin_address
 }
 
 /** The progress of anti-entropy for the partitions of one table that this node holds. */

@@ -50,6 +50,7 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.rack = from.entry.rack;
     if (!from.entry.machine.empty()) out.__set_machine(from.entry.machine);
     out.address = from.entry.clients_at;
+    if (!from.entry.admin_at.empty()) out.__set_admin_address(from.entry.admin_at);
     out.incarnation = static_cast<std::int32_t>(ledger::incarnation_of(from.entry.incarnation));
     out.epoch = static_cast<std::int64_t>(from.entry.epoch.value);
     out.heard_ms_ago = from.heard_ms_ago;

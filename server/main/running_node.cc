@@ -140,7 +140,8 @@ Result<void> RunningNode::run() {
     // A port that is taken refuses the start before the data is changed.
     if (auto bound = bind_ports(); !bound) return bound;
     const NodeHost::Start start{start_.written, [this](std::string stage) { start_.progress.enter(std::move(stage)); },
-                                [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); }};
+                                [this](const std::string& clients_at) { return start_.http.reached_at(clients_at); },
+                                admin_at_};
     if (auto started = host_.start(start); !started) return started;
     modules_.emplace(*host_.node());
     loop_.on_busy([this] { return start_.http.client_times(loop_.now().steady); });

@@ -1,5 +1,6 @@
 #include "server/monitoring/monitoring_port.h"
 
+#include "host/startup/advertised.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -42,8 +43,7 @@ Result<void> MonitoringPort::without(const Error& error) {
 }
 
 std::string MonitoringPort::reached_at(const std::string& clients_at) const {
-    if (at_.empty() || !setup_.http->any) return at_;
-    return clients_at.substr(0, clients_at.rfind(':')) + at_.substr(at_.rfind(':'));
+    return on_host_of(clients_at, at_);
 }
 
 Result<ConsoleLink> MonitoringPort::open_console(const port::User& user) {

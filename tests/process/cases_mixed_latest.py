@@ -25,6 +25,17 @@ class BesideTheLastRelease(Mixed):
         return done.stdout.decode()
 
 
+class NodeDiscovery(BesideTheLastRelease):
+    def test_a_backup_finds_the_new_nodes_and_names_the_old_one(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        first, _, old = cluster.daemons
+        words = ("backup", "create", "--to", cluster.workspace.file("discovered"))
+        wait_until("the admin address of n2", lambda: Cli(first).json(*words)[1].get("missing") == ["n3"])
+        self.assertIn(b"the admin addresses of n3 are not known", Cli(first)(*words).stderr)
+        code, made = Cli(first, admin=old.admin_endpoint + "," + first.admin_endpoint).json(*words)
+        self.assertEqual((code, made["nodes"], made["missing"]), (0, 3, []))
+
+
 class SerialTables(BesideTheLastRelease):
     long = True  # begins before others (run.py)
 

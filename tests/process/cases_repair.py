@@ -81,7 +81,7 @@ class Repair(WholeCluster):
         self.make_equal()
 
         def compared(*numbers):
-            return sum(node["repair"]["partitions"] for node in self.told("verify", numbers=numbers)[1]["nodes"])
+            return sum(node["repair"]["partitions"] for node in self.told("verify", "--no-discover", numbers=numbers)[1]["nodes"])
         # Every node owns everything here. If one seems to be down for a moment, the next one takes its part.
         wait_until("as many of three as of one", lambda: compared(0, 1, 2) == compared(0))
 
@@ -114,13 +114,13 @@ class Repair(WholeCluster):
 
     def test_one_node_asked_heals_what_it_owns_with_all_others(self):
         keys = self.plant(1, "single")
-        code, healed = self.told("repair", "--table", "default", numbers=[0])
+        code, healed = self.told("repair", "--table", "default", "--no-discover", numbers=[0])
         self.assertEqual(code, 0, healed)
         self.assertEqual(healed["left_out"], "")
         self.assertTrue(all(self.held(1, key) for key in keys))
 
     def test_some_nodes_that_own_everything_leave_nothing_out(self):
-        code, answer = self.told("repair", numbers=[0, 1])
+        code, answer = self.told("repair", "--no-discover", numbers=[0, 1])
         self.assertEqual((code, answer["left_out"]), (0, ""))
 
     def test_a_range_is_all_that_is_compared(self):
@@ -180,7 +180,7 @@ class Repair(WholeCluster):
         wait_until("the table compared", lambda: self.cli()("verify", "--table", "newer").returncode == 0)
 
     def test_a_job_is_followed_by_its_number(self):
-        code, begun = self.cli(0).json("repair", "--no-wait")
+        code, begun = self.cli(0).json("repair", "--no-wait", "--no-discover")
         self.assertEqual(code, 0)
         number = begun["nodes"][0]["errand"]
         self.assertGreater(number, 0)
@@ -224,7 +224,7 @@ class Repair(WholeCluster):
         def cancelled():
             self.cluster.pause(2)  # so it is not over, unless n3 seemed to be down before it was cancelled
             try:
-                _, begun = self.cli(0).json("repair", "--no-wait")
+                _, begun = self.cli(0).json("repair", "--no-wait", "--no-discover")
                 number = str(begun["nodes"][0]["errand"])
                 is_cancelled = b"was cancelled" in self.cli(0)("job", "cancel", number).stdout
             finally:

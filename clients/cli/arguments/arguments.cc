@@ -69,8 +69,8 @@ Grammar::Grammar() : app_("Command-line client for Ashlar, a distributed key-val
         ->envname("ASHLAR_ENDPOINTS")
         ->capture_default_str();
     app_.add_option("--admin", common_.admin,
-                    "Admin addresses of the nodes, tried in order; repair, verify, scrub, job and backup create use "
-                    "all of them")
+                    "Admin addresses of the nodes, tried in order; scrub and job use all of them, and repair, verify "
+                    "and backup create also find the other nodes")
         ->envname("ASHLAR_ADMIN")
         ->capture_default_str();
     app_.add_option(

@@ -20,6 +20,7 @@ struct BackupCreate {
     std::uint32_t transfers = 4;                          ///< files at a time
     std::uint64_t reread_bytes = std::uint64_t{1} << 30;  ///< of files in the place, to see that they are whole
     bool count = true;                                    ///< the nodes count their entries
+    bool discover = true;                                 ///< Also backs up the members that --admin does not list.
 };
 struct BackupList {
     BackupPlace place;

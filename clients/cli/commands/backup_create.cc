@@ -112,7 +112,7 @@ Result<Done> Creation::prepare() {
     auto contents = contents_of(*store_);
     if (!contents) return contents.failure();
     contents_ = std::move(*contents);
-    if (auto done = nodes_.gather(); !done) return done;
+    if (auto done = nodes_.gather(wanted_.discover); !done) return done;
     const thrift::StatusResponse& first = nodes_.nodes().front().status;
     if (first.epoch == 0)
         return failed(
@@ -179,7 +179,7 @@ Result<Done> Creation::judge_missing() {
     const std::string lacks = who + ": writes to " + name_list(open) + " may not be on any other node";
     if (!wanted_.allow_missing)
         return failed(lacks +
-                      ". List the admin ports of all nodes with --admin and start any nodes that are down, or use "
+                      ". Start any nodes that are down, list those that were not found in --admin, or use "
                       "--allow-missing to take a partial backup");
     session_.out.remark("(" + lacks + ")");
     return Done{};
@@ -209,10 +209,9 @@ Result<Done> Creation::make_checkpoints() {
 Result<Done> Creation::same_epoch(bool& same) {
     same = true;
     for (Asked& node : nodes_.nodes()) {
-        auto status = node.link->ask(Repeat::never, &Client::status);
-        if (!status) return status.failure();
-        same = same && status->epoch == node.status.epoch;
-        node.status = std::move(*status);
+        const std::int64_t before = node.status.epoch;
+        if (auto asked = nodes_.refresh(node); !asked) return asked;
+        same = same && node.status.epoch == before;
     }
     for (const Asked& node : nodes_.nodes()) same = same && node.status.epoch == nodes_.nodes().front().status.epoch;
     return Done{};
@@ -425,7 +424,7 @@ void add_backup_create(Verb& ashlar) {
     auto& asked = verb.does<BackupCreate>(run);
     verb.footer =
         std::string(
-            "Backs up every node listed in --admin, copying only the files that no earlier backup contains.\n"
+            "Backs up every node of the cluster, copying only the files that no earlier backup contains.\n"
             "With external storage, all files are copied unless --list-command and --from-command are set.\n") +
         backup::about_commands;
     backup::needs_place(verb, asked.place, asked.place.write, "--to-command");
@@ -438,6 +437,7 @@ void add_backup_create(Verb& ashlar) {
     backup::delete_command(verb, asked.place);
     verb.option("--allow-missing", &asked.allow_missing,
                 "Take the backup even if some writes may exist only on unreachable nodes");
+    verb.flag_against("--no-discover", asked.discover, "Back up only the nodes that are listed in --admin");
     verb.flag_against("--no-count", asked.count, "Skip counting each node's entries, which reads all of its data");
     verb.number("--transfers", asked.transfers, "Number of files to copy in parallel", 1, 64);
     const auto reread = [&asked](const std::string& typed) {

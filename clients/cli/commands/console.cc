@@ -9,10 +9,6 @@ namespace {
 
 struct ConsoleOpen {};
 
-bool is_loopback(const std::string& host) {
-    return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
 Exit run(const ConsoleOpen&, Session& session) {
     const auto answer = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::open_console);
     if (!answer) return session.fail(answer.failure());
@@ -29,7 +25,7 @@ Exit run(const ConsoleOpen&, Session& session) {
         return Exit::ok;
     }
     session.out.line(link);
-    if (is_loopback(at.host) && !is_loopback(asked))
+    if (client::is_loopback(at.host) && !client::is_loopback(asked))
         session.out.remark("(the console listens on the loopback interface of " + escape(asked) +
                            "; to reach it, run: ssh -L " + std::to_string(at.port) + ":" + at.text() + " " +
                            escape(asked) + ")");

@@ -1,4 +1,4 @@
-// repair, verify, scrub: long work on every node that --admin names; job list, watch, cancel: what is under way.
+// repair, verify, scrub: long work on several nodes; job list, watch, cancel: what is under way.
 #include <algorithm>
 
 #include "arguments/verb.h"
@@ -14,20 +14,26 @@ namespace {
 namespace json = boost::json;
 using Client = thrift::AshlarAdminClient;
 
-/// Long work, on every node that --admin names.
+/// `discover` adds the members that --admin does not list.
 struct Scrub {
+    bool discover = false;
     bool wait = true;
 };
 struct Repair {
+    bool discover = true;
     thrift::RepairRequest request;
     bool verify = false;  ///< only compare, and say by the exit code whether all are equal
     bool wait = true;
 };
-struct ErrandList {};
+struct ErrandList {
+    bool discover = false;
+};
 struct ErrandWatch {
+    bool discover = false;
     std::int64_t number = 0;
 };
 struct ErrandCancel {
+    bool discover = false;
     std::int64_t number = 0;
 };
 
@@ -37,7 +43,8 @@ void print_begun(const Errands& errands, Session& session) {
     for (const Asked& asked : errands.nodes())
         if (asked.begun && !session.json)
             session.out.line(escape(asked.status.name) + ": job " + std::to_string(asked.report.errand) +
-                             " (ashlar job watch " + std::to_string(asked.report.errand) + ")");
+                             " (ashlar job watch " + std::to_string(asked.report.errand) +
+                             (asked.is_discovered ? " --admin " + escape(asked.link->where().text()) : "") + ")");
 }
 
 /// A table that is not there has an exit code of its own.
@@ -128,7 +135,7 @@ std::string left_out(const Errands& errands, const thrift::RepairRequest& reques
 
 Exit run(const Repair& wanted, Session& session) {
     Errands errands(session);
-    if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
+    if (auto ready = errands.gather(wanted.discover); !ready) return session.fail(ready.failure());
     thrift::RepairRequest request = wanted.request;
     if (request.__isset.datacentre)
         if (auto kept = keep_datacentre(request.datacentre, errands.nodes()); !kept)
@@ -160,7 +167,7 @@ Exit run(const Repair& wanted, Session& session) {
 
 Exit run(const Scrub& wanted, Session& session) {
     Errands errands(session);
-    if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
+    if (auto ready = errands.gather(wanted.discover); !ready) return session.fail(ready.failure());
     errands.begin(&Client::scrub, thrift::ScrubRequest());
     if (auto why = nobody(errands)) return session.fail(*why);
     if (wanted.wait) errands.follow();
@@ -182,9 +189,9 @@ Exit run(const Scrub& wanted, Session& session) {
     return Exit::ok;
 }
 
-Exit run(const ErrandList&, Session& session) {
+Exit run(const ErrandList& wanted, Session& session) {
     Errands errands(session);
-    if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
+    if (auto ready = errands.gather(wanted.discover); !ready) return session.fail(ready.failure());
     Grid grid({"NODE", "JOB", "KIND", "STATE", "STARTED", "DURATION", "PROGRESS"});
     auto document = json_document();
     json::array all;
@@ -210,7 +217,7 @@ Exit run(const ErrandList&, Session& session) {
 
 Exit run(const ErrandWatch& wanted, Session& session) {
     Errands errands(session);
-    if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
+    if (auto ready = errands.gather(wanted.discover); !ready) return session.fail(ready.failure());
     for (Asked& asked : errands.nodes()) {
         asked.report.errand = wanted.number;
         asked.begun = true;
@@ -233,7 +240,7 @@ Exit run(const ErrandWatch& wanted, Session& session) {
 /// Numbers are each node's own: it ends on every one that knows it.
 Exit run(const ErrandCancel& wanted, Session& session) {
     Errands errands(session);
-    if (auto ready = errands.gather(); !ready) return session.fail(ready.failure());
+    if (auto ready = errands.gather(wanted.discover); !ready) return session.fail(ready.failure());
     thrift::CancelErrandRequest request;
     request.errand = wanted.number;
     errands.begin(&Client::cancel_errand, request);
@@ -280,8 +287,8 @@ void describe_repair(Verb& verb, bool only_compares, const std::string& exits) {
     asked.verify = only_compares;
     request.__set_dry_run(only_compares);
     verb.footer =
-        "Runs on every node listed in --admin. Each node compares its partitions with their other replicas, and\n"
-        "the report says if any were not covered. The job keeps running after Ctrl-C: see ashlar job list.\n" +
+        "Runs on every node of the cluster. Each node compares its partitions with their other replicas, and the\n"
+        "report says if any were not covered. The jobs keep running after Ctrl-C: see ashlar job list --discover.\n" +
         exits;
     verb.option("-t,--table", &request.table, "Compare only this table (default: all tables)").offers(Offers::tables);
     verb.parsed(
@@ -289,12 +296,20 @@ void describe_repair(Verb& verb, bool only_compares, const std::string& exits) {
         "Compare only this token range: FIRST..LAST, inclusive, 16 hex digits each");
     verb.option("--dc", &request.datacentre, "Compare only the replicas within this data centre");
     verb.flag_against("--no-wait", asked.wait, "Start the job, print its number and exit");
+    verb.flag_against("--no-discover", asked.discover, "Run only on the nodes that are listed in --admin");
     if (!only_compares) verb.option("--dry-run", &request.dry_run, "Report differences without repairing them");
     verb.check([&request](const Common&) {
         request.__isset.table = !request.table.empty();
         request.__isset.datacentre = !request.datacentre.empty();
         return std::nullopt;
     });
+}
+
+template <class Command>
+Command& with_discover(Verb& verb) {
+    Command& command = verb.does<Command>(run);
+    verb.option("--discover", &command.discover, "Include all nodes of the cluster, not only those listed in --admin");
+    return command;
 }
 
 }  // namespace
@@ -310,14 +325,14 @@ void add_job(Verb& ashlar) {
     scrub.footer =
         "Runs on every node listed in --admin and waits until the damaged blocks are repaired.\n"
         "Exit code: 0 if all blocks are intact or repaired, 1 if a damaged block remains.";
-    scrub.flag_against("--no-wait", scrub.does<Scrub>(run).wait, "Start the job, print its number and exit");
+    scrub.flag_against("--no-wait", with_discover<Scrub>(scrub).wait, "Start the job, print its number and exit");
 
     Verb& job = ashlar.verb("job", "List, watch or cancel repair, verify and scrub jobs");
-    job.verb("list", "List the running and recent jobs on every node in --admin").does<ErrandList>(run);
+    with_discover<ErrandList>(job.verb("list", "List the running and recent jobs on every node in --admin"));
     Verb& watch = job.verb("watch", "Show a job's progress until it ends");
-    watch.number("job", watch.does<ErrandWatch>(run).number, "Job number").required();
+    watch.number("job", with_discover<ErrandWatch>(watch).number, "Job number").required();
     Verb& cancel = job.verb("cancel", "Cancel a repair or verify job");
-    cancel.number("job", cancel.does<ErrandCancel>(run).number, "Job number").required();
+    cancel.number("job", with_discover<ErrandCancel>(cancel).number, "Job number").required();
 }
 
 }  // namespace ashlar::cli

@@ -62,9 +62,9 @@ void add_data_examples(Verb& ashlar) {
     table.verb("revoke").examples = {"ashlar table revoke carts web write"};
 
     Verb& backup = ashlar.verb("backup");
-    backup.examples = {"ashlar backup create --to /mnt/backups --admin db1,db2,db3",
-                       "ashlar backup list --from /mnt/backups", "ashlar backup restore --from /mnt/backups"};
-    backup.verb("create").examples = {"ashlar backup create --to /mnt/backups --admin db1,db2,db3"};
+    backup.examples = {"ashlar backup create --to /mnt/backups", "ashlar backup list --from /mnt/backups",
+                       "ashlar backup restore --from /mnt/backups"};
+    backup.verb("create").examples = {"ashlar backup create --to /mnt/backups"};
     backup.verb("restore").examples = {"ashlar backup restore --from /mnt/backups --dry-run",
                                        "ashlar backup restore --from /mnt/backups -t carts --into carts-restored"};
     backup.verb("prune").examples = {"ashlar backup prune --from /mnt/backups --keep-daily 7 --keep-weekly 4"};
@@ -72,7 +72,7 @@ void add_data_examples(Verb& ashlar) {
 
 void add_operation_examples(Verb& ashlar) {
     ashlar.verb("status").examples = {"ashlar status", "ashlar status --admin db2 --counters"};
-    ashlar.verb("repair").examples = {"ashlar repair -t carts --admin db1,db2,db3"};
+    ashlar.verb("repair").examples = {"ashlar repair -t carts"};
     ashlar.verb("key").verb("explain").examples = {"ashlar key explain ann -t carts"};
     ashlar.verb("config").verb("show").examples = {"ashlar config show listen"};
     ashlar.verb("acl").examples = {"ashlar acl", "ashlar acl --ungranted", "ashlar acl --apply permissions.json"};

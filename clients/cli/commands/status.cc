@@ -3,10 +3,10 @@
 
 #include "arguments/verb.h"
 #include "ashlar_admin_constants.h"
+#include "commands/status_nodes.h"
 #include "kit/joined.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
-#include "output/machine_column.h"
 
 namespace ashlar::cli {
 namespace {
@@ -16,6 +16,7 @@ using Client = thrift::AshlarAdminClient;
 
 struct Status {
     bool counters = false;
+    bool all = false;
 };
 
 json::object json_facts(const std::vector<thrift::Fact>& facts) {
@@ -68,6 +69,7 @@ json::array json_nodes(const thrift::StatusResponse& status) {
                        {"disk", node.disk},
                        {"disk_free_bytes", node.disk_free_bytes}});
         if (node.__isset.machine) out.back().as_object()["machine"] = node.machine;
+        if (node.__isset.admin_address) out.back().as_object()["admin_address"] = node.admin_address;
     }
     return out;
 }
@@ -158,32 +160,6 @@ std::string age_text(std::int64_t ms) {
     return ms < 10'000 ? std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100) + " s" : uptime(ms / 1000);
 }
 
-/// Who is there, who is in doubt and on whose word, and what this node owes to whom.
-void print_nodes(const thrift::StatusResponse& status, Output& out) {
-    const MachineColumn machines(status.nodes, 6);
-    Grid grid(machines.head(
-        {"NODE", "NAME", "STATE", "ADDRESS", "DATACENTRE", "RACK", "LAST SEEN", "HINTS PENDING", "PROBLEM"}));
-    for (const auto& node : status.nodes) {
-        bool self = node.node == status.node;
-        std::string why = kit::joined(node.against);
-        if (!node.accused_by.empty())
-            why += (why.empty() ? "" : "; ") + ("suspected by " + kit::joined(node.accused_by));
-        // A node that has no ring itself cannot tell.
-        std::string state = node.state + (node.member || status.epoch == 0 ? "" : ", not in the ring");
-        // Rounded up: what is not done is never shown as done.
-        if (node.refilling_milli > 0)
-            state += ", " + std::to_string((node.refilling_milli + 9) / 10) + "% left to rebuild";
-        const std::string heard = node.heard_ms_ago < 0 ? "not yet"
-                                  : self                ? "this node"
-                                                        : std::to_string(node.heard_ms_ago) + " ms ago";
-        grid.add(
-            machines.row({escape(node.node), escape(node.name), state, escape(node.address), escape(node.datacentre),
-                          escape(node.rack), heard, std::to_string(node.hints_owed), escape(why)},
-                         node.machine));
-    }
-    grid.print(out);
-}
-
 /// How long ago the replicas of what this node owns were proven equal, and what waits for such proofs.
 void print_convergence(const thrift::StatusResponse& status, Output& out) {
     if (status.convergence.empty()) return;
@@ -258,7 +234,7 @@ Exit run(const Status& wanted, Session& session) {
         out.line(out.paint(Colour::yellow, escape(status->problem)));
         out.line("");
     }
-    print_nodes(*status, out);
+    print_nodes(*status, wanted.all, out);
     print_convergence(*status, out);
     if (wanted.counters) {
         print_facts("ENGINE", status->engine, session);
@@ -271,8 +247,9 @@ Exit run(const Status& wanted, Session& session) {
 
 void add_status(Verb& ashlar) {
     Verb& status = ashlar.verb("status", "Show the health of the cluster and the state of each node");
-    status.option("--counters", &status.does<Status>(run).counters,
-                  "Also show storage engine statistics and the node's counters");
+    auto& wanted = status.does<Status>(run);
+    status.option("--counters", &wanted.counters, "Also show storage engine statistics and the node's counters");
+    status.option("--all", &wanted.all, "List every node; above 50 nodes, the default is to list those in trouble");
     status.footer =
         "The first line is Healthy, Warning (something needs attention) or Unhealthy (requests at a table's default\n"
         "consistency level are being rejected). The exit code is 1 if it is Unhealthy, and 3 if no node is reachable.";

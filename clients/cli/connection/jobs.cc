@@ -1,11 +1,14 @@
 #include "connection/jobs.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <chrono>
 #include <set>
 #include <thread>
 
 #include "ashlar_constants.h"
+#include "kit/joined.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli {
@@ -16,6 +19,24 @@ using Client = thrift::AshlarAdminClient;
 constexpr std::chrono::milliseconds first_pause{50};
 constexpr std::chrono::milliseconds longest_pause{500};
 constexpr std::chrono::seconds silence_max{10};
+/// A progress line names at most this many nodes.
+constexpr std::size_t drawn_max = 6;
+
+/// A command keeps a connection to every node, and the usual soft limit is 1,024 descriptors.
+void allow_connections(std::size_t nodes) {
+    rlimit limit{};
+    const rlim_t wanted = 2 * nodes + 256;
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;
+    limit.rlim_cur = std::min(wanted, limit.rlim_max);
+    (void)::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+/// Every node describes all the others, which would add up to the square of the cluster.
+void keep_own_standing(thrift::StatusResponse& status) {
+    std::erase_if(status.nodes, [&](const thrift::NodeStanding& one) { return one.node != status.node; });
+    status.nodes.shrink_to_fit();
+    status.members = std::vector<thrift::RingMember>();
+}
 
 /// Nothing it began is still to come: also what a scrub found is healed, or will not be.
 bool is_over(const thrift::ErrandReport& report) {
@@ -32,38 +53,108 @@ bool is_healed(const thrift::BadBlock& bad) {
     return bad.healing == "refilled" || bad.healing == "rewritten";
 }
 
-Result<Done> Errands::gather() {
+Result<Done> Errands::gather(bool discover) {
     Failure last = failed("");
+    allow_connections(session_.admin_route.endpoints.size());
     for (const Endpoint& endpoint : session_.admin_route.endpoints) {
-        Route route = session_.admin_route;
-        route.endpoints = {endpoint};
-        Asked asked;
-        asked.link = std::make_unique<Connection<Client>>(route);
-        auto status = asked.link->ask(Repeat::never, &Client::status);
-        if (!status) {
-            last = status.failure();
-            const std::string silent = passed_over_text(asked.link->passed_over());
-            session_.out.complain(escape(silent.empty() ? last.sentence : "did not answer: " + silent));
-            continue;
-        }
-        asked.status = *status;
-        bool known = std::any_of(asked_.begin(), asked_.end(),
-                                 [&](const Asked& other) { return other.status.node == asked.status.node; });
-        if (!known) asked_.push_back(std::move(asked));
+        auto asked = connect(endpoint);
+        if (!asked) last = asked.failure();
+        if (asked && !has(asked->status.node)) asked_.push_back(std::move(*asked));
     }
-    leave_out_strangers();
+    if (!asked_.empty()) {
+        // A node of an earlier release knows no admin addresses.
+        const auto knowledge = [](const Asked& one) {
+            const auto has_address = [](const thrift::NodeStanding& node) { return node.__isset.admin_address; };
+            return std::pair(one.status.epoch, std::ranges::count_if(one.status.nodes, has_address));
+        };
+        const thrift::StatusResponse newest = std::ranges::max_element(asked_, {}, knowledge)->status;
+        leave_out_strangers(newest);
+        if (discover) discover_members(newest);
+    }
     if (!asked_.empty()) return Done{};
     last.sentence = "none of the nodes could be reached";
     return last;
 }
 
+/// Reports a node that does not answer.
+Result<Asked> Errands::connect(const Endpoint& endpoint) {
+    Route route = session_.admin_route;
+    route.endpoints = {endpoint};
+    Asked asked;
+    asked.link = std::make_unique<Connection<Client>>(route);
+    auto status = asked.link->ask(Repeat::never, &Client::status);
+    if (!status) {
+        const std::string silent = passed_over_text(asked.link->passed_over());
+        session_.out.complain(escape(silent.empty() ? status.failure().sentence : "did not answer: " + silent));
+        silent_.push_back(endpoint);
+        return status.failure();
+    }
+    asked.status = std::move(*status);
+    return asked;
+}
+
+Result<Done> Errands::refresh(Asked& asked) {
+    auto status = asked.link->ask(Repeat::never, &Client::status);
+    if (!status) return status.failure();
+    asked.status = std::move(*status);
+    if (&asked != &asked_.front()) keep_own_standing(asked.status);
+    return Done{};
+}
+
+bool Errands::has(const std::string& node) const {
+    return std::ranges::any_of(asked_, [&](const Asked& asked) { return asked.status.node == node; });
+}
+
+void Errands::discover_members(const thrift::StatusResponse& newest) {
+    allow_connections(newest.nodes.size());
+    const bool is_local = std::ranges::any_of(session_.admin_route.endpoints,
+                                              [](const Endpoint& one) { return client::is_loopback(one.host); });
+    std::vector<const thrift::NodeStanding*> others;
+    for (const thrift::NodeStanding& node : newest.nodes)
+        if (node.member && node.state != "down" && !has(node.node)) others.push_back(&node);
+    std::ranges::sort(others, {}, &thrift::NodeStanding::name);
+    std::vector<std::string> unknown, hidden;
+    for (const thrift::NodeStanding* node : others) {
+        const auto address = client::parse_endpoints(node->admin_address, 0);
+        if (node->admin_address.empty() || !address || address->size() != 1) {
+            unknown.push_back(node->name);
+            continue;
+        }
+        const Endpoint& endpoint = address->front();
+        if (client::is_loopback(endpoint.host) && !is_local) {
+            hidden.push_back(node->name);
+            continue;
+        }
+        if (std::ranges::count(silent_, endpoint) != 0) continue;
+        auto asked = connect(endpoint);
+        if (!asked) continue;
+        if (asked->status.node != node->node) {
+            hidden.push_back(node->name);
+            continue;
+        }
+        asked->is_discovered = true;
+        // A command may go on with the nodes of one data centre, so the first of each keeps its whole status.
+        const auto is_neighbour = [&](const Asked& other) {
+            return std::ranges::any_of(other.status.nodes, [&](const thrift::NodeStanding& one) {
+                return one.node == other.status.node && one.datacentre == node->datacentre;
+            });
+        };
+        if (std::ranges::any_of(asked_, is_neighbour)) keep_own_standing(asked->status);
+        asked_.push_back(std::move(*asked));
+    }
+    if (!unknown.empty())
+        session_.out.remark("(the admin addresses of " + escape(kit::joined(unknown)) +
+                            " are not known, probably because they run an earlier release: list them in --admin)");
+    if (!hidden.empty())
+        session_.out.remark("(the admin ports of " + escape(kit::joined(hidden)) +
+                            " cannot be reached at their listen.admin addresses: list them in --admin)");
+}
+
 /// Who waits to join, or has left, holds nothing of the ring. The newest ring that is known tells who that is.
-void Errands::leave_out_strangers() {
-    if (asked_.empty()) return;
-    const auto newest = std::ranges::max_element(asked_, {}, [](const Asked& one) { return one.status.epoch; });
-    const std::string cluster = newest->status.cluster, id = newest->status.cluster_id;
+void Errands::leave_out_strangers(const thrift::StatusResponse& newest) {
+    const std::string &cluster = newest.cluster, &id = newest.cluster_id;
     std::set<std::string> members;
-    for (const thrift::NodeStanding& node : newest->status.nodes)
+    for (const thrift::NodeStanding& node : newest.nodes)
         if (node.member) members.insert(node.node);
     if (members.empty()) return;
     std::erase_if(asked_, [&](const Asked& one) {
@@ -81,9 +172,7 @@ std::vector<std::string> Errands::left_out(const std::string& datacentre, bool a
     for (const thrift::NodeStanding& node : asked_.front().status.nodes) {
         if (!node.member || (alive && node.state == "down")) continue;
         if (!datacentre.empty() && node.datacentre != datacentre) continue;
-        if (std::none_of(asked_.begin(), asked_.end(),
-                         [&](const Asked& asked) { return asked.status.node == node.node; }))
-            out.push_back(node.name);
+        if (!has(node.node)) out.push_back(node.name);
     }
     return out;
 }
@@ -104,6 +193,11 @@ bool Errands::poll(Asked& asked) {
 }
 
 void Errands::draw() const {
+    if (asked_.size() > drawn_max) {
+        const auto running = std::ranges::count_if(asked_, [](const Asked& one) { return one.begun && !one.over; });
+        return session_.out.progress("running on " + std::to_string(running) + " of " + std::to_string(asked_.size()) +
+                                     " nodes");
+    }
     std::string line;
     for (const Asked& asked : asked_) {
         if (!asked.begun) continue;

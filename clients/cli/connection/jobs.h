@@ -15,8 +15,9 @@ namespace ashlar::cli {
 /// One node that long work is begun on.
 struct Asked {
     std::unique_ptr<Connection<thrift::AshlarAdminClient>> link;
-    thrift::StatusResponse status;
-    thrift::ErrandReport report;  ///< as it was heard last
+    thrift::StatusResponse status;  ///< Only that of the first node is sure to describe the others too.
+    bool is_discovered = false;     ///< It is not listed in --admin.
+    thrift::ErrandReport report;    ///< as it was heard last
     bool begun = false;
     bool over = false;
     std::optional<Failure> lost;  ///< it could not begin, or could not be followed to its end
@@ -27,9 +28,11 @@ class Errands {
 public:
     explicit Errands(Session& session) : session_(session) {}
 
-    /// Connects to every node that --admin names, each once. Those that cannot be reached or are not in the ring are
-    /// told of; a failure when there is none.
-    Result<Done> gather();
+    /// Connects once to every node that --admin lists and, with `discover`, to the other members of their ring that are
+    /// not down. Nodes that cannot be reached or are not in the ring are reported. Fails if no node is left.
+    Result<Done> gather(bool discover);
+    /// Asks a node for its status again.
+    Result<Done> refresh(Asked& asked);
     std::vector<Asked>& nodes() { return asked_; }
     const std::vector<Asked>& nodes() const { return asked_; }
     /// Names of ring members that were not reached, as the nodes that were see them, of this data centre (empty: of
@@ -55,12 +58,16 @@ public:
     void follow();
 
 private:
-    void leave_out_strangers();
+    Result<Asked> connect(const Endpoint& endpoint);
+    bool has(const std::string& node) const;
+    void leave_out_strangers(const thrift::StatusResponse& newest);
+    void discover_members(const thrift::StatusResponse& newest);
     bool poll(Asked& asked);
     void draw() const;
 
     Session& session_;
     std::vector<Asked> asked_;
+    std::vector<Endpoint> silent_;  ///< These have not answered, and were reported.
 };
 
 /// What a scrub found bad is being healed, or is good again: from replicas, or from what the node itself had elsewhere.

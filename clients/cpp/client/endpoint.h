@@ -19,6 +19,10 @@ struct Endpoint {
 
 /// Whether the host is an IP address rather than a name.
 bool is_address(const std::string& host);
+/// Whether the host means this machine, wherever it is used.
+inline bool is_loopback(const std::string& host) {
+    return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
 /// Parses a comma-separated list. A host without a port takes `default_port`.
 Result<std::vector<Endpoint>> parse_endpoints(std::string_view list, std::uint16_t default_port);
 

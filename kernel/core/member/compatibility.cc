@@ -37,7 +37,8 @@ std::string printable(View text) {
 bool well_formed(const wire::RosterEntry& entry) {
     for (const std::string* text : {&entry.name, &entry.datacentre, &entry.rack, &entry.machine})
         if (text->size() > name_max) return false;
-    for (const std::string* text : {&entry.clients_at, &entry.link_at, &entry.background_at, &entry.http_at})
+    for (const std::string* text :
+         {&entry.clients_at, &entry.link_at, &entry.background_at, &entry.http_at, &entry.admin_at})
         if (text->size() > address_max) return false;
     for (const std::string* times : {&entry.clients.reads, &entry.clients.writes})
         if (times->size() > wire::client_times_max) return false;

@@ -23,12 +23,13 @@ std::size_t bytes_of(const wire::RosterEntry& entry) {
     std::size_t texts = entry.name.size() + entry.datacentre.size() + entry.rack.size() + entry.clients_at.size() +
                         entry.link_at.size() + entry.background_at.size() + entry.parts.size() +
                         entry.hot_key.key.size() + entry.settings.size() + entry.http_at.size() +
-                        entry.clients.reads.size() + entry.clients.writes.size() + entry.machine.size();
+                        entry.clients.reads.size() + entry.clients.writes.size() + entry.machine.size() +
+                        entry.admin_at.size();
     constexpr std::size_t group_bytes = 23;
     for (const wire::LargeGroup& group : entry.large_groups) texts += group_bytes + group.name.size();
     constexpr std::size_t kept_bytes = sizeof(NodeId) + 10;
     constexpr std::size_t format_bytes = 6;
-    return 182 + texts + entry.formats.size() * format_bytes + entry.accuses.size() * sizeof(NodeId) +
+    return 184 + texts + entry.formats.size() * format_bytes + entry.accuses.size() * sizeof(NodeId) +
            entry.kept.size() * kept_bytes;
 }
 
@@ -37,6 +38,7 @@ void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
     if (newer.epoch.value == 0 && newer.join == wire::JoinMode::unset) newer.join = known.join;
     if (newer.settings.empty()) newer.settings = known.settings;
     if (newer.protocol_max >= 8 && newer.http_at.empty()) newer.http_at = known.http_at;
+    if (newer.protocol_max >= 13 && newer.admin_at.empty()) newer.admin_at = known.admin_at;
     // A restart may have changed its plugins.
     if (newer.protocol_max >= 9 && newer.formats.empty() && newer.incarnation == known.incarnation)
         newer.formats = known.formats;

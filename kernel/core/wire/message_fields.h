@@ -275,6 +275,10 @@ void roster_fields(Io& io, E& e) {
     } else {
         io.lacks(e.large_groups, e.machine, e.machine_nodes, e.disk_device);
     }
+    if (io.speaks(13))
+        io.text(e.admin_at);
+    else
+        io.lacks(e.admin_at);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const GossipDelta*) {

@@ -133,6 +133,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     parts.consensus.replace_dead_node_after = config_.section("cluster").duration("replace_dead_node_after");
     parts.self = transports_.self(ledger_.state(), clients_at_);
     parts.self.http_at = start.http_at(parts.self.clients_at);
+    parts.self.admin_at = on_host_of(parts.self.clients_at, start.admin_at);
     if (auto served = transports_.serve(parts.self, loop_); !served) return served;
     parts.past.duplicate_at = transports_.duplicate_at();
     node_ = std::make_unique<node::Node>(std::move(parts));

@@ -21,6 +21,7 @@ public:
         std::function<void(std::string)> progress = [](const std::string&) {};
         /// Returns the HTTP address that the node announces, given the address for its clients.
         std::function<std::string(const std::string&)> http_at = [](const std::string&) { return std::string(); };
+        std::string admin_at = {};  ///< Where the admin port is bound, if there is one.
     };
 
     /// All arguments must outlive the host.

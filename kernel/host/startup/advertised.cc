@@ -61,4 +61,10 @@ std::string advertised(const Setup& setup, const char* setting, const std::strin
     return address_text(setup.reached_at, parsed->port);
 }
 
+std::string on_host_of(const std::string& advertised, const std::string& bound) {
+    const auto parsed = parse_address(bound);
+    if (!parsed || !parsed->any) return bound;
+    return kit::text(advertised.substr(0, advertised.rfind(':')), ":", parsed->port);
+}
+
 }  // namespace ashlar::host

@@ -15,4 +15,7 @@ void find_own_address(Setup& setup, Log& log);
 /// What others are told of a port: the setting, such as "advertise_peers", or where it is bound.
 std::string advertised(const Setup& setup, const char* setting, const std::string& bound);
 
+/// Returns the address `bound`, with a wildcard replaced by the host of another advertised address.
+std::string on_host_of(const std::string& advertised, const std::string& bound);
+
 }  // namespace ashlar::host
