@@ -40,29 +40,58 @@ private:
     std::vector<Slot> slots_;
 };
 
-/// Members that can hold data, by index, each once, clockwise from the token; those without a claim at the end.
-inline std::vector<std::size_t> clockwise(const Ring& ring, Token token) {
-    // Of each member, and behind them of nobody: nothing is to be done any more. Bytes are read faster than bits.
-    std::vector<unsigned char> passed(ring.members.size() + 1, 1);
-    std::size_t able = 0;
-    for (std::size_t i = 0; i < ring.members.size(); ++i) {
-        if (ring.members[i].capacity == 0) continue;
-        passed[i] = 0;
-        ++able;
+/// A walk around the ring that can be continued. It meets each member that can hold data once, clockwise from a token,
+/// and those without a claim at the end.
+class ClockwiseWalk {
+public:
+    ClockwiseWalk(const Ring& ring, Token token)
+        : ring_(ring),
+          index_(ring.members),
+          passed_(ring.members.size() + 1, 1),
+          claim_(ring.claims.empty() ? 0 : ring.partition_of(token)),
+          claims_left_(ring.claims.size()) {
+        for (std::size_t i = 0; i < ring.members.size(); ++i) {
+            if (ring.members[i].capacity == 0) continue;
+            passed_[i] = 0;
+            ++able_;
+        }
     }
-    std::vector<std::size_t> out;
-    out.reserve(able);
-    const auto meet = [&](std::size_t member) {
-        if (passed[member] != 0) return;
-        passed[member] = 1;
-        out.push_back(member);
-    };
-    const MemberIndex index(ring.members);
-    const std::size_t start = ring.claims.empty() ? 0 : ring.partition_of(token);
-    for (std::size_t i = start; i < ring.claims.size() && out.size() < able; ++i) meet(index.of(ring.claims[i].owner));
-    for (std::size_t i = 0; i < start && out.size() < able; ++i) meet(index.of(ring.claims[i].owner));
-    for (std::size_t i = 0; i < ring.members.size(); ++i) meet(i);
-    return out;
+
+    /// Walks on until `count` members have been met, or all of them.
+    void extend(std::size_t count) {
+        count = std::min(count, able_);
+        met_.reserve(count);
+        for (; claims_left_ > 0 && met_.size() < count; --claims_left_) {
+            meet(index_.of(ring_.claims[claim_].owner));
+            if (++claim_ == ring_.claims.size()) claim_ = 0;
+        }
+        for (std::size_t i = 0; met_.size() < count; ++i) meet(i);
+    }
+    /// Returns the members met so far, as indices into Ring::members.
+    const std::vector<std::size_t>& met() const { return met_; }
+    bool is_complete() const { return met_.size() == able_; }
+
+private:
+    void meet(std::size_t member) {
+        if (passed_[member] != 0) return;
+        passed_[member] = 1;
+        met_.push_back(member);
+    }
+
+    const Ring& ring_;
+    MemberIndex index_;
+    std::vector<unsigned char> passed_;  ///< The last element stands for owners that are not members.
+    std::size_t claim_;
+    std::size_t claims_left_;
+    std::size_t able_ = 0;
+    std::vector<std::size_t> met_;
+};
+
+/// Returns the result of a complete ClockwiseWalk. kit/short_walk.h is much faster on large rings.
+inline std::vector<std::size_t> clockwise(const Ring& ring, Token token) {
+    ClockwiseWalk walk(ring, token);
+    walk.extend(ring.members.size());
+    return walk.met();
 }
 
 }  // namespace ashlar::kit

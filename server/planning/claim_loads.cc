@@ -4,8 +4,6 @@
 #include <bit>
 #include <set>
 
-#include "ring/machines.h"
-
 namespace ashlar::balance {
 namespace {
 
@@ -50,12 +48,10 @@ ClaimLoads claim_loads(const KeyOwners& owners, const std::vector<MeasuredNode>&
     for (std::size_t i = 0; i < ring.claims.size(); ++i) claims[ring.claims[i].owner].push_back(i);
     for (const Member& member : ring.members)
         if (claims.contains(member.node) && !known.contains(member.node)) out.unknown.push_back(member.node);
-    Walk walk;
+    const auto lists = owners.lists();
     out.partitions.resize(ring.claims.size());
     for (std::size_t i = 0; i < ring.claims.size(); ++i) {
-        ring::place_replicas(owners.replicator, ring, ring.claims[i].first, owners.replication, walk);
-        const std::vector<NodeId> all(walk.nodes.begin(),
-                                      walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners));
+        const std::span<const NodeId> all = lists->owners(i);
         const auto heard = std::ranges::count_if(all, [&known](NodeId node) { return known.contains(node); });
         for (const NodeId owner : all) {
             const std::vector<std::size_t>& owned = claims[owner];
@@ -77,12 +73,12 @@ std::map<NodeId, std::uint32_t> load_shares(const KeyOwners& owners, const Ring&
     const Ring& ring = owners.ring;
     std::map<NodeId, std::uint64_t> sums;
     std::uint64_t all = 0;
-    Walk walk;
+    const auto lists = owners.lists();
     for (const ring::CommonPart& part : ring::common_parts(cuts_of(measured), cuts_of(ring))) {
-        ring::place_replicas(owners.replicator, ring, ring.claims[part.to].first, owners.replication, walk);
-        for (std::uint32_t i = 0; i < walk.owners; ++i) {
-            const std::uint64_t load = loads.partitions[part.from] / part.parts / walk.owners;
-            sums[walk.nodes[i]] += load;
+        const std::span<const NodeId> replicas = lists->owners(part.to);
+        for (const NodeId owner : replicas) {
+            const std::uint64_t load = loads.partitions[part.from] / part.parts / replicas.size();
+            sums[owner] += load;
             all += load;
         }
     }

@@ -24,6 +24,11 @@ struct KeyOwners {
     const Ring& ring;
     const Replicator& replicator;
     Replication replication;
+    std::shared_ptr<const ring::PreferenceLists> known{};  ///< nullptr: they have to be computed
+
+    std::shared_ptr<const ring::PreferenceLists> lists() const {
+        return known != nullptr ? known : ring::PreferenceLists::of(replicator, ring, replication);
+    }
 };
 
 /// Whichever nodes served a partition's requests, its present owners share them evenly, so that a plan counts as soon

@@ -26,8 +26,9 @@ CopyBytes copy_bytes(const PlacedTables& placed, const DataSpread& spread, const
                                       &std::pair<Replication, std::map<NodeId, std::uint32_t>>::first);
         if (same == known.end()) {
             const std::vector<port::Table> one{table};
-            same = known.emplace(known.end(), table.replication,
-                                 held_shares({placed.ring, one, placed.replicator}, spread));
+            same = known.emplace(
+                known.end(), table.replication,
+                held_shares({placed.ring, one, placed.replicator, {placed.lists(table.replication)}}, spread));
         }
         std::vector<std::uint64_t> found;
         for (const MeasuredNode& node : measured) {

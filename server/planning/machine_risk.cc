@@ -6,7 +6,6 @@
 
 #include "kit/text.h"
 #include "port/machine.h"
-#include "ring/machines.h"
 
 namespace ashlar::balance {
 namespace {
@@ -20,13 +19,11 @@ struct MachineSpread {
 
 MachineSpread machine_spread(const PlacedTables& placed, const Replication& replication) {
     MachineSpread out;
-    Walk walk;
-    for (const Claim& claim : placed.ring.claims) {
-        ring::place_replicas(placed.replicator, placed.ring, claim.first, replication, walk);
+    const auto lists = placed.lists(replication);
+    for (std::size_t at = 0; at < placed.ring.claims.size(); ++at) {
         std::set<std::pair<std::uint32_t, NodeId>> used;
-        for (std::uint32_t i = 0; i < walk.owners; ++i)
-            used.insert(port::machine_key(*placed.ring.member(walk.nodes[i])));
-        if (used.size() < out.machines) out = {walk.owners, used.size()};
+        for (const NodeId owner : lists->owners(at)) used.insert(port::machine_key(*placed.ring.member(owner)));
+        if (used.size() < out.machines) out = {lists->owners(at).size(), used.size()};
     }
     return out;
 }

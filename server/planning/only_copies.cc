@@ -10,8 +10,8 @@
 namespace ashlar::balance {
 namespace {
 
-bool is_in(const std::vector<NodeId>& nodes, NodeId node) {
-    return std::ranges::count(nodes, node) != 0;
+bool is_in(const std::vector<NodeId>& sorted, NodeId node) {
+    return std::ranges::binary_search(sorted, node);
 }
 
 /// Parts of a million. The sizes come from the living nodes, so a partition that looks empty may still hold keys: if
@@ -19,7 +19,11 @@ bool is_in(const std::vector<NodeId>& nodes, NodeId node) {
 std::uint32_t lost_share(ring::Placement& placement, const DataSpread& spread, const std::vector<NodeId>& dead,
                          const std::vector<NodeId>& without, AtStake what) {
     std::uint64_t lost = 0, of_ring = 0;
-    for (std::size_t at = 0; at < placement.ring().claims.size(); ++at) {
+    std::vector<bool> is_affected(placement.ring().claims.size());
+    for (const NodeId node : dead)
+        for (const std::uint32_t at : placement.partitions_of(node)) is_affected[at] = true;
+    for (std::size_t at = 0; at < is_affected.size(); ++at) {
+        if (!is_affected[at]) continue;
         const TokenRange tokens = placement.ring().range_of(at);
         // Of a partition that changes owners, both have all. The last write is certain only at those that are read.
         const Walk& walk = what == AtStake::keys ? placement.writers(tokens.first) : placement.walk(tokens.first);
@@ -46,6 +50,9 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
     std::vector<NodeId> without = dead;
     without.insert(without.end(), state.move.dead.begin(), state.move.dead.end());
     without.insert(without.end(), incomplete.begin(), incomplete.end());
+    std::ranges::sort(without);
+    std::vector<NodeId> given_up = dead;
+    std::ranges::sort(given_up);
     tables::Catalogue catalogue(replicators, {}, {});
     catalogue.replace(state);
     // Tables with the same replication share their placement.
@@ -54,7 +61,7 @@ std::vector<LostKeys> lost_with(const ledger::Agreed& state, const ring::Replica
         if (what == AtStake::last_writes && !table.is_serial()) continue;
         ring::Placement& placement = *catalogue.at(table.id).placement;
         const auto [known, is_new] = shares.try_emplace(&placement, 0);
-        if (is_new) known->second = lost_share(placement, spread, dead, without, what);
+        if (is_new) known->second = lost_share(placement, spread, given_up, without, what);
         if (known->second != 0) out.push_back(LostKeys{table.name, known->second});
     }
     return out;

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
+#include "kit/clockwise.h"
+#include "kit/member_sites.h"
 #include "port/machine.h"
-#include "ring/machines.h"
 
 namespace ashlar::balance {
 namespace {
@@ -67,54 +69,61 @@ std::vector<Change> changes(const PlacedTables& now, const PlacedTables& then, c
     return out;
 }
 
-std::vector<NodeId> owners(const Walk& walk) {
-    return {walk.nodes.begin(), walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners)};
-}
-
-/// How many of the groups with most owners must go until fewer than `needed` are left; so many less one may.
-std::uint32_t losable(std::vector<std::uint32_t> groups, std::uint32_t needed) {
-    std::ranges::sort(groups, std::greater<>());
-    std::uint32_t left = 0;
-    for (const std::uint32_t count : groups) left += count;
-    std::uint32_t lost = 0;
-    for (const std::uint32_t count : groups) {
-        if (left < needed + count) return lost;
-        left -= count;
-        ++lost;
-    }
-    return lost;
-}
-
 void lower(port::Survival& least, const port::Survival& found) {
     least.nodes = std::min(least.nodes, found.nodes);
     least.racks = std::min(least.racks, found.racks);
     if (found.machines) least.machines = std::min(least.machines.value_or(*found.machines), *found.machines);
 }
 
-/// Of one preference list at one level: the least over the groups that must answer.
-port::Survival survival_of(const std::vector<NodeId>& owners, const Ring& ring, const std::vector<Need>& needs,
-                           const std::set<NodeId>& down) {
-    port::Survival out{~std::uint32_t{0}, ~std::uint32_t{0}};
-    for (const Need& need : needs) {
-        std::map<std::pair<std::string, std::string>, std::uint32_t> racks;
-        std::map<std::pair<std::uint32_t, NodeId>, std::uint32_t> machines;
-        std::uint32_t count = 0;
-        for (const NodeId owner : owners) {
-            const Member* member = ring.member(owner);
-            if (member == nullptr || down.contains(owner)) continue;
-            if (!need.datacentre.empty() && member->datacentre != need.datacentre) continue;
-            ++racks[{member->datacentre, member->rack}];
-            ++machines[port::machine_key(*member)];
-            ++count;
+/// Finds out which losses the owners of a partition survive. The console calls this for every partition on the event
+/// loop, so it compares numbers and allocates nothing for a partition.
+class Losses {
+public:
+    Losses(const Ring& ring, const std::set<NodeId>& down)
+        : ring_(ring), down_(down), index_(ring.members), sites_(ring.members) {}
+
+    /// Returns the least that any partition survives while `need` is still met.
+    port::Survival survived(const ring::PreferenceLists& lists, const Need& need) {
+        std::vector<unsigned char> counts(ring_.members.size() + 1);
+        for (std::size_t i = 0; i < ring_.members.size(); ++i)
+            counts[i] = !down_.contains(ring_.members[i].node) &&
+                        (need.datacentre.empty() || ring_.members[i].datacentre == need.datacentre);
+        std::uint32_t nodes = ~std::uint32_t{0}, racks = nodes, machines = nodes;
+        for (std::size_t at = 0; at < ring_.claims.size(); ++at) {
+            owners_.clear();
+            for (const NodeId owner : lists.owners(at))
+                if (const std::size_t member = index_.of(owner); counts[member] != 0) owners_.push_back(member);
+            const auto count = static_cast<std::uint32_t>(owners_.size());
+            const std::uint32_t spare = count - std::min(count, need.count);
+            nodes = std::min(nodes, spare);
+            if (racks != 0) racks = std::min(racks, losable(sites_.rack, spare));
+            if (machines != 0) machines = std::min(machines, losable(sites_.machine, spare));
         }
-        std::vector<std::uint32_t> by_rack, by_machine;
-        for (const auto& [rack, owned] : racks) by_rack.push_back(owned);
-        for (const auto& [machine, owned] : machines) by_machine.push_back(owned);
-        lower(out, {losable(std::vector<std::uint32_t>(count, 1), need.count), losable(by_rack, need.count),
-                    losable(by_machine, need.count)});
+        return {nodes, racks, machines};
     }
-    return out;
-}
+
+private:
+    /// Returns how many of the groups with the most owners can be lost with at most `spare` owners.
+    std::uint32_t losable(const std::vector<std::uint32_t>& group, std::uint32_t spare) {
+        for (const std::size_t owner : owners_) ++owners_by_group_[group[owner]];
+        sizes_.clear();
+        for (const std::size_t owner : owners_)
+            if (const std::uint32_t size = std::exchange(owners_by_group_[group[owner]], 0)) sizes_.push_back(size);
+        if (sizes_.size() == owners_.size()) return spare;
+        std::ranges::sort(sizes_, std::greater<>());
+        std::uint32_t lost = 0;
+        for (; lost < sizes_.size() && sizes_[lost] <= spare; ++lost) spare -= sizes_[lost];
+        return lost;
+    }
+
+    const Ring& ring_;
+    const std::set<NodeId>& down_;
+    kit::MemberIndex index_;
+    kit::MemberSites sites_;
+    std::vector<std::size_t> owners_;
+    std::vector<std::uint32_t> owners_by_group_ = std::vector<std::uint32_t>(ring_.members.size());
+    std::vector<std::uint32_t> sizes_;
+};
 
 }  // namespace
 
@@ -124,18 +133,18 @@ std::uint32_t ppm_of(std::uint64_t spread) {
 
 std::map<NodeId, std::uint32_t> held_shares(const PlacedTables& placed, const DataSpread& spread,
                                             const CopyBytes& copies) {
-    std::map<NodeId, std::uint64_t> sums;
+    const kit::MemberIndex index(placed.ring.members);
+    std::vector<std::uint64_t> sums(placed.ring.members.size() + 1);
     const Weights weights(placed.tables, copies);
     for (const auto& [replication, weight] : replications(placed.tables, weights)) {
-        Walk walk;
+        const auto lists = placed.lists(replication);
         for (std::size_t at = 0; at < placed.ring.claims.size(); ++at) {
-            const TokenRange tokens = placed.ring.range_of(at);
-            ring::place_replicas(placed.replicator, placed.ring, tokens.first, replication, walk);
-            for (const NodeId owner : owners(walk)) sums[owner] += spread.of(tokens) * weight;
+            const std::uint64_t weighed = spread.of(placed.ring.range_of(at)) * weight;
+            for (const NodeId owner : lists->owners(at)) sums[index.of(owner)] += weighed;
         }
     }
     std::map<NodeId, std::uint32_t> out;
-    for (const Member& member : placed.ring.members) out[member.node] = weights.share(sums[member.node]);
+    for (const Member& member : placed.ring.members) out[member.node] = weights.share(sums[index.of(member.node)]);
     return out;
 }
 
@@ -155,6 +164,7 @@ std::uint32_t busiest(const Ring& ring, const std::map<NodeId, std::uint32_t>& h
 port::Survival survival(const PlacedTables& placed, const std::string& datacentre, const std::set<NodeId>& down) {
     port::Survival least{~std::uint32_t{0}, ~std::uint32_t{0}};
     std::set<std::pair<std::size_t, std::pair<Level, std::uint32_t>>> seen;
+    Losses losses(placed.ring, down);
     const auto known = replications(placed.tables, Weights(placed.tables, {}));
     for (const port::Table& table : placed.tables) {
         const auto same = std::ranges::find(known, table.replication, &std::pair<Replication, std::uint64_t>::first);
@@ -163,11 +173,7 @@ port::Survival survival(const PlacedTables& placed, const std::string& datacentr
                 continue;
             const auto needs = placed.replicator.needs(level, placed.ring, table.replication, datacentre);
             if (!needs) continue;
-            Walk walk;
-            for (const Claim& claim : placed.ring.claims) {
-                ring::place_replicas(placed.replicator, placed.ring, claim.first, table.replication, walk);
-                lower(least, survival_of(owners(walk), placed.ring, *needs, down));
-            }
+            for (const Need& need : *needs) lower(least, losses.survived(*placed.lists(table.replication), need));
         }
     }
     const auto all = static_cast<std::uint32_t>(placed.ring.members.size());
@@ -187,13 +193,12 @@ port::RingReport figures(const PlacedTables& now, const PlacedTables& then, cons
         for (const Claim& claim : ring->claims) cuts.insert(claim.first);
     std::map<NodeId, std::uint64_t> receives, gives;
     for (const Change& change : changes(now, then, weights)) {
-        Walk old_walk, new_walk;
+        const auto old_lists = now.lists(change.now), new_lists = then.lists(change.then);
         for (auto cut = cuts.begin(); cut != cuts.end(); ++cut) {
             const auto next = std::next(cut);
             const TokenRange tokens{*cut, next == cuts.end() ? ~Token{0} : *next - 1};
-            ring::place_replicas(now.replicator, now.ring, tokens.first, change.now, old_walk);
-            ring::place_replicas(then.replicator, then.ring, tokens.first, change.then, new_walk);
-            const std::vector<NodeId> old_owners = owners(old_walk), new_owners = owners(new_walk);
+            const auto old_owners = old_lists->owners(ring::partition_in(now.ring, tokens.first));
+            const auto new_owners = new_lists->owners(ring::partition_in(then.ring, tokens.first));
             const std::uint64_t weighed = spread.of(tokens) * change.weight;
             for (const NodeId node : new_owners)
                 if (std::ranges::count(old_owners, node) == 0) receives[node] += weighed;

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "kit/text.h"
-#include "ring/machines.h"
 
 namespace ashlar::balance {
 namespace {
@@ -62,16 +61,15 @@ Result<void> check_named_datacentres(const Ring& now, const PlacedTables& then) 
 std::uint64_t in_one_rack(const PlacedTables& placed, const Replication& replication, View& rack) {
     const Ring& ring = placed.ring;
     std::uint64_t tokens = 0;
-    Walk walk;
+    const auto lists = placed.lists(replication);
     for (std::size_t at = 0; at < ring.claims.size(); ++at) {
         const TokenRange range = ring.range_of(at);
-        ring::place_replicas(placed.replicator, ring, range.first, replication, walk);
         std::set<std::pair<View, View>> used;
-        for (std::uint32_t i = 0; i < walk.owners; ++i) {
-            const Member* member = ring.member(walk.nodes[i]);
+        for (const NodeId owner : lists->owners(at)) {
+            const Member* member = ring.member(owner);
             used.emplace(member->datacentre, member->rack);
         }
-        if (walk.owners < 2 || used.size() != 1) continue;
+        if (lists->owners(at).size() < 2 || used.size() != 1) continue;
         rack = used.begin()->second;
         tokens += DataSpread().of(range);
     }

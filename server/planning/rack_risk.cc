@@ -27,9 +27,9 @@ Result<void> check_rack_spread(const PlacedTables& now, const PlacedTables& then
         const auto before = std::ranges::find(now.tables, table.id, &port::Table::id);
         if (before == now.tables.end() || std::ranges::count(seen, table.replication) != 0) continue;
         seen.push_back(table.replication);
-        const std::uint32_t crowded = ring::crowded_ppm(then.ring, then.replicator, table.replication, &now.ring);
+        const std::uint32_t crowded = ring::crowded_ppm(*then.lists(table.replication), &now.ring);
         if (crowded < more_least) continue;
-        const std::uint32_t today = ring::crowded_ppm(now.ring, now.replicator, before->replication, &then.ring);
+        const std::uint32_t today = ring::crowded_ppm(*now.lists(before->replication), &then.ring);
         if (crowded < today + more_least) continue;
         return fail(
             Code::invalid_request,

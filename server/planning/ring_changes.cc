@@ -2,33 +2,24 @@
 
 #include <algorithm>
 #include <memory>
-#include <numeric>
 #include <utility>
 
-#include "balance/cut_ring.h"
+#include "base/work_of.h"
 #include "kit/text.h"
-#include "server/planning/copy_bytes.h"
 #include "server/planning/imagined_nodes.h"
-#include "server/planning/load_plan.h"
-#include "server/planning/machine_risk.h"
-#include "server/planning/plan_figures.h"
 #include "server/planning/plan_risks.h"
-#include "server/planning/rack_risk.h"
 
 namespace ashlar::balance {
 namespace {
 
 constexpr std::size_t plans_remembered = 32;
-
-/// Of nodes that do not exist: it shows what they would change, and cannot be begun.
-bool is_imagined(const port::RingRequest& asked) {
-    return asked.imagined_join + asked.imagined_leave != 0;
-}
+/// Each plan that waits for the worker thread holds a copy of the cluster metadata.
+constexpr std::size_t drafts_max = 32;
 
 }  // namespace
 
-Result<RingChanges::Draft> RingChanges::draft(const port::RingRequest& asked,
-                                              const std::vector<MeasuredNode>& measured) const {
+Result<PlanInputs> RingChanges::inputs_of(const port::RingRequest& asked,
+                                          const std::vector<MeasuredNode>& measured) const {
     if (agreed().ring.claims.empty())
         return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
     auto edit = machines().edit_of(asked);
@@ -38,109 +29,82 @@ Result<RingChanges::Draft> RingChanges::draft(const port::RingRequest& asked,
             return able.error();
     if (!edit->replicator.empty())
         if (auto able = agreement_.all_have(edit->replicator, measured); !able) return able.error();
-    Draft out;
-    const Replicator& replicator = parts_.replicators.of(agreed().replicator);
-    out.loads = claim_loads({agreed().ring, replicator, widest_replication(agreed().tables)}, measured);
-    out.disks = disks();
-    // Who is to be relieved of large partitions must see each of them.
-    out.spread = asked.balance ? DataSpread(agreed().ring, out.loads.copies)
-                               : DataSpread::roughly(agreed().ring, out.loads.copies);
-    if (!asked.balance && keeps_order(parts_.partitioner)) {
-        const CutRing cut = cut_by_data(agreed().ring, measured);
-        out.spread = DataSpread::exactly(cut.ring, cut.bytes);
-        deal_by_data(*edit, cut);
-        out.counted = std::accumulate(cut.bytes.begin(), cut.bytes.end(), std::uint64_t{0});
-    }
-    out.copies = copy_bytes({agreed().ring, agreed().tables, replicator}, out.spread, measured);
-    out.edit = asked.balance ? balancing_edit(agreed().ring, out.loads, out.disks) : std::move(*edit);
-    auto wanted = plan_ring(agreed(), out.edit, parts_.partitioner, parts_.replicators);
-    // One that places nodes by chance makes many more claims of greater weights; one that halves ranges, some.
-    if (!out.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * agreed().ring.claims.size()))
-        return fail(Code::unsupported,
-                    "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "
-                    "capacity of the other nodes instead (`ashlar cluster plan --capacity NODE=WEIGHT`)");
-    if (!wanted) return wanted.error();
-    out.wanted = std::move(*wanted);
-    out.tables = agreed().tables;
-    for (const auto& [id, replication] : out.wanted.replication)
-        std::ranges::find(out.tables, id, &port::Table::id)->replication = replication;
+    auto nodes = snapshots(*edit);
+    return PlanInputs{asked,
+                      std::move(*edit),
+                      agreed(),
+                      served_lists(agreed(), parts_.replicators),
+                      measured,
+                      std::move(nodes),
+                      parts_.members.self().datacentre};
+}
+
+std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const RingEdit& edit) const {
+    std::map<NodeId, NodeSnapshot> out;
+    const SharedDisks shared(parts_.members);
+    const auto add = [&](NodeId node) {
+        NodeSnapshot& snapshot = out[node];
+        snapshot.name = imagined_name(edit, node);
+        if (snapshot.name.empty()) snapshot.name = names_.name_of(node);
+        snapshot.machine = machines().machine_of(node);
+        snapshot.disk.node = node;
+        const wire::RosterEntry* entry = parts_.members.entry(node);
+        if (entry == nullptr) return;
+        snapshot.data_bytes = entry->data_bytes;
+        if (entry->disk_free_bytes != 0)
+            snapshot.disk = {node, entry->data_bytes, entry->data_bytes + shared.free_bytes(*entry)};
+    };
+    for (const Member& member : agreed().ring.members) add(member.node);
+    for (const Member& member : edit.join) add(member.node);
+    for (const auto& [old, member] : edit.replace) add(member.node);
     return out;
 }
 
-PlacedTables RingChanges::now() const {
-    return {agreed().ring, agreed().tables, parts_.replicators.of(agreed().replicator)};
+void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked,
+                       const std::vector<MeasuredNode>& measured) {
+    if (drafting_ >= drafts_max)
+        return port::refuse(
+            turn, request.ticket,
+            fail(Code::overloaded, kit::text("this node is already computing ", drafting_, " plans: try again later")));
+    auto inputs = inputs_of(asked, measured);
+    if (!inputs) return port::refuse(turn, request.ticket, inputs.error());
+    const auto draft = std::make_shared<PlanDraft>();
+    auto work = base::work_of([inputs = std::move(*inputs), &partitioner = parts_.partitioner,
+                               replicators = parts_.replicators, draft]() -> Result<void> {
+        auto made = draft_plan(inputs, partitioner, replicators);
+        if (!made) return made.error();
+        *draft = std::move(*made);
+        return {};
+    });
+    ++drafting_;
+    parts_.works.start(turn, port::WorkQueue::plan, std::move(work),
+                       [this, request, asked, draft](const port::Turn& later, const Result<void>& drafted) {
+                           --drafting_;
+                           const Result<void> offered = drafted ? offer(*draft, asked) : drafted;
+                           if (!offered) return port::refuse(later, request.ticket, offered.error());
+                           if (const std::uint64_t plan = draft->report.plan; plan != 0)
+                               guard_.audit().asked(request.user, kit::text(port::ChangeRing{asked}.need().what,
+                                                                            ", as plan ", kit::hex16(plan)));
+                           tell(later, request, std::move(draft->report));
+                       });
 }
 
-PlacedTables RingChanges::then(const Draft& draft) const {
-    return {draft.wanted.ring, draft.tables, parts_.replicators.of(draft.wanted.replicator)};
-}
-
-port::RingReport RingChanges::describe(const Draft& draft, bool balances) const {
-    const PlacedTables now = this->now(), then = this->then(draft);
-    port::RingReport out = figures(now, then, parts_.members.self().datacentre, draft.spread, draft.copies);
-    out.epoch = agreed().epoch();
-    out.plan = draft.wanted.plan;
-    for (port::PlannedNode& node : out.nodes) {
-        node.name = imagined_name(draft.edit, node.node);
-        if (node.name.empty()) node.name = names_.name_of(node.node);
-        node.machine = machines().machine_of(node.node);
-    }
-    std::ranges::sort(out.nodes, {}, &port::PlannedNode::name);
-    estimate_bytes(out, draft.copies);
-    if (!balances) return out;
-    const Replication widest = widest_replication(agreed().tables);
-    judge_balance(out, {now.ring, now.replicator, widest}, {then.ring, then.replicator, widest}, draft.loads,
-                  draft.disks);
-    out.hot_keys = hot_keys();
-    for (const NodeId node : draft.loads.unknown)
-        out.warnings.push_back(names_.name_of(node) +
-                               " did not report its load, so the plan assumes the average of the other nodes");
-    return out;
-}
-
-Result<port::RingReport> RingChanges::plan(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured) {
-    auto draft = this->draft(asked, measured);
-    if (!draft) return draft.error();
-    port::RingReport report = describe(*draft, asked.balance);
-    const bool is_offer = report.no_gain.empty() && !is_imagined(asked);
-    if (!is_offer) report.plan = 0;
-    if (!report.no_gain.empty()) return report;
-    const PlacedTables now = this->now(), then = this->then(*draft);
-    if (auto safe = check_risks(report, now, then, asked.allow); !safe) {
-        if (is_offer) return safe.error();
-        report.warnings.push_back(safe.error().detail);
-    }
-    if (auto safe = check_rack_spread(now, then, asked.allow); !safe) {
-        if (is_offer) return safe.error();
-        report.warnings.push_back(safe.error().detail);
-    }
-    if (auto safe = check_machine_spread(now, then, asked.allow); !safe && is_offer) return safe.error();
-    for (std::string& warning : machine_warnings(then, report)) report.warnings.push_back(std::move(warning));
-    if (!is_offer) return report;
-    if (auto able = check(draft->edit, draft->spread, asked.allow); !able) return able.error();
-    for (std::string& warning : warnings_of(*draft)) report.warnings.push_back(std::move(warning));
+Result<void> RingChanges::offer(PlanDraft& draft, const port::RingRequest& asked) {
+    port::RingReport& report = draft.report;
+    if (asked.balance) report.hot_keys = hot_keys();
+    if (report.plan == 0) return {};
+    if (auto able = check(draft.edit, draft.spread, asked.allow); !able) return able;
+    for (std::string& warning : warnings_of(draft)) report.warnings.push_back(std::move(warning));
     // It may still be looked at during an upgrade.
-    if (auto able = agreement_.all_can_read(draft->edit); !able) report.warnings.push_back(able.error().detail);
+    if (auto able = agreement_.all_can_read(draft.edit); !able) report.warnings.push_back(able.error().detail);
     // Loads take memory, and are soon outdated: only the latest are kept.
     std::erase_if(planned_, [&](const Planned& known) {
         return known.plan == report.plan || (asked.balance && !known.edit.loads.empty());
     });
-    planned_.push_back(Planned{report.plan, std::move(draft->edit), asked.allow});
+    planned_.push_back(Planned{report.plan, std::move(draft.edit), asked.allow,
+                               std::make_shared<const WantedRing>(std::move(draft.wanted))});
     if (planned_.size() > plans_remembered) planned_.pop_front();
-    return report;
-}
-
-DiskUse RingChanges::disk_of(NodeId node, const SharedDisks& shared) const {
-    const wire::RosterEntry* entry = parts_.members.entry(node);
-    if (entry == nullptr || entry->disk_free_bytes == 0) return {node, 0, 0};
-    return {node, entry->data_bytes, entry->data_bytes + shared.free_bytes(*entry)};
-}
-
-std::vector<DiskUse> RingChanges::disks() const {
-    std::vector<DiskUse> out;
-    const SharedDisks shared(parts_.members);
-    for (const Member& member : agreed().ring.members) out.push_back(disk_of(member.node, shared));
-    return out;
+    return {};
 }
 
 /// Owners of the same partition name the same key.
@@ -160,36 +124,6 @@ std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
     }
     for (port::HotKeyReport& hot : out) std::ranges::sort(hot.nodes);
     return out;
-}
-
-/// What comes takes as much room as it does where it is now: about as much belongs to each share. But at first all of
-/// it is in the log, as it was sent.
-void RingChanges::estimate_bytes(port::RingReport& report, const CopyBytes& copies) const {
-    constexpr std::uint64_t log_most = 128 << 20;
-    std::uint64_t bytes = 0, shares = 0, one_copy = 0;
-    for (const port::PlannedNode& node : report.nodes) {
-        const wire::RosterEntry* entry = parts_.members.entry(node.node);
-        if (entry == nullptr || node.held_now == 0 || entry->data_bytes == 0) continue;
-        bytes += entry->data_bytes;
-        shares += node.held_now;
-    }
-    for (const auto& [table, size] : copies) one_copy += size;
-    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // x 1000
-    std::uint64_t most = 0;
-    const SharedDisks shared(parts_.members);
-    for (port::PlannedNode& node : report.nodes) {
-        const std::uint64_t stored = by_share * node.receives / 1000;
-        node.receives_bytes = one_copy == 0 ? stored : part_of(one_copy, node.receives);
-        report.moved_bytes += node.receives_bytes;
-        most = std::max(most, node.receives_bytes);
-        const DiskUse disk = disk_of(node.node, shared);
-        if (disk.size == 0) continue;
-        node.disk_bytes = disk.size;
-        // What comes is there before what goes is dropped.
-        node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
-    }
-    report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
-    report.seconds = most / bytes_a_second + 10;
 }
 
 Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
@@ -212,7 +146,7 @@ Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
 }
 
 /// What cannot be undone.
-std::vector<std::string> RingChanges::warnings_of(const Draft& draft) const {
+std::vector<std::string> RingChanges::warnings_of(const PlanDraft& draft) const {
     std::vector<std::string> out;
     if (!draft.edit.dead.empty())
         out.push_back(kit::text(names_.list_of(draft.edit.dead),
@@ -268,10 +202,9 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
             const auto planned = find();
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
-            if (planned == planned_.end()) return Result<void>(outdated);
-            auto wanted = plan_ring(state, planned->edit, parts_.partitioner, parts_.replicators);
-            if (!wanted || wanted->plan != plan) return Result<void>(outdated);
-            return begin_move(state, *wanted, may_overtake);
+            if (planned == planned_.end() || !is_up_to_date(state, planned->edit, *planned->wanted))
+                return Result<void>(outdated);
+            return begin_move(state, *planned->wanted, may_overtake);
         },
         &*known);
 }
@@ -303,12 +236,7 @@ void RingChanges::handle(const port::Turn& turn, const port::AdminRequest& reque
                                          "status` shows that it has finished"));
             return survey_.ask(
                 turn, [this, request, asked](const port::Turn& later, const std::vector<MeasuredNode>& measured) {
-                    auto planned = plan(asked, measured);
-                    if (!planned) return port::refuse(later, request.ticket, planned.error());
-                    if (planned->plan != 0)
-                        guard_.audit().asked(request.user, kit::text(port::ChangeRing{asked}.need().what, ", as plan ",
-                                                                     kit::hex16(planned->plan)));
-                    tell(later, request, std::move(*planned));
+                    plan(later, request, asked, measured);
                 });
         case Action::commit:
             return commit(turn, request, asked.plan);

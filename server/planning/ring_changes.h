@@ -1,11 +1,13 @@
 // Answers operators' requests about the ring: plans changes, begins them, pauses and cancels them.
 //
-// A plan changes nothing. This node remembers the last ones by their number, so that commit names one. It is made again
-// as the members agree on it: if the agreed state has changed since, it is refused as outdated. Loop only.
+// A plan changes nothing, and is computed on a worker thread (plan_draft.h). This node remembers the last plans by
+// their number, so that commit names one. If the agreed state has changed since, the plan is refused as outdated. Loop
+// only.
 #pragma once
 
 #include <deque>
-#include <optional>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -19,10 +21,7 @@
 #include "node/module.h"
 #include "port/ring_request.h"
 #include "server/planning/capacity_watch.h"
-#include "server/planning/copy_bytes.h"
-#include "server/planning/data_spread.h"
-#include "server/planning/load_plan.h"
-#include "server/planning/plan_figures.h"
+#include "server/planning/plan_draft.h"
 
 namespace ashlar::balance {
 
@@ -44,36 +43,23 @@ private:
         std::uint64_t plan = 0;
         RingEdit edit;
         std::vector<std::string> allow;
-    };
-    /// What a request comes to, before anybody judges it.
-    struct Draft {
-        RingEdit edit;
-        WantedRing wanted;
-        std::vector<port::Table> tables;  ///< as they would be then
-        ClaimLoads loads;
-        std::vector<DiskUse> disks;
-        DataSpread spread;
-        CopyBytes copies;
-        std::optional<std::uint64_t>
-            counted;  ///< where keys keep their order: bytes of which the members know the place
+        std::shared_ptr<const WantedRing> wanted;
     };
     const ledger::Agreed& agreed() const { return parts_.changes.state().agreed; }
     void handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked);
-    Result<Draft> draft(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured) const;
-    PlacedTables now() const;
-    PlacedTables then(const Draft& draft) const;
-    port::RingReport describe(const Draft& draft, bool balances) const;
-    Result<port::RingReport> plan(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured);
-    DiskUse disk_of(NodeId node, const SharedDisks& shared) const;
+    void plan(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked,
+              const std::vector<MeasuredNode>& measured);
+    Result<PlanInputs> inputs_of(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured) const;
+    std::map<NodeId, NodeSnapshot> snapshots(const RingEdit& edit) const;
+    /// Checks a draft against the present state of the cluster, completes its report, and remembers it for a commit.
+    Result<void> offer(PlanDraft& draft, const port::RingRequest& asked);
     NamedMachines machines() const { return {parts_.changes, parts_.members}; }
-    std::vector<DiskUse> disks() const;
     std::vector<port::HotKeyReport> hot_keys() const;
-    void estimate_bytes(port::RingReport& report, const CopyBytes& copies) const;
     /// Whether this edit can still be agreed, and loses no data that its operator has not allowed it to.
     Result<void> check(const RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
     void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);
     void cancel(const port::Turn& turn, const port::AdminRequest& request);
-    std::vector<std::string> warnings_of(const Draft& draft) const;
+    std::vector<std::string> warnings_of(const PlanDraft& draft) const;
     /// Proposes an edit and answers with the status. A plan that it has begun is forgotten.
     void change(const port::Turn& turn, const port::AdminRequest& request,
                 std::function<Result<void>(ledger::Agreed&)> edit, const Planned* planned = nullptr);
@@ -89,6 +75,7 @@ private:
     CapacityWatch& capacity_;
     access::Guard& guard_;
     std::deque<Planned> planned_;  ///< oldest first
+    std::size_t drafting_ = 0;
 };
 
 }  // namespace ashlar::balance

@@ -37,55 +37,26 @@ std::string group_of(const Member& member, Lost lost) {
     return {};
 }
 
-/// Works out the owners of each partition once: with a thousand nodes that takes most of the time.
-class KnownOwners final : public Replicator {
-public:
-    explicit KnownOwners(const Replicator& replicator) : replicator_(replicator) {}
-
-    void walk(const Ring& ring, Token token, const Replication& replication, Walk& walk) const noexcept override {
-        std::vector<NodeId>& owners = owners_[{&ring, token}];
-        if (owners.empty()) {
-            replicator_.walk(ring, token, replication, walk);
-            owners.assign(walk.nodes.begin(), walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners));
-        }
-        walk.nodes = owners;
-        walk.owners = static_cast<std::uint32_t>(owners.size());
-    }
-    Result<std::vector<Need>> needs(const Consistency& consistency, const Ring& ring, const Replication& replication,
-                                    View datacentre) const noexcept override {
-        return replicator_.needs(consistency, ring, replication, datacentre);
-    }
-    Result<void> check(const Replication& replication) const noexcept override {
-        return replicator_.check(replication);
-    }
-
-private:
-    const Replicator& replicator_;
-    mutable std::map<std::pair<const Ring*, Token>, std::vector<NodeId>> owners_;  ///< of one table
-};
-
 /// Counts keys whose owners cannot answer a level any more, by the group that is lost.
 class Refusals {
 public:
-    Refusals(const Ring& ring, const Replicator& replicator, Lost lost)
-        : ring_(ring), replicator_(replicator), lost_(lost) {}
+    Refusals(const PlacedTables& placed, Lost lost) : placed_(placed), ring_(placed.ring), lost_(lost) {}
 
     Result<std::map<std::string, std::uint64_t>> at(const Consistency& level, const Replication& replication) const {
         std::map<std::string, std::uint64_t> out;
         std::map<std::string, std::vector<Need>> needs;  // by the data centre that asks
         for (const Member& member : ring_.members) {
             if (needs.contains(member.datacentre)) continue;
-            auto asked = replicator_.needs(level, ring_, replication, member.datacentre);
+            auto asked = placed_.replicator.needs(level, ring_, replication, member.datacentre);
             if (!asked) return asked.error();
             needs[member.datacentre] = std::move(*asked);
         }
         const DataSpread even;
-        Walk walk;
+        const auto lists = placed_.lists(replication);
         for (std::size_t at = 0; at < ring_.claims.size(); ++at) {
             const TokenRange tokens = ring_.range_of(at);
-            replicator_.walk(ring_, tokens.first, replication, walk);
             std::vector<const Member*> owners;
-            for (std::size_t i = 0; i < walk.owners; ++i) owners.push_back(ring_.member(walk.nodes[i]));
+            for (const NodeId owner : lists->owners(at)) owners.push_back(ring_.member(owner));
             std::vector<std::string> groups;
             for (const Member* owner : owners)
                 if (const std::string group = group_of(*owner, lost_); std::ranges::count(groups, group) == 0)
@@ -111,13 +82,14 @@ private:
         });
     }
 
+    const PlacedTables& placed_;
     const Ring& ring_;
-    const Replicator& replicator_;
     Lost lost_;
 };
 
-Result<Loss> worst_loss(const Ring& ring, const port::Table& table, const Replicator& replicator, Lost lost) {
-    const Refusals refusals(ring, replicator, lost);
+Result<Loss> worst_loss(const PlacedTables& placed, const port::Table& table, Lost lost) {
+    const Ring& ring = placed.ring;
+    const Refusals refusals(placed, lost);
     auto reads = refusals.at(table.read, table.replication);
     if (!reads) return reads.error();
     auto writes = refusals.at(table.write, table.replication);
@@ -137,8 +109,7 @@ Result<Loss> worst_loss(const Ring& ring, const port::Table& table, const Replic
 }  // namespace
 
 Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Partitioner& partitioner,
-                            const Replicator& placing) {
-    const KnownOwners replicator(placing);
+                            const Replicator& replicator) {
     if (cluster.datacentres == 0 || cluster.racks == 0 || cluster.nodes < cluster.datacentres)
         return fail(Code::invalid_request, "each data centre needs at least one rack and one node");
     if (cluster.leaving >= cluster.nodes)
@@ -147,22 +118,23 @@ Result<Simulation> simulate(const DescribedCluster& cluster, Lost lost, const Pa
     const std::uint32_t replicas = cluster.table.replication.replicas;
     const std::vector<Member> members = described_members(cluster, 0, cluster.nodes);
     const Replication& replication = cluster.table.replication;
-    auto now = ring::plan_over_racks(partitioner, placing, replication, PlanRequest{members, nullptr, {}, replicas});
+    auto now = ring::plan_over_racks(partitioner, replicator, replication, PlanRequest{members, nullptr, {}, replicas});
     if (!now) return now.error();
     auto changed = now;
     if (cluster.joining != 0 || cluster.leaving != 0) {
         const std::vector<Member> next =
             described_members(cluster, cluster.leaving, cluster.nodes - cluster.leaving + cluster.joining);
-        changed = ring::plan_over_racks(partitioner, placing, replication, PlanRequest{next, &*now, {}, replicas});
+        changed = ring::plan_over_racks(partitioner, replicator, replication, PlanRequest{next, &*now, {}, replicas});
         if (!changed) return changed.error();
     }
-    const Ring& then = *changed == *now ? *now : *changed;
     const std::vector<port::Table> tables{cluster.table};
+    const PlacedTables before{*now, tables, replicator}, after{*changed, tables, replicator};
+    const PlacedTables& then = *changed == *now ? before : after;
     Simulation out;
     out.partitions = now->claims.size();
-    out.figures = figures({*now, tables, replicator}, {then, tables, replicator}, members.front().datacentre, {});
+    out.figures = figures(before, then, members.front().datacentre, {});
     if (lost == Lost::nothing) return out;
-    auto loss = worst_loss(then, cluster.table, replicator, lost);
+    auto loss = worst_loss(then, cluster.table, lost);
     if (!loss) return loss.error();
     out.loss = std::move(*loss);
     return out;

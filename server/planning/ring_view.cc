@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "ring/machines.h"
 #include "server/planning/data_spread.h"
 #include "server/planning/plan_figures.h"
+#include "tables/list_preparation.h"
 
 namespace ashlar::balance {
 namespace {
@@ -12,39 +12,21 @@ namespace {
 /// More help nobody.
 constexpr std::size_t flows_max = 40;
 
-/// A ring, and what places its keys.
-struct Placing {
-    const Ring& ring;
-    const Replicator& replicator;
-};
-
-std::vector<NodeId> owners_of(const Placing& placing, Token token, const Replication& replication) {
-    Walk walk;
-    ring::place_replicas(placing.replicator, placing.ring, token, replication, walk);
-    return {walk.nodes.begin(), walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners)};
-}
-
-/// Where the owners may change within these tokens.
-std::set<Token> cuts_of(const TokenRange& tokens, const Ring& now, const Ring& then) {
-    std::set<Token> out{tokens.first};
-    for (const Ring* ring : {&now, &then})
-        for (const Claim& claim : ring->claims)
-            if (tokens.first <= claim.first && claim.first <= tokens.last) out.insert(claim.first);
-    return out;
-}
-
 using Shares = std::map<std::pair<NodeId, NodeId>, std::uint64_t>;
 
-void add_flows(const TokenRange& tokens, const Placing& now, const Placing& then, const Replication& replication,
+void add_flows(const TokenRange& tokens, const ring::PreferenceLists& now, const ring::PreferenceLists& then,
                Shares& out) {
     const DataSpread even;
-    const std::set<Token> cuts = cuts_of(tokens, now.ring, then.ring);
-    for (auto cut = cuts.begin(); cut != cuts.end(); ++cut) {
-        const std::vector<NodeId> old_owners = owners_of(now, *cut, replication);
-        const std::vector<NodeId> new_owners = owners_of(then, *cut, replication);
+    // Each part lies within one partition of both rings.
+    TokenRange part = tokens;
+    for (bool is_last = false; !is_last; part.first = part.last + 1) {
+        const std::size_t from = ring::partition_in(now.ring(), part.first);
+        const std::size_t onto = ring::partition_in(then.ring(), part.first);
+        part.last = std::min({tokens.last, now.ring().range_of(from).last, then.ring().range_of(onto).last});
+        is_last = part.last == tokens.last;
+        const std::span<const NodeId> old_owners = now.owners(from), new_owners = then.owners(onto);
         if (old_owners.empty()) continue;
-        const auto next = std::next(cut);
-        const std::uint64_t share = even.of({*cut, next == cuts.end() ? tokens.last : *next - 1});
+        const std::uint64_t share = even.of(part);
         // Who goes hands over to who comes; without one the first owner sends.
         std::size_t sender = 0;
         for (const NodeId to : new_owners) {
@@ -57,17 +39,19 @@ void add_flows(const TokenRange& tokens, const Placing& now, const Placing& then
 
 std::vector<DataFlow> flows_of(const ledger::Agreed& agreed, const ring::Replicators& replicators) {
     const port::RingMove& move = agreed.move;
-    const auto placing = [&](std::size_t layout) {
-        if (layout == move.former.size()) return Placing{agreed.ring, replicators.of(agreed.replicator)};
-        return Placing{move.former[layout].ring, replicators.of(move.former[layout].replicator)};
-    };
-    const Replication replication = widest_replication(agreed.tables);
+    if (!move.any() || agreed.tables.empty()) return {};
+    const auto topology = tables::topology_of(agreed, replicators);
+    const auto widest = std::ranges::find(agreed.tables, widest_replication(agreed.tables), &port::Table::replication);
+    std::vector<std::shared_ptr<const ring::PreferenceLists>> lists;
+    for (const Replication& replication : tables::replications_of(*widest, move))
+        lists.push_back(
+            replicators.lists(topology->replicator(lists.size()), topology->layouts()[lists.size()], replication));
     Shares shares;
     for (std::size_t i = 0; i < move.spans.size(); ++i) {
         const port::RingSpan& span = move.spans[i];
         if (span.layout == move.next_of(span)) continue;
         const Token last = i + 1 == move.spans.size() ? ~Token{0} : move.spans[i + 1].first - 1;
-        add_flows({span.first, last}, placing(span.layout), placing(move.next_of(span)), replication, shares);
+        add_flows({span.first, last}, *lists[span.layout], *lists[move.next_of(span)], shares);
     }
     std::vector<DataFlow> out;
     for (const auto& [ends, share] : shares) out.push_back({ends.first, ends.second, ppm_of(share)});
@@ -81,7 +65,8 @@ std::vector<DataFlow> flows_of(const ledger::Agreed& agreed, const ring::Replica
 RingView ring_view(const ledger::Agreed& agreed, const ring::Replicators& replicators, const std::string& datacentre,
                    const std::set<NodeId>& down) {
     if (agreed.ring.claims.empty()) return {};
-    const PlacedTables placed{agreed.ring, agreed.tables, replicators.of(agreed.replicator)};
+    const PlacedTables placed{agreed.ring, agreed.tables, replicators.of(agreed.replicator),
+                              served_lists(agreed, replicators)};
     return {held_shares(placed, {}), flows_of(agreed, replicators), survival(placed, datacentre, down)};
 }
 

@@ -1,5 +1,5 @@
-// The ring as people look at it: who holds how much, what moves from whom to whom, and what may be lost now. Pure;
-// walks the whole ring.
+// The ring as people look at it: who holds how much, what moves from whom to whom, and what may be lost now. It
+// visits every partition, with the preference lists that the node already has. Loop only.
 #pragma once
 
 #include <map>

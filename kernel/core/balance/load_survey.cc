@@ -19,7 +19,7 @@ constexpr std::uint64_t large_partition = 4;
 
 /// Partitions that hold a good part of everything here are told in pieces, the requests with the first of them.
 std::vector<wire::PartitionLoad> LoadSurvey::loads() const {
-    const std::vector<wire::PartitionLoad>& loads = catalogue_.loads().loads();
+    const std::vector<wire::PartitionLoad> loads = catalogue_.loads().loads();
     std::vector<Token> firsts;
     for (const wire::PartitionLoad& load : loads) firsts.push_back(load.first);
     std::vector<std::uint64_t> sizes = sizes_(firsts);

@@ -10,7 +10,7 @@ namespace ashlar::balance {
 namespace {
 
 /// Partitions whose writes need both quorums at one time, and the share of all if that is more: each step is an epoch,
-/// which costs every node a look at all partitions.
+/// which all members have to agree on.
 constexpr std::size_t joint_most = 256, joint_part = 8;
 
 constexpr const char* refused_words = " is running with incompatible plugins or an incompatible protocol version";
@@ -30,20 +30,29 @@ public:
 
     StepResult run() {
         port::RingMove& move = state_.move;
-        for (const Claim& partition : catalogue_.ring()->claims)
-            if (catalogue_.topology().span_of(partition.first).stage == port::MoveStage::joint) ++joint_;
+        const Ring& ring = *catalogue_.ring();
+        // Every span begins with a partition.
+        const auto partition_at = [&](std::size_t span) {
+            return span == move.spans.size() ? ring.claims.size() : ring.partition_of(move.spans[span].first);
+        };
+        for (std::size_t at = 0; at < move.spans.size(); ++at)
+            if (move.spans[at].stage == port::MoveStage::joint) joint_ += partition_at(at + 1) - partition_at(at);
         std::vector<port::RingSpan> spans;
-        for (const Claim& partition : catalogue_.ring()->claims) {
-            port::RingSpan span = catalogue_.topology().span_of(partition.first);
-            span.first = partition.first;
-            const port::RingSpan before = span;
-            if (span.stage != port::MoveStage::settled) ++result_.joint;
-            step(span);
-            if (span.layout != before.layout || span.stage != before.stage) {
+        for (std::size_t at = 0; at < move.spans.size(); ++at) {
+            const port::RingSpan& before = move.spans[at];
+            if (is_wanted(before)) {
+                spans.push_back(before);
+                continue;
+            }
+            for (std::size_t partition = partition_at(at), end = partition_at(at + 1); partition < end; ++partition) {
+                port::RingSpan& span = spans.emplace_back(before);
+                span.first = ring.claims[partition].first;
+                if (span.stage != port::MoveStage::settled) ++result_.joint;
+                step(span);
+                if (span.layout == before.layout && span.stage == before.stage) continue;
                 span.term = next_;
                 result_.changed = true;
             }
-            spans.push_back(span);
         }
         const bool all_there = std::ranges::all_of(spans, [&](const port::RingSpan& span) { return is_wanted(span); });
         move.spans = std::move(spans);
@@ -59,7 +68,6 @@ private:
     bool is_wanted(const port::RingSpan& span) const { return span.layout == state_.move.former.size(); }
 
     void step(port::RingSpan& span) {
-        if (is_wanted(span)) return;
         const bool moves = std::ranges::any_of(
             placements_, [&span](ring::Placement* placement) { return placement->moves(span.first); });
         if (moves || span.stage != port::MoveStage::settled) ++result_.moving;

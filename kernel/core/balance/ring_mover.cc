@@ -1,11 +1,13 @@
 #include "balance/ring_mover.h"
 
 #include <memory>
+#include <utility>
 
 #include "balance/agreement_check.h"
 #include "balance/cut_ring.h"
 #include "balance/named_edits.h"
 #include "balance/named_machines.h"
+#include "base/work_of.h"
 #include "kit/text.h"
 #include "port/machine.h"
 
@@ -23,8 +25,9 @@ constexpr Duration gather = seconds(5);
 
 }  // namespace
 
-NodeId RingMover::driver() const {
-    for (const NodeId voter : agreed().voters())
+NodeId RingMover::driver() {
+    if (std::exchange(voters_of_, agreed().epoch()) != agreed().epoch()) voters_ = agreed().voters();
+    for (const NodeId voter : voters_)
         if (parts_.members.state(voter) != PeerState::down) return voter;
     return {};
 }
@@ -125,22 +128,35 @@ void RingMover::take_in_waiting(const port::Turn& turn) {
 }
 
 void RingMover::take_in(const port::Turn& turn, const RingEdit& edit) {
-    parts_.propose(
-        turn,
-        [this, edit](ledger::Agreed& state) -> Result<void> {
-            auto wanted = plan_ring(state, edit, parts_.partitioner, parts_.replicators);
-            if (!wanted) return wanted.error();
-            return begin_move(state, *wanted, false);
-        },
-        Instant{},
-        [this, count = edit.join.size()](const port::Turn&, const Result<void>& outcome) {
-            proposing_ = false;
-            parts_.log.write(outcome ? LogLevel::info : LogLevel::warn,
-                             outcome ? kit::text("adding ", count, count == 1 ? " node" : " nodes",
-                                                 " waiting to join (cluster.join: auto)")
-                                     : "cannot add the nodes that are waiting to join: " + outcome.error().detail);
-        },
-        {});
+    const auto from = std::make_shared<const ledger::Agreed>(agreed());
+    const auto wanted = std::make_shared<WantedRing>();
+    auto work = base::work_of(
+        [&partitioner = parts_.partitioner, replicators = parts_.replicators, from, edit, wanted]() -> Result<void> {
+            auto planned = plan_ring(*from, edit, partitioner, replicators);
+            if (!planned) return planned.error();
+            *wanted = std::move(*planned);
+            return {};
+        });
+    const auto begin = [from, wanted](ledger::Agreed& state) -> Result<void> {
+        // Other changes, such as new tables, must not keep nodes from joining.
+        if (state.move.any() || !ring::same_layout(state.ring, from->ring) || state.replicator != from->replicator ||
+            widest_replication(state.tables) != widest_replication(from->tables))
+            return fail(Code::conflict, "another change of the ring was committed first");
+        return begin_move(state, *wanted, false);
+    };
+    const auto end = [this, count = edit.join.size()](const port::Turn&, const Result<void>& outcome) {
+        proposing_ = false;
+        parts_.log.write(outcome ? LogLevel::info : LogLevel::warn,
+                         outcome ? kit::text("adding ", count, count == 1 ? " node" : " nodes",
+                                             " waiting to join (cluster.join: auto)")
+                                 : "cannot add the nodes that are waiting to join: " + outcome.error().detail);
+    };
+    parts_.works.start(turn, port::WorkQueue::plan, std::move(work),
+                       [this, begin, end](const port::Turn& later, const Result<void>& planned) {
+                           if (parts_.members.self().stopping) return;
+                           if (!planned) return end(later, planned);
+                           parts_.propose(later, begin, Instant{}, end, {});
+                       });
 }
 
 Result<void> RingMover::move_replicas(ledger::Agreed& state, TableId table, const Replication& replication) const {

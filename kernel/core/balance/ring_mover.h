@@ -38,6 +38,7 @@ public:
         member::Members& members;
         const Partitioner& partitioner;
         const ring::Replicators& replicators;
+        port::Works& works;
         Log& log;
         Propose propose;
         /// LoadSurvey::ask.
@@ -55,8 +56,8 @@ public:
 private:
     const ledger::Agreed& agreed() const { return parts_.changes.state().agreed; }
     /// The node that proposes the steps: the first voter that is up.
-    NodeId driver() const;
-    bool drives() const { return driver() == parts_.members.self().node; }
+    NodeId driver();
+    bool drives() { return driver() == parts_.members.self().node; }
     void report(const port::Turn& turn);
     MemberReports reports() const;
     void take_in_waiting(const port::Turn& turn);
@@ -70,6 +71,8 @@ private:
         bool operator==(const Reported&) const = default;
     };
     Reported reported_;
+    std::vector<NodeId> voters_;
+    Epoch voters_of_;
     Instant report_at_{0};
     Instant look_at_{0};
     bool proposing_ = false;

@@ -11,6 +11,7 @@
 #include "ledger/agreed_machines.h"
 #include "port/machine.h"
 #include "ring/rack_plan.h"
+#include "tables/list_preparation.h"
 
 namespace ashlar::balance {
 namespace {
@@ -81,6 +82,26 @@ std::uint64_t name_of(const ledger::Agreed& state, const WantedRing& wanted) {
 }
 
 }  // namespace
+
+std::shared_ptr<const ring::PreferenceLists> PlacedTables::lists(const Replication& replication) const {
+    for (const auto& one : known)
+        if (one->replication() == replication) return one;
+    return known.emplace_back(ring::PreferenceLists::of(replicator, ring, replication));
+}
+
+std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const ledger::Agreed& state,
+                                                                       const ring::Replicators& replicators) {
+    std::vector<std::shared_ptr<const ring::PreferenceLists>> out;
+    const std::shared_ptr<const Ring> ring = tables::topology_of(state, replicators)->layouts().back();
+    for (const port::Table& table : state.tables)
+        if (std::ranges::count(out, table.replication, &ring::PreferenceLists::replication) == 0)
+            out.push_back(replicators.lists(state.replicator, ring, table.replication));
+    return out;
+}
+
+bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted) {
+    return members_after(state, edit) && name_of(state, wanted) == wanted.plan;
+}
 
 Result<void> check_machine_places(std::span<const Member> members, const std::vector<std::string>& machines) {
     for (const std::string& name : machines) {

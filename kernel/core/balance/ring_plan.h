@@ -50,7 +50,16 @@ struct PlacedTables {
     const Ring& ring;
     const std::vector<port::Table>& tables;
     const Replicator& replicator;
+    /// The preference lists of the ring that are known so far.
+    mutable std::vector<std::shared_ptr<const ring::PreferenceLists>> known{};
+
+    /// Returns the lists for a replication, and computes them if they are not known yet.
+    std::shared_ptr<const ring::PreferenceLists> lists(const Replication& replication) const;
 };
+
+/// Returns the lists of all tables in the wanted ring of the state that this node serves. Loop only.
+std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const ledger::Agreed& state,
+                                                                       const ring::Replicators& replicators);
 
 /// Fails with invalid_request if nodes of one of these machines would stand in different racks: then either a rack is
 /// wrong, or two machines have one name.
@@ -64,6 +73,9 @@ std::uint32_t neighbours_of(const std::vector<port::Table>& tables);
 /// Fails with invalid_request for an edit that does not fit the state, in words.
 Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
+
+/// Returns whether plan_ring() would produce the same plan from this state, without computing it again.
+bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted);
 
 /// Partitions that are changing owners at this moment end that first, and follow then. With nodes given up for dead,
 /// what is left is compared anew before. `may_overtake`: every member reads such a state (protocol 5). Otherwise it

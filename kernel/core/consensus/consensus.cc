@@ -134,8 +134,19 @@ void Consensus::learn(const port::Turn& turn, ledger::Agreed decided, std::optio
             return then(turn, served.error());
         }
     learning_ = decided.epoch();
-    auto before = std::make_shared<ledger::Agreed>();
     auto now = std::make_shared<const ledger::Agreed>(std::move(decided));
+    if (parts_.preparation == nullptr) return store(turn, now, std::move(decision), std::move(then));
+    parts_.preparation->prepare(
+        turn, *now,
+        [this, now, decision, then = std::move(then)](const port::Turn& later, std::shared_ptr<const void> prepared) {
+            store(later, now, decision,
+                  [prepared, then](const port::Turn& last, const Result<void>& outcome) { then(last, outcome); });
+        });
+}
+
+void Consensus::store(const port::Turn& turn, const std::shared_ptr<const ledger::Agreed>& now,
+                      std::optional<Decision> decision, Then then) {
+    auto before = std::make_shared<ledger::Agreed>();
     parts_.changes.ask(
         turn,
         [this, before, now](ledger::State& at) -> Result<void> {

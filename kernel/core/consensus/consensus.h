@@ -28,6 +28,7 @@
 #include "consensus/node_replacement.h"
 #include "consensus/proposer.h"
 #include "tables/epoch_fence.h"
+#include "tables/list_preparation.h"
 #include "tables/ownership_change.h"
 
 namespace ashlar::consensus {
@@ -60,6 +61,8 @@ struct Parts {
     std::function<void(const port::Turn&, const ledger::Agreed& before, const ledger::Agreed& now)> decided;
     /// Fails, in words for the operator, if this node could not serve the state. Then it stays at the one that it has.
     std::function<Result<void>(const ledger::Agreed&)> check{};
+    /// Computes what is needed to serve a state before it is stored. Without this, states are stored at once.
+    tables::ListPreparation* preparation = nullptr;
 };
 
 /// A value, and since when it is the same.
@@ -107,6 +110,8 @@ private:
     bool timely(const port::Turn& turn, NodeId from, Epoch epoch);
     /// `decision` is given if this node's proposer has decided the state, and so must tell the others.
     void learn(const port::Turn& turn, ledger::Agreed decided, std::optional<Decision> decision, Then then);
+    void store(const port::Turn& turn, const std::shared_ptr<const ledger::Agreed>& now,
+               std::optional<Decision> decision, Then then);
     // state_exchange.cc
     void take_state(const port::Turn& turn, NodeId from, Epoch epoch, View bytes);
     void tell_all(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
@@ -141,8 +146,8 @@ private:
     Since<std::optional<NodeReplacement>> replacement_;
     Since<std::string> problem_;  ///< since: when it expires
     base::Repeats said_;
-    std::set<NodeId> preparing_, voting_;   ///< nodes whose requests wait for the ledger: one each
-    Epoch learning_;                        ///< the epoch that waits for the ledger; 0: none
+    std::set<NodeId> preparing_, voting_;  ///< nodes whose requests wait for the ledger: one each
+    Epoch learning_;                       ///< the epoch that waits for the ledger; 0: none
     /// The last Accept that was heard. Its decision may arrive before this node's vote is stored.
     struct Offer {
         Epoch epoch;

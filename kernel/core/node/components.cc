@@ -145,6 +145,7 @@ balance::RingMover::Parts Node::Components::mover_parts() {
             members,
             *parts.partitioner,
             replicators,
+            works,
             *parts.log,
             [this](const port::Turn& turn, auto edit, Instant deadline, auto then, std::vector<NodeId> dead) {
                 consensus.propose(turn, readable(std::move(edit)), deadline, std::move(then), std::move(dead));
@@ -195,8 +196,8 @@ consensus::Parts Node::Components::consensus_parts() {
     consensus::Rules rules = parts.consensus;
     rules.expect = parts.identity.expect;
     rules.joins = parts.identity.joins;
-    return consensus::Parts{changes, cluster_view, *parts.random, *parts.log, *parts.meter,
-                            rules,   first,        change,        decided,    check};
+    return consensus::Parts{changes, cluster_view, *parts.random, *parts.log, *parts.meter,     rules,
+                            first,   change,       decided,       check,      &list_preparation};
 }
 
 }  // namespace ashlar::node

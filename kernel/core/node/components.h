@@ -66,6 +66,7 @@ struct Node::Components {
     request::DotCounters dots;
     tables::MissingRanges missing;
     ring::Replicators replicators;
+    tables::ListPreparation list_preparation{replicators, works};
     member::Members members;
     AddressBook addresses;
     ProvenNames proven_names;

@@ -34,8 +34,11 @@ std::map<std::string, tables::LoadedResolver> loaded_resolvers(const Parts& part
 }
 
 ring::Replicators loaded_replicators(const Parts& parts) {
-    if (parts.replicators.empty()) return *parts.replicator;
-    return {parts.ledger->state().replicator, parts.replicators};
+    ring::Replicators out = parts.replicators.empty()
+                                ? ring::Replicators(*parts.replicator)
+                                : ring::Replicators(parts.ledger->state().replicator, parts.replicators);
+    if (parts.ring_cache != nullptr) out.share_cache(parts.ring_cache);
+    return out;
 }
 
 member::Rules cluster_of(const Parts& parts) {

@@ -42,6 +42,8 @@ struct Parts {
     std::uint64_t partitioner_capabilities = 0;
     Replicator* replicator = nullptr;       ///< of the configuration
     ring::Replicators::Loaded replicators;  ///< all that are loaded; none: only that one
+    /// Lets nodes that run in one thread share their rings and preference lists; nullptr: the node has its own.
+    std::shared_ptr<ring::RingCache> ring_cache;
     FailureDetector* detector = nullptr;
     std::map<std::string, ConflictResolver*> resolvers;  ///< by plugin name; all that tables may use
     std::map<std::string, std::uint64_t> resolver_capabilities;
@@ -109,7 +111,7 @@ public:
     Facts facts() const;
     /// What this node's engine holds of each table.
     std::optional<TableSizes> table_sizes() const;
-    /// Which requests are refused now because too few nodes are up. Walks the whole ring.
+    /// Which requests are refused now because too few nodes are up.
     request::RefusedRequests refused() const;
     /// The share of each member in a table. Fails with unavailable before there is a ring, or with not_found.
     Result<std::vector<ring::Share>> shares(View table) const;

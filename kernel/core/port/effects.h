@@ -20,7 +20,9 @@ enum class WorkQueue : std::uint8_t {
     read,      ///< several: look-ups and scans that need the disk
     maintain,  ///< one at a time: flush, compaction, scrub, checkpoint
     ledger,    ///< one at a time: the ledger's file
+    plan,      ///< one at a time, in order: preference lists and plans, which need only the processor
 };
+inline constexpr std::size_t work_queues = 5;
 
 /// Whom to say something to. The world keeps connections by address; it knows no roster.
 struct Peer {

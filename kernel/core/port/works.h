@@ -59,7 +59,7 @@ private:
         }
     };
     base::Slab<Running> running_;
-    std::array<std::size_t, 4> count_{};
+    std::array<std::size_t, work_queues> count_{};
 };
 
 }  // namespace ashlar::port

@@ -2,36 +2,61 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "kit/short_walk.h"
 #include "kit/text.h"
 #include "port/machine.h"
 
 namespace ashlar::ring {
 
-void place_replicas(const Replicator& replicator, const Ring& ring, Token token, const Replication& replication,
-                    Walk& walk) {
-    replicator.walk(ring, token, replication, walk);
-    if (!port::has_machines(ring.members)) return;
-    struct Centre {
-        std::vector<std::size_t> places;                      ///< in the list
-        std::vector<std::pair<std::uint32_t, NodeId>> nodes;  ///< each with how many of its machine come before it
-        std::map<std::uint32_t, std::uint32_t> met;           ///< by machine
+ReplicaPlacer::ReplicaPlacer(const Replicator& replicator, const Ring& ring)
+    : replicator_(replicator), ring_(ring), index_(ring.members), sites_(ring.members), met_(sites_.machines) {}
+
+void ReplicaPlacer::place(Token token, const Replication& replication, Walk& walk) {
+    replicator_.walk(ring_, token, replication, walk);
+    if (sites_.machines < ring_.members.size()) separate_machines(walk);
+    if (walk.nodes.size() > walk.owners + kit::fallback_nodes) limit_fallback_nodes(walk);
+}
+
+void ReplicaPlacer::separate_machines(Walk& walk) {
+    struct Listed {
+        std::size_t place, member;
+        std::uint32_t turn;  ///< how many nodes of the same machine precede it
     };
-    std::map<View, Centre> centres;
+    std::vector<std::vector<Listed>> datacentres(sites_.datacentres);
     for (std::size_t place = 0; place < walk.nodes.size(); ++place) {
-        const Member* member = ring.member(walk.nodes[place]);
-        if (member == nullptr) continue;
-        Centre& centre = centres[member->datacentre];
-        centre.places.push_back(place);
-        centre.nodes.emplace_back(member->machine == 0 ? 0 : centre.met[member->machine]++, member->node);
+        const std::size_t member = index_.of(walk.nodes[place]);
+        if (member == ring_.members.size()) continue;
+        std::vector<Listed>& listed = datacentres[sites_.datacentre[member]];
+        listed.reserve(walk.nodes.size());
+        listed.push_back({place, member, met_[sites_.machine[member]]++});
     }
-    for (auto& [name, centre] : centres) {
-        std::ranges::stable_sort(centre.nodes, {}, &std::pair<std::uint32_t, NodeId>::first);
-        for (std::size_t i = 0; i < centre.places.size(); ++i) walk.nodes[centre.places[i]] = centre.nodes[i].second;
+    for (const std::vector<Listed>& listed : datacentres) {
+        // A counting sort by turn: next[t] is the position of the next node whose turn is t.
+        std::vector<std::size_t> next(listed.size() + 1);
+        for (const Listed& node : listed) ++next[node.turn + 1];
+        std::partial_sum(next.begin(), next.end(), next.begin());
+        for (const Listed& node : listed) {
+            walk.nodes[listed[next[node.turn]++].place] = ring_.members[node.member].node;
+            met_[sites_.machine[node.member]] = 0;
+        }
     }
+}
+
+void ReplicaPlacer::limit_fallback_nodes(Walk& walk) const {
+    // Nodes that are not members count as one more data centre.
+    std::vector<std::size_t> kept(sites_.datacentres + 1);
+    std::size_t end = walk.owners;
+    for (std::size_t place = walk.owners; place < walk.nodes.size(); ++place) {
+        const std::size_t member = index_.of(walk.nodes[place]);
+        const std::size_t datacentre = member == ring_.members.size() ? sites_.datacentres : sites_.datacentre[member];
+        if (kept[datacentre]++ < kit::fallback_nodes) walk.nodes[end++] = walk.nodes[place];
+    }
+    walk.nodes.resize(end);
 }
 
 MachinesAsRacks::MachinesAsRacks(const PlanRequest& asked) : request_(asked) {

@@ -47,16 +47,28 @@ std::vector<CommonPart> common_parts(const std::vector<Token>& from, const std::
     return out;
 }
 
-void PartitionLoads::follow(const Ring& ring) {
-    if (ring.claims.empty()) return;
-    if (std::ranges::equal(ring.claims, loads_, {}, &Claim::first, &wire::PartitionLoad::first)) return;
+std::vector<wire::PartitionLoad> PartitionLoads::no_loads() const {
+    if (ring_ == nullptr) return std::vector<wire::PartitionLoad>(1);
+    std::vector<wire::PartitionLoad> out;
+    out.reserve(ring_->claims.size());
+    for (const Claim& claim : ring_->claims) out.push_back({claim.first, 0, 0, 0});
+    return out;
+}
+
+void PartitionLoads::allocate() {
+    loads_ = no_loads();
+    shift_ = shift_of(loads_);
+}
+
+void PartitionLoads::follow(std::shared_ptr<const Ring> ring) {
+    if (ring->claims.empty()) return;
+    ring_ = std::move(ring);
+    if (loads_.empty() || std::ranges::equal(ring_->claims, loads_, {}, &Claim::first, &wire::PartitionLoad::first))
+        return;
     std::vector<Token> before, now;
     for (const wire::PartitionLoad& load : loads_) before.push_back(load.first);
-    std::vector<wire::PartitionLoad> next;
-    for (const Claim& claim : ring.claims) {
-        now.push_back(claim.first);
-        next.push_back({claim.first, 0, 0, 0});
-    }
+    for (const Claim& claim : ring_->claims) now.push_back(claim.first);
+    std::vector<wire::PartitionLoad> next = no_loads();
     for (const CommonPart& part : common_parts(before, now)) {
         const wire::PartitionLoad& from = loads_[part.from];
         next[part.to].reads += from.reads / part.parts;

@@ -5,6 +5,7 @@
 // partition has a quarter of all requests or more, the hottest key in it is looked for. Loop only.
 #pragma once
 
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -23,10 +24,8 @@ std::vector<CommonPart> common_parts(const std::vector<Token>& from, const std::
 
 class PartitionLoads {
 public:
-    PartitionLoads() : loads_(1) {}
-
-    /// From now on by the partitions of this ring.
-    void follow(const Ring& ring);
+    /// Counts by the partitions of this ring from now on.
+    void follow(std::shared_ptr<const Ring> ring);
     void follow(Separators separators) { separators_ = std::move(separators); }
 
     void read(const EntryKey& key) {
@@ -45,7 +44,8 @@ public:
     bool pump(Instant now);
     Instant due() const { return look_at_; }
 
-    const std::vector<wire::PartitionLoad>& loads() const { return loads_; }
+    /// Returns one element for each partition.
+    std::vector<wire::PartitionLoad> loads() const { return loads_.empty() ? no_loads() : loads_; }
     /// So much time the counts stand for.
     Duration counted(Instant now) const { return before_ + (now - since_); }
     /// All requests since the start.
@@ -55,17 +55,22 @@ public:
 
 private:
     wire::PartitionLoad& of(const EntryKey& key) {
+        if (loads_.empty()) [[unlikely]]
+            allocate();
         const std::size_t at = shift_ != 0 ? static_cast<std::size_t>(key.token >> shift_) : search(key.token);
         if (at == watched_) search_.see(key, separators_);
         return loads_[at];
     }
+    std::vector<wire::PartitionLoad> no_loads() const;
+    void allocate();
     std::size_t search(Token token) const;
     void halve();
     void look_for_hot_key(Instant now);
 
     static constexpr std::size_t nothing = ~std::size_t{0};
 
-    std::vector<wire::PartitionLoad> loads_;
+    std::shared_ptr<const Ring> ring_;        ///< nullptr before the first ring, when all tokens count as one partition
+    std::vector<wire::PartitionLoad> loads_;  ///< empty until the first request
     unsigned shift_ = 0;  ///< equal partitions: a token's is found by its first bits; 0: by a search
     Duration before_{0};  ///< the counts stand for so much time before `since_`
     Instant since_{0};

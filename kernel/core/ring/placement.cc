@@ -3,27 +3,18 @@
 #include <algorithm>
 
 #include "kit/invariant.h"
-#include "ring/machines.h"
 
 namespace ashlar::ring {
 namespace {
 
 constexpr TokenRange not_known{1, 0};
 
-bool owns(const Walk& walk, NodeId node) {
-    const auto end = walk.nodes.begin() + static_cast<std::ptrdiff_t>(walk.owners);
-    return std::find(walk.nodes.begin(), end, node) != end;
+bool owns(std::span<const NodeId> owners, NodeId node) {
+    return std::ranges::find(owners, node) != owners.end();
 }
 
 void add_once(std::vector<NodeId>& nodes, NodeId node) {
     if (std::ranges::find(nodes, node) == nodes.end()) nodes.push_back(node);
-}
-
-/// A node that was listed twice would count twice towards a quorum.
-bool has_distinct_owners(const Walk& walk) {
-    if (walk.owners > walk.nodes.size()) return false;
-    const auto first = walk.nodes.begin(), end = first + walk.owners;
-    return std::all_of(first, end, [&](NodeId node) { return std::count(first, end, node) == 1; });
 }
 
 }  // namespace
@@ -37,21 +28,17 @@ Placement::Placement(std::shared_ptr<const Topology> topology, const Replicators
     : topology_(std::move(topology)), seat_(std::move(seat)) {
     for (std::size_t i = 0; i < topology_->layouts().size(); ++i) {
         const auto& ring = topology_->layouts()[i];
-        layouts_.push_back(Layout{ring,
-                                  &replicators.of(topology_->replicator(i)),
-                                  std::move(replications[i]),
-                                  std::vector<const Walk*>(ring->claims.size()),
-                                  {},
-                                  {}});
+        auto lists = replicators.lists(topology_->replicator(i), ring, replications[i]);
+        // A node that was listed twice would count twice towards a quorum.
+        kit::invariant(lists->has_distinct_owners(), "the replicas of a key are distinct nodes");
+        layouts_.push_back(Layout{ring, &replicators.of(topology_->replicator(i)), std::move(lists), {}, {}});
     }
 }
 
 std::size_t Placement::Layout::partition_of(Token token) {
     if (!partition || token != latest) {
         latest = token;
-        // Where partitions are equal, the token says which it is, without the ten steps of a search.
-        const auto guess = static_cast<std::size_t>((token >> 32) * ring->claims.size() >> 32);
-        partition = ring->range_of(guess).holds(token) ? guess : ring->partition_of(token);
+        partition = partition_in(*ring, token);
     }
     return *partition;
 }
@@ -59,16 +46,34 @@ std::size_t Placement::Layout::partition_of(Token token) {
 const Walk& Placement::walk_in(std::size_t at, Token token) {
     Layout& layout = layouts_[at];
     const std::size_t partition = layout.partition_of(token);
-    const Walk*& known = layout.walks[partition];
-    if (known == nullptr) {
-        // Every token of a partition has the same walk: it is found by the partition's first.
-        Walk walk;
-        place_replicas(*layout.replicator, *layout.ring, layout.ring->claims[partition].first, layout.replication,
-                       walk);
-        kit::invariant(has_distinct_owners(walk), "the replicas of a key are distinct nodes");
-        known = &*layout.distinct.insert(std::move(walk)).first;
-    }
+    if (layout.walks.empty()) layout.walks.resize(layout.lists->distinct());
+    std::unique_ptr<const Walk>& known = layout.walks[layout.lists->number(partition)];
+    if (known == nullptr) known = std::make_unique<const Walk>(layout.lists->walk(partition));
     return *known;
+}
+
+std::span<const NodeId> Placement::owners_in(std::size_t at, Token token) {
+    return layouts_[at].lists->owners(layouts_[at].partition_of(token));
+}
+
+std::span<const NodeId> Placement::owners(Token token) {
+    return owners_in(topology_->read_layout(topology_->span_of(token)), token);
+}
+
+std::vector<std::uint32_t> Placement::partitions_of(NodeId node) const {
+    std::vector<std::uint32_t> out;
+    const Ring& ring = this->ring();
+    for (const Layout& layout : layouts_) {
+        for (const std::uint32_t partition : layout.lists->owned_by(node)) {
+            const TokenRange tokens = layout.ring->range_of(partition);
+            for (std::size_t at = partition_in(ring, tokens.first);
+                 at < ring.claims.size() && ring.claims[at].first <= tokens.last; ++at)
+                out.push_back(static_cast<std::uint32_t>(at));
+        }
+    }
+    std::ranges::sort(out);
+    out.erase(std::unique(out.begin(), out.end()), out.end());
+    return out;
 }
 
 const Walk& Placement::walk(Token token) {
@@ -95,22 +100,20 @@ const Walk& Placement::writers(Token token) {
 Sides Placement::sides(Token token, NodeId owner) {
     const port::RingSpan& span = topology_->span_of(token);
     if (!is_joint(span)) return both_sides;
-    const bool present = owns(walk_in(span.layout, token), owner);
-    const bool wanted = owns(walk_in(topology_->next_layout(span), token), owner);
+    const bool present = owns(owners_in(span.layout, token), owner);
+    const bool wanted = owns(owners_in(topology_->next_layout(span), token), owner);
     return static_cast<Sides>((present ? present_side : 0) | (wanted ? wanted_side : 0));
 }
 
 std::vector<NodeId> Placement::holders(Token token, bool with_next) {
-    const Walk& present = walk(token);
-    std::vector<NodeId> out(present.nodes.begin(), present.nodes.begin() + static_cast<std::ptrdiff_t>(present.owners));
+    const std::span<const NodeId> present = owners(token);
+    std::vector<NodeId> out(present.begin(), present.end());
     if (!topology_->moves()) return out;
     const port::RingSpan& span = topology_->span_of(token);
     const port::RingMove& move = topology_->move();
     if (is_joint(span) || with_next || !move.paused) {
-        for (const std::size_t layout : {std::size_t{span.layout}, topology_->next_layout(span)}) {
-            const Walk& other = walk_in(layout, token);
-            for (std::uint32_t i = 0; i < other.owners; ++i) add_once(out, other.nodes[i]);
-        }
+        for (const std::size_t layout : {std::size_t{span.layout}, topology_->next_layout(span)})
+            for (const NodeId owner : owners_in(layout, token)) add_once(out, owner);
     }
     std::erase_if(out, [&move](NodeId node) { return std::ranges::binary_search(move.dead, node); });
     // What others keep for owners that are given up has to go somewhere, also while the move is paused.
@@ -118,16 +121,14 @@ std::vector<NodeId> Placement::holders(Token token, bool with_next) {
 }
 
 bool Placement::has_living_owner(std::size_t layout, Token token) {
-    const Walk& walk = walk_in(layout, token);
-    return std::any_of(walk.nodes.begin(), walk.nodes.begin() + walk.owners,
-                       [this](NodeId node) { return !std::ranges::binary_search(topology_->move().dead, node); });
+    return std::ranges::any_of(owners_in(layout, token), [this](NodeId node) {
+        return !std::ranges::binary_search(topology_->move().dead, node);
+    });
 }
 
 bool Placement::moves(Token token) {
-    const Walk& present = walk_in(topology_->span_of(token).layout, token);
-    const Walk& wanted = walk_in(layouts_.size() - 1, token);
-    return present.owners != wanted.owners ||
-           !std::is_permutation(present.nodes.begin(), present.nodes.begin() + present.owners, wanted.nodes.begin());
+    return !std::ranges::is_permutation(owners_in(topology_->span_of(token).layout, token),
+                                        owners_in(layouts_.size() - 1, token));
 }
 
 const TokenRange& Placement::run(Token token) {
@@ -168,7 +169,7 @@ Result<std::shared_ptr<const Needs>> Placement::needs_in(std::size_t at, const C
     const LevelKey key{consistency.level, consistency.level == Level::count ? consistency.count : 0u};
     auto known = layout.needs.find(key);
     if (known != layout.needs.end()) return known->second;
-    auto groups = layout.replicator->needs(consistency, *layout.ring, layout.replication, seat_.datacentre);
+    auto groups = layout.replicator->needs(consistency, *layout.ring, layout.lists->replication(), seat_.datacentre);
     if (!groups) return groups.error();
     auto needs = std::make_shared<Needs>();
     needs->groups = std::move(*groups);

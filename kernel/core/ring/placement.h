@@ -1,6 +1,6 @@
 // Where a table's keys live: who is asked to read and to write a token, what neighbours have the same owners, and the
-// needs per level, worked out once per ring. Thrown away and made anew when the ring or the table's replication
-// changes.
+// needs per level. A placement belongs to one topology, and is cheap to make because it shares the preference lists
+// of each ring (preference_lists.h).
 //
 // While a partition moves (port/ring_move.h) its former and its next owners both store writes. An answer then counts
 // for the groups of one ring, of the other, or of both: its `sides`.
@@ -12,7 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -53,7 +53,13 @@ public:
 
     /// The preference list of a token for reads; valid as long as this placement, as are the others.
     const Walk& walk(Token token);
-    /// The same for writes: while a partition moves, its owners in both rings, then the stand-ins.
+    /// Returns the owners in walk(), without keeping the whole list.
+    std::span<const NodeId> owners(Token token);
+    /// Returns the partitions of ring() that a node owns in any layout, in ascending order. They include all that it
+    /// holds or will hold.
+    std::vector<std::uint32_t> partitions_of(NodeId node) const;
+    const std::shared_ptr<const PreferenceLists>& lists(std::size_t layout) const { return layouts_[layout].lists; }
+    /// As walk(), for writes: while a partition moves, its owners in both rings, then the stand-ins.
     const Walk& writers(Token token);
     /// In which rings a node of writers() is an owner.
     Sides sides(Token token, NodeId owner);
@@ -78,19 +84,13 @@ public:
 private:
     using LevelKey = std::pair<Level, std::uint32_t>;
     using NeedsByLevel = std::map<LevelKey, std::shared_ptr<const Needs>>;
-    struct WalkOrder {
-        bool operator()(const Walk& a, const Walk& b) const {
-            return a.owners != b.owners ? a.owners < b.owners : a.nodes < b.nodes;
-        }
-    };
     /// One ring with the table's replication in it.
     struct Layout {
         std::shared_ptr<const Ring> ring;
         const Replicator* replicator;
-        Replication replication;
-        std::vector<const Walk*> walks;  ///< by partition; nullptr: not worked out yet
-        /// Many partitions have the same: kept once, it stays in the processor's cache.
-        std::set<Walk, WalkOrder> distinct;
+        std::shared_ptr<const PreferenceLists> lists;
+        /// The lists that requests have used, by PreferenceLists::number. Empty until the first request.
+        std::vector<std::unique_ptr<const Walk>> walks;
         /// Only what the replicator granted is kept, so the owners bound its size.
         NeedsByLevel needs;
         // A request asks for the same token several times in a row.
@@ -99,6 +99,7 @@ private:
         std::size_t partition_of(Token token);
     };
     const Walk& walk_in(std::size_t layout, Token token);
+    std::span<const NodeId> owners_in(std::size_t layout, Token token);
     Result<std::shared_ptr<const Needs>> needs_in(std::size_t layout, const Consistency& consistency);
     bool is_joint(const port::RingSpan& span) const { return span.stage != port::MoveStage::settled; }
     bool same_owners(std::size_t a, std::size_t b);

@@ -29,6 +29,10 @@ std::map<View, std::set<View>> racks_by_datacentre(const Ring& ring) {
     return out;
 }
 
+bool has_several_racks(const std::map<View, std::set<View>>& racks) {
+    return std::ranges::any_of(racks, [](const auto& centre) { return centre.second.size() > 1; });
+}
+
 struct Racks {
     std::map<Rack, std::uint64_t> capacity;
     std::uint64_t all = 0;
@@ -103,8 +107,13 @@ Ring as_owned(const Ring& ring) {
 
 }  // namespace
 
-std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const Replication& replication,
-                          const Ring* before) {
+std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const Replication& replication) {
+    if (!has_several_racks(racks_by_datacentre(ring))) return 0;
+    return crowded_ppm(*PreferenceLists::of(replicator, ring, replication));
+}
+
+std::uint32_t crowded_ppm(const PreferenceLists& lists, const Ring* before) {
+    const Ring& ring = lists.ring();
     std::map<View, std::set<View>> racks = racks_by_datacentre(ring);
     if (before != nullptr) {
         const std::map<View, std::set<View>> known = racks_by_datacentre(*before);
@@ -113,15 +122,13 @@ std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const 
             std::erase_if(there, [&](View rack) { return was == known.end() || !was->second.contains(rack); });
         }
     }
-    if (std::ranges::all_of(racks, [](const auto& centre) { return centre.second.size() < 2; })) return 0;
+    if (!has_several_racks(racks)) return 0;
     std::uint64_t crowded = 0;
-    Walk walk;
     for (std::size_t at = 0; at < ring.claims.size(); ++at) {
         const TokenRange tokens = ring.range_of(at);
-        place_replicas(replicator, ring, tokens.first, replication, walk);
         std::map<View, std::pair<std::size_t, std::set<View>>> used;  // owners and racks, by data centre
-        for (std::uint32_t i = 0; i < walk.owners; ++i) {
-            const Member* owner = ring.member(walk.nodes[i]);
+        for (const NodeId node : lists.owners(at)) {
+            const Member* owner = ring.member(node);
             auto& [owners, there] = used[owner->datacentre];
             ++owners;
             there.insert(owner->rack);

@@ -8,13 +8,15 @@
 
 #include "ashlar/partitioner.h"
 #include "ashlar/replicator.h"
+#include "ring/preference_lists.h"
 
 namespace ashlar::ring {
 
 /// Of a ring: keys with two replicas in one rack though another rack of that data centre has none, parts of a million.
 /// With `before`: racks that are new since that ring do not count, for they make nothing worse.
-std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const Replication& replication,
-                          const Ring* before = nullptr);
+std::uint32_t crowded_ppm(const PreferenceLists& lists, const Ring* before = nullptr);
+/// Computes the lists first, unless no data centre has several racks.
+std::uint32_t crowded_ppm(const Ring& ring, const Replicator& replicator, const Replication& replication);
 
 /// As Partitioner::plan. `replication`: of the table with most replicas.
 Result<Ring> plan_over_racks(const Partitioner& partitioner, const Replicator& replicator,

@@ -1,8 +1,9 @@
 // The replicators that this node has loaded. The agreed state names the one that counts for a ring, once a plan has
-// changed it. Until then it is the one that the node was set up with. Plain value, any thread.
+// changed it. Until then it is the one that the node was set up with. Any thread, except for cache().
 #pragma once
 
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "ashlar/replicator.h"
 #include "kit/invariant.h"
+#include "ring/ring_cache.h"
 
 namespace ashlar::ring {
 
@@ -42,6 +44,14 @@ public:
     /// The plugin's name where the agreed state has this; empty: nobody has told it.
     const std::string& name_of(const std::string& agreed) const { return agreed.empty() ? usual_name_ : agreed; }
     const Loaded& loaded() const { return loaded_; }
+    /// Holds what was computed with these replicators. Copies share it. Loop only.
+    RingCache& cache() const { return *cache_; }
+    void share_cache(std::shared_ptr<RingCache> cache) { cache_ = std::move(cache); }
+    /// Returns the preference lists of a ring from the cache, or computes them at once. Loop only.
+    std::shared_ptr<const PreferenceLists> lists(const std::string& name, const std::shared_ptr<const Ring>& ring,
+                                                 const Replication& replication) const {
+        return cache_->lists(name_of(name), of(name), ring, replication);
+    }
     /// All that are loaded, each with what nodes must have in common of it: "NAME VERSION SETTINGS".
     std::vector<std::string> described() const;
 
@@ -49,6 +59,7 @@ private:
     const Replicator* usual_;
     std::string usual_name_;
     Loaded loaded_;
+    std::shared_ptr<RingCache> cache_ = std::make_shared<RingCache>();
 };
 
 /// Whether nodes that describe a replicator so place keys alike: in the format of its version, and its settings.

@@ -1,7 +1,8 @@
 #include "ring/shares.h"
 
 #include <algorithm>
-#include <map>
+
+#include "kit/clockwise.h"
 
 namespace ashlar::ring {
 namespace {
@@ -21,20 +22,20 @@ std::vector<Share> shares_of(Placement& placement) {
         std::uint32_t partitions = 0;
         std::uint64_t claimed = 0, held = 0;
     };
-    std::map<NodeId, Sum> sums;
     const Ring& ring = placement.ring();
+    const kit::MemberIndex index(ring.members);
+    std::vector<Sum> sums(ring.members.size() + 1);
     for (std::size_t i = 0; i < ring.claims.size(); ++i) {
         const TokenRange tokens = ring.range_of(i);
         const std::uint64_t width = (tokens.last >> bunch) - (tokens.first >> bunch) + 1;
-        Sum& claimant = sums[ring.claims[i].owner];
+        Sum& claimant = sums[index.of(ring.claims[i].owner)];
         ++claimant.partitions;
         claimant.claimed += width;
-        const Walk& walk = placement.walk(tokens.first);
-        for (std::size_t rank = 0; rank < walk.owners; ++rank) sums[walk.nodes[rank]].held += width;
+        for (const NodeId owner : placement.owners(tokens.first)) sums[index.of(owner)].held += width;
     }
     std::vector<Share> out;
     for (const Member& member : ring.members) {
-        const Sum& sum = sums[member.node];
+        const Sum& sum = sums[index.of(member.node)];
         out.push_back(Share{member.node, sum.partitions, ppm(sum.claimed), ppm(sum.held)});
     }
     return out;

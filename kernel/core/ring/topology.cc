@@ -1,7 +1,9 @@
 #include "ring/topology.h"
 
 #include <algorithm>
+#include <cstring>
 #include <functional>
+#include <type_traits>
 #include <utility>
 
 #include "kit/invariant.h"
@@ -12,11 +14,15 @@ namespace {
 /// The partitions as all layouts and spans cut them.
 std::vector<Token> cuts_of(const std::vector<std::shared_ptr<const Ring>>& layouts, const port::RingMove& move) {
     std::vector<Token> out;
-    for (const auto& layout : layouts)
-        for (const Claim& claim : layout->claims) out.push_back(claim.first);
-    for (const port::RingSpan& span : move.spans) out.push_back(span.first);
-    std::ranges::sort(out);
-    out.erase(std::unique(out.begin(), out.end()), out.end());
+    const auto add = [&out](const auto& parts) {
+        const auto known = static_cast<std::ptrdiff_t>(out.size());
+        for (const auto& part : parts) out.push_back(part.first);
+        std::inplace_merge(out.begin(), out.begin() + known, out.end());
+        out.erase(std::unique(out.begin(), out.end()), out.end());
+    };
+    for (const auto& layout : layouts) add(layout->claims);
+    add(move.spans);
+    out.shrink_to_fit();
     return out;
 }
 
@@ -31,10 +37,19 @@ constexpr const char* ring_is_covered = "the partitions of a ring cover every to
 
 }  // namespace
 
+bool same_layout(const Ring& one, const Ring& other) {
+    static_assert(std::has_unique_object_representations_v<Claim>);
+    if (&one == &other) return true;
+    return one.claims.size() == other.claims.size() && one.members == other.members &&
+           (one.claims.empty() ||
+            std::memcmp(one.claims.data(), other.claims.data(), one.claims.size() * sizeof(Claim)) == 0);
+}
+
 Topology::Topology(std::shared_ptr<const Ring> ring, std::string replicator)
     : ring_(std::move(ring)), layouts_{ring_}, replicator_(std::move(replicator)) {
     // A node has no partitions until its cluster has formed.
     kit::invariant(ring_->claims.empty() || covers_all_tokens(ring_->claims), ring_is_covered);
+    cuts_ = std::make_shared<const std::vector<Token>>(cuts_of(layouts_, move_));
     move_.spans.push_back(port::RingSpan{0, 0, port::MoveStage::settled, ring_->epoch});
 }
 
@@ -47,9 +62,11 @@ Topology::Topology(const Ring& wanted, std::vector<Member> members, port::RingMo
     auto ring = std::make_shared<Ring>();
     ring->epoch = wanted.epoch;
     ring->members = std::move(members);
-    for (const Token first : cuts_of(layouts_, move_)) {
+    cuts_ = std::make_shared<const std::vector<Token>>(cuts_of(layouts_, move_));
+    ring->claims.reserve(cuts_->size());
+    for (const Token first : *cuts_) {
         const Ring& layout = *layouts_[read_layout(span_of(first))];
-        ring->claims.push_back(Claim{first, layout.claims[layout.partition_of(first)].owner});
+        ring->claims.push_back(Claim{first, layout.claims[partition_in(layout, first)].owner});
     }
     ring_ = std::move(ring);
 }

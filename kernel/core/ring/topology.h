@@ -12,6 +12,15 @@
 
 namespace ashlar::ring {
 
+/// Returns whether two rings have the same members and claims, whatever their epochs.
+bool same_layout(const Ring& one, const Ring& other);
+
+/// As Ring::partition_of, but without a search if the partitions have equal sizes.
+inline std::size_t partition_in(const Ring& ring, Token token) {
+    const auto guess = static_cast<std::size_t>((token >> 32) * ring.claims.size() >> 32);
+    return ring.range_of(guess).holds(token) ? guess : ring.partition_of(token);
+}
+
 class Topology {
 public:
     /// Nothing moves.
@@ -22,6 +31,8 @@ public:
     /// The ring that is read now: all members, and the partitions as all layouts cut them, each with the owner of its
     /// claim in the layout that counts. Its epoch is that of the agreed state.
     const std::shared_ptr<const Ring>& ring() const { return ring_; }
+    /// The first token of each partition of ring().
+    const std::shared_ptr<const std::vector<Token>>& cuts() const { return cuts_; }
     bool moves() const { return layouts_.size() > 1; }
     /// The former rings, oldest first, then the wanted one.
     const std::vector<std::shared_ptr<const Ring>>& layouts() const { return layouts_; }
@@ -44,6 +55,7 @@ public:
 
 private:
     std::shared_ptr<const Ring> ring_;
+    std::shared_ptr<const std::vector<Token>> cuts_;
     std::vector<std::shared_ptr<const Ring>> layouts_;
     port::RingMove move_;
     std::string replicator_;

@@ -4,22 +4,9 @@
 #include <set>
 
 #include "kit/text.h"
-#include "tables/replica_selection.h"
+#include "tables/list_preparation.h"
 
 namespace ashlar::tables {
-
-namespace {
-
-/// Of a table in each layout.
-std::vector<Replication> replications_of(const port::Table& table, const port::RingMove& move) {
-    std::vector<Replication> out(move.former.size() + 1, table.replication);
-    for (std::size_t i = 0; i < move.former.size(); ++i)
-        for (const auto& [id, replication] : move.former[i].replication)
-            if (id == table.id) out[i] = replication;
-    return out;
-}
-
-}  // namespace
 
 void Catalogue::replace(const ledger::Agreed& agreed) {
     serial_ = SerialState{agreed.has_serial_table(), agreed.epoch(), agreed.owned_since, agreed.purged_before};
@@ -28,13 +15,7 @@ void Catalogue::replace(const ledger::Agreed& agreed) {
         std::ranges::copy(agreed.tables, tables_.begin());
         return;
     }
-    if (!agreed.move.any()) {
-        auto ring = std::make_shared<Ring>(agreed.ring);
-        ring->epoch = agreed.ring_epoch();
-        return replace(agreed.tables, std::move(ring), agreed.replicator);
-    }
-    serve(agreed.tables,
-          std::make_shared<const ring::Topology>(agreed.ring, agreed.members(), agreed.move, agreed.replicator));
+    serve(agreed.tables, topology_of(agreed, replicators_));
 }
 
 void Catalogue::replace(std::vector<port::Table> tables, std::shared_ptr<const Ring> ring, std::string replicator) {
@@ -45,11 +26,11 @@ void Catalogue::serve(std::vector<port::Table> tables, std::shared_ptr<const rin
     tables_ = std::move(tables);
     topology_ = std::move(topology);
     ring_ = topology_->ring();
-    loads_.follow(*topology_->layouts().back());
+    loads_.follow(topology_->layouts().back());
     std::ranges::sort(tables_, {}, &port::Table::name);
-    served_.clear();
+    // The old placements keep their lists in the cache until the new ones have taken them over.
+    const std::vector<ServedTable> previous = std::exchange(served_, {});
     by_id_.clear();
-    // Preference lists are computed while clients wait, so tables with the same replication share them.
     std::vector<std::pair<std::vector<Replication>, std::size_t>> alike;
     ring::Separators separators;
     for (std::size_t i = 0; i < tables_.size(); ++i) {
@@ -99,7 +80,8 @@ ServedTable* Catalogue::find(View name) {
 }
 
 bool Catalogue::is_read_here(const ServedTable& table, Token token) const {
-    return is_owner(table.placement->walk(token), seat_.self);
+    const std::span<const NodeId> owners = table.placement->owners(token);
+    return std::ranges::find(owners, seat_.self) != owners.end();
 }
 
 bool Catalogue::is_read_here(const std::vector<ledger::Gap>& gaps) {
@@ -107,7 +89,7 @@ bool Catalogue::is_read_here(const std::vector<ledger::Gap>& gaps) {
         std::set<const ring::Placement*> seen;
         for (ServedTable& table : served_) {
             if (!gap.concerns(table.table->id) || !seen.insert(table.placement.get()).second) continue;
-            for (std::size_t at = 0; at < ring_->claims.size(); ++at)
+            for (const std::uint32_t at : table.placement->partitions_of(seat_.self))
                 if (base::holds_any(gap.tokens, ring_->range_of(at)) && is_read_here(table, ring_->claims[at].first))
                     return true;
         }
@@ -142,7 +124,7 @@ OwnedTokens Catalogue::owned() {
         std::shared_ptr<const base::TokenRanges>& tokens = known[table.placement.get()];
         if (tokens == nullptr) {
             base::TokenRanges held;
-            for (std::size_t at = 0; at < ring_->claims.size(); ++at)
+            for (const std::uint32_t at : table.placement->partitions_of(seat_.self))
                 if (std::ranges::count(table.placement->holders(ring_->claims[at].first, true), seat_.self) != 0)
                     base::add(held, ring_->range_of(at));
             tokens = std::make_shared<const base::TokenRanges>(std::move(held));

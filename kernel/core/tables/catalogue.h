@@ -76,7 +76,7 @@ public:
     /// Whether reads are asked of this node. Then it holds every version that its present actor has named there: it
     /// begins another actor whenever more reads are asked of it (tables/ownership_change.h).
     bool is_read_here(const ServedTable& table, Token token) const;
-    /// The same of any of these tokens, in the tables named. Visits all partitions.
+    /// The same of any of these tokens, in the tables named.
     bool is_read_here(const std::vector<ledger::Gap>& gaps);
     /// Whether reads of these tokens are asked of this node and it lacks nothing of them. Only then do its responses
     /// count towards R. All of `tokens` must have the same owners. Ask before a read begins: the answer holds for this

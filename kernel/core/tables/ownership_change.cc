@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "tables/catalogue.h"
-#include "tables/replica_selection.h"
 
 namespace ashlar::tables {
 
@@ -20,10 +18,6 @@ OwnershipChange ownership_change(const ring::Replicators& replicators, const rin
     Catalogue is(replicators, {}, seat);
     was.replace(before);
     is.replace(now);
-    // Both may cut the ring differently: each stretch between two cuts of either has one owner in both.
-    std::set<Token> cuts;
-    for (const Catalogue* catalogue : {&was, &is})
-        for (const Claim& claim : catalogue->ring()->claims) cuts.insert(claim.first);
     std::map<std::pair<const ring::Placement*, const ring::Placement*>, std::size_t> compared;  // index in to_fill
     for (const port::Table& table : now.tables) {
         ServedTable* old_table = was.find(table.id);
@@ -35,15 +29,21 @@ OwnershipChange ownership_change(const ring::Replicators& replicators, const rin
         ledger::Gap& gap = out.to_fill[known->second];
         gap.tables.push_back(table.id);
         if (!is_new) continue;
-        for (auto cut = cuts.begin(); cut != cuts.end(); ++cut) {
-            const auto next = std::next(cut);
-            const TokenRange tokens{*cut, next == cuts.end() ? ~Token{0} : *next - 1};
-            const auto holds = [&](ring::Placement& placement) {
-                return std::ranges::count(placement.holders(tokens.first, true), seat.self) != 0;
-            };
-            if (holds(new_placement) && !holds(old_placement)) base::add(gap.tokens, tokens);
-            out.reads_more = out.reads_more || (is_owner(new_placement.walk(tokens.first), seat.self) &&
-                                                !is_owner(old_placement.walk(tokens.first), seat.self));
+        // The rings may be cut differently. Each stretch between two cuts of either has the same owners throughout.
+        const Ring& old_ring = *was.ring();
+        for (const std::uint32_t partition : new_placement.partitions_of(seat.self)) {
+            const TokenRange whole = is.ring()->range_of(partition);
+            for (std::size_t at = old_ring.partition_of(whole.first);
+                 at < old_ring.claims.size() && old_ring.claims[at].first <= whole.last; ++at) {
+                const TokenRange part = old_ring.range_of(at);
+                const TokenRange tokens{std::max(part.first, whole.first), std::min(part.last, whole.last)};
+                const auto holds = [&](ring::Placement& placement) {
+                    return std::ranges::count(placement.holders(tokens.first, true), seat.self) != 0;
+                };
+                if (holds(new_placement) && !holds(old_placement)) base::add(gap.tokens, tokens);
+                out.reads_more = out.reads_more || (is.is_read_here(is.at(table.id), tokens.first) &&
+                                                    !was.is_read_here(*old_table, tokens.first));
+            }
         }
     }
     std::erase_if(out.to_fill, [](const ledger::Gap& gap) { return gap.tokens.empty(); });

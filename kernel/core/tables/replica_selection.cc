@@ -24,6 +24,7 @@ Target stand_in(const Walk& walk, NodeId owner, const Health& health, const std:
         if (rank <= best) continue;
         best = rank;
         found = Target{node, owner};
+        if (rank == 3) break;
     }
     return found;
 }

@@ -9,7 +9,7 @@
 namespace ashlar::host {
 namespace {
 
-constexpr std::array<const char*, 4> thread_names{"sync", "read", "maintain", "ledger"};
+constexpr std::array<const char*, port::work_queues> thread_names{"sync", "read", "maintain", "ledger", "plan"};
 
 }  // namespace
 

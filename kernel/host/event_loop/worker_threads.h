@@ -1,6 +1,6 @@
 // The storage threads: they run Work that may block, and report its id back to the loop.
 //
-// The queues sync, maintain and ledger have one thread each, so their work never overlaps; read has several. run() is
+// The queues other than read have one thread each, so their work never overlaps; read has several. run() is
 // called on the loop. `ready` is called on a worker thread when the first finished id waits for take_finished(), so one
 // wake-up of the loop serves a batch. The node owns the Work objects throughout. Work whose deadline has passed is
 // reported back without being run.
@@ -51,7 +51,7 @@ private:
     void serve(Queue& queue);
 
     std::function<void()> ready_;
-    std::array<Queue, 4> queues_;  ///< indexed by port::WorkQueue
+    std::array<Queue, port::work_queues> queues_;  ///< indexed by port::WorkQueue
     SyncTimes sync_times_;
     std::mutex finished_mutex_;
     std::vector<port::WorkDone> finished_;

@@ -52,6 +52,8 @@ Result<void> PluginSet::make_policies() {
         else
             log_.write(LogLevel::warn, kit::text("the replicator ", name, " cannot be used: ", other.error().detail));
     }
+    for (const auto& [name, plugin] : replicators_)
+        serialised_[name] = std::make_unique<SerialisedReplicator>(*plugin.get());
     auto detector = make_one<FailureDetector>(PluginKind::failure_detector, used("failure_detector"), nullptr);
     if (!detector) return detector.error();
     detector_.emplace(std::move(*detector));
@@ -103,8 +105,8 @@ void PluginSet::fill(node::Parts& parts) const {
     parts.partitioner_capabilities =
         (*setup_.registry.find(PluginKind::partitioner, setup_.config.section("partitioner").text("use")))
             ->capabilities;
-    parts.replicator = replicators_.at(setup_.config.section("replicator").text("use")).get();
-    for (const auto& [name, replicator] : replicators_)
+    parts.replicator = serialised_.at(setup_.config.section("replicator").text("use")).get();
+    for (const auto& [name, replicator] : serialised_)
         parts.replicators[name] = {replicator.get(), (*setup_.registry.find(PluginKind::replicator, name))->version,
                                    cluster_settings(setup_, PluginKind::replicator, name)};
     parts.detector = detector_->get();

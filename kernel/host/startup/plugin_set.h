@@ -18,6 +18,7 @@
 #include "ashlar/storage_engine.h"
 #include "host/plugins/earlier_engine.h"
 #include "host/plugins/plugin_instance.h"
+#include "host/plugins/serialised_replicator.h"
 #include "host/startup/setup.h"
 #include "node/entry_joiner.h"
 #include "node/node.h"
@@ -52,6 +53,7 @@ private:
     std::optional<PluginInstance<Partitioner>> partitioner_;
     /// All that there are: a plan may change from one to another.
     std::map<std::string, PluginInstance<Replicator>> replicators_;
+    std::map<std::string, std::unique_ptr<SerialisedReplicator>> serialised_;  ///< what the node calls, by name
     std::optional<PluginInstance<FailureDetector>> detector_;
     std::map<std::string, PluginInstance<ConflictResolver>> resolvers_;
     std::unique_ptr<node::EntryJoiner> joiner_;

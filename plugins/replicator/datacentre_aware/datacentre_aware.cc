@@ -93,7 +93,9 @@ Result<std::vector<Need>> each(std::vector<Need> groups) {
 void DatacentreAware::walk(const Ring& ring, Token token, const Replication& replication,
                            PreferenceList& walk) const noexcept {
     walk.nodes.clear();
-    std::vector<Centre> centres = centres_from(ring, token);
+    std::uint32_t most = replication.per_datacentre.empty() ? replication.replicas : 0;
+    for (const auto& [name, count] : replication.per_datacentre) most = std::max(most, count);
+    std::vector<Centre> centres = centres_from(ring, token, most);
     auto unwanted = std::stable_partition(centres.begin(), centres.end(),
                                           [&](const Centre& c) { return wanted(replication, c.name) > 0; });
     /// One node of each data centre in turn, those numbered from `first` to before `last` there.

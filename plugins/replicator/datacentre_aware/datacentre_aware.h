@@ -5,7 +5,7 @@
 // than that gives all it has, and levels count those.
 //
 // The walk is the same on every node: owners first, the data centres taking turns, beginning with the one met first
-// clockwise; then, still in turns, all further nodes of these data centres; at the end nodes of data centres that
+// clockwise; then, still in turns, the next nodes of these data centres; at the end nodes of data centres that
 // should hold nothing. So whoever looks for the stand-in of an absent owner takes the first behind the owners that is
 // in the same data centre, and finds it within as many steps as there are data centres; and if none is left there,
 // the next of all. order.h says who comes when inside a data centre.

@@ -1,44 +1,16 @@
 #include "order.h"
 
-#include <algorithm>
-#include <map>
-
-#include "kit/clockwise.h"
+#include "kit/short_walk.h"
 
 namespace ashlar::datacentre_aware {
 
-namespace {
-
-struct Standing {
-    NodeId node;
-    std::uint32_t turn;  ///< how many of its rack come before it
-};
-
-struct CentreMet {
-    std::vector<Standing> nodes;
-    std::map<View, std::uint32_t> of_rack;  ///< nodes met so far
-};
-
-}  // namespace
-
-std::vector<Centre> centres_from(const Ring& ring, Token token) {
+std::vector<Centre> centres_from(const Ring& ring, Token token, std::uint32_t replicas) {
     std::vector<Centre> out;
-    std::vector<CentreMet> met;
-    std::map<View, std::size_t> number;
-    for (std::size_t i : kit::clockwise(ring, token)) {
-        const Member& member = ring.members[i];
-        const auto [at, first] = number.try_emplace(member.datacentre, out.size());
-        if (first) {
-            out.push_back({member.datacentre, {}});
-            met.emplace_back();
-        }
-        CentreMet& centre = met[at->second];
-        centre.nodes.push_back({member.node, centre.of_rack[member.rack]++});
-    }
-    for (std::size_t c = 0; c < out.size(); ++c) {
-        std::stable_sort(met[c].nodes.begin(), met[c].nodes.end(),
-                         [](const Standing& a, const Standing& b) { return a.turn < b.turn; });
-        for (const Standing& s : met[c].nodes) out[c].nodes.push_back(s.node);
+    kit::ClockwiseWalk walk(ring, token);
+    for (const kit::MemberOrder& members : kit::walk_datacentres(ring, walk, replicas + kit::fallback_nodes, true)) {
+        Centre& centre = out.emplace_back(Centre{ring.members[members.front()].datacentre, {}});
+        centre.nodes.reserve(members.size());
+        for (const std::size_t member : members) centre.nodes.push_back(ring.members[member].node);
     }
     return out;
 }

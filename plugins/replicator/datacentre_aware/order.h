@@ -19,7 +19,8 @@ struct Centre {
     std::vector<NodeId> nodes;  ///< that can hold data, in the order they are asked
 };
 
-/// The data centres in the order in which they are met clockwise; nodes without a claim come last in theirs.
-std::vector<Centre> centres_from(const Ring& ring, Token token);
+/// The data centres in the order in which they are met clockwise; nodes without a claim come last in theirs. Each
+/// lists at least the nodes that `replicas` replicas and their fallback nodes need.
+std::vector<Centre> centres_from(const Ring& ring, Token token, std::uint32_t replicas);
 
 }  // namespace ashlar::datacentre_aware

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kit/clockwise.h"
+#include "kit/short_walk.h"
 #include "kit/text.h"
 
 namespace ashlar::simple {
@@ -29,7 +29,8 @@ std::uint32_t owners_of(const Ring& ring, const Replication& replication) {
 
 void Simple::walk(const Ring& ring, Token token, const Replication& replication, PreferenceList& walk) const noexcept {
     walk.nodes.clear();
-    for (const std::size_t at : kit::clockwise(ring, token)) walk.nodes.push_back(ring.members[at].node);
+    for (const std::size_t at : kit::short_clockwise(ring, token, replication.replicas))
+        walk.nodes.push_back(ring.members[at].node);
     walk.owners = std::min(replication.replicas, static_cast<std::uint32_t>(walk.nodes.size()));
 }
 

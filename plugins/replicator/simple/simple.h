@@ -1,8 +1,8 @@
 // The next N distinct nodes clockwise, wherever they stand: for one data centre, or where that does not matter.
 //
-// The walk starts at the claim that holds the token and skips repeats; all further nodes with a claim follow
-// as stand-ins, so a preference list names every node that can hold data. Where there are fewer than N such
-// nodes, all of them are owners and levels count those. How many owners stand in one data centre of several differs
+// The walk starts at the claim that holds the token and skips repeats; the next nodes follow as stand-ins,
+// at least as many as the kernel keeps (kit/short_walk.h). Where fewer than N nodes can hold
+// data, all of them are owners and levels count those. How many owners stand in one data centre of several differs
 // from key to key, so there local_one and local_quorum are refused, rather than promised for some keys only; where
 // all nodes with capacity share the coordinator's data centre they mean one and quorum. each_quorum is refused
 // always: it is about several data centres, and this walk knows none.

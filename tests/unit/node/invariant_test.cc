@@ -154,8 +154,8 @@ TEST(InvariantDeathTest, TheReplicasOfAKeyAreDistinct) {
     Ring twice = *ring_cut_at({0});
     twice.members[1] = twice.members[0];
     const FirstMembers replicator;
-    ring::Placement placement(std::make_shared<const Ring>(twice), replicator, {}, {});
-    EXPECT_DEATH(placement.walk(0), "the replicas of a key are distinct nodes");
+    EXPECT_DEATH(ring::Placement(std::make_shared<const Ring>(twice), replicator, {}, {}),
+                 "the replicas of a key are distinct nodes");
 }
 
 /// Reports the sequence number that the test has set, for every write and as synced.

@@ -109,7 +109,7 @@ public:
             firsts.push_back(part * width);
             partitions.push_back({part * width, part * width + (width - 1)});
         }
-        trees->forest.divide(firsts);
+        trees->forest.divide(std::make_shared<const std::vector<Token>>(firsts));
         return partitions;
     }
     Result<HashReport> ask(std::vector<TokenRange> pieces, bool by_token = false) {

@@ -99,7 +99,7 @@ TEST(SumsTest, PartitionsWithBordersAnywhereAreKnownAsWell) {
     std::vector<TokenRange> partitions;
     for (std::size_t i = 0; i < firsts.size(); ++i)
         partitions.push_back({firsts[i], i + 1 < firsts.size() ? firsts[i + 1] - 1 : ~Token{0}});
-    store.trees->forest.divide(firsts);
+    store.trees->forest.divide(std::make_shared<const std::vector<Token>>(firsts));
     for (int i = 0; i < 1000; ++i) store.put(random.next(), "value");
     for (const TokenRange& partition : partitions) store.expect_true(partition);
     for (const TokenRange& partition : partitions) EXPECT_EQ(store.expect_true(partition), 0);

@@ -22,7 +22,7 @@ TEST(PartitionLoads, CountByPartitionHoweverTheRingIsCut) {
     for (const auto& cuts :
          {std::vector<Token>{0, quarter, 2 * quarter, 3 * quarter}, {0, quarter, 2 * quarter, 7 * (quarter / 2)}}) {
         PartitionLoads loads;
-        loads.follow(cut_at(cuts));
+        loads.follow(std::make_shared<const Ring>(cut_at(cuts)));
         loads.read(key_of(quarter));
         loads.read(key_of(2 * quarter - 1));
         loads.write(key_of(~Token{0}), 100);
@@ -47,20 +47,20 @@ TEST(PartitionLoads, ARateIsTheSameWheneverItIsAsked) {
 
 TEST(PartitionLoads, ACutPartitionSharesItsCounts) {
     PartitionLoads loads;
-    loads.follow(cut_at({0, 100}));
+    loads.follow(std::make_shared<const Ring>(cut_at({0, 100})));
     for (int i = 0; i < 8; ++i) loads.read(key_of(5));
     loads.read(key_of(100));
-    loads.follow(cut_at({0, 50, 100, 200}));
+    loads.follow(std::make_shared<const Ring>(cut_at({0, 50, 100, 200})));
     EXPECT_EQ(loads.loads()[0].reads, 4u);
     EXPECT_EQ(loads.loads()[1].reads, 4u);
-    loads.follow(cut_at({0}));
+    loads.follow(std::make_shared<const Ring>(cut_at({0})));
     EXPECT_EQ(loads.loads()[0].reads, 8u) << "one that cannot be shared is lost";
 }
 
 /// One of `others` + 1 requests is not for the hot key.
 wire::HotKey found_among(int others, int each_second) {
     PartitionLoads loads;
-    loads.follow(cut_at({0, 1000, 2000, 3000, 4000}));
+    loads.follow(std::make_shared<const Ring>(cut_at({0, 1000, 2000, 3000, 4000})));
     for (std::int64_t second = 1; second < 60; ++second) {
         loads.pump(Instant{seconds(second).us});
         for (int i = 0; i < each_second; ++i) {

@@ -72,9 +72,8 @@ BucketTree& HashTrees::tree(TableId table) {
     return at->second;
 }
 
-void HashTrees::divide(std::vector<Token> partitions) {
-    if (partitions_ != nullptr && *partitions_ == partitions) return;
-    partitions_ = std::make_shared<const std::vector<Token>>(std::move(partitions));
+void HashTrees::divide(BucketTree::Partitions partitions) {
+    partitions_ = std::move(partitions);
     for (auto& [table, tree] : trees_) configure(table, tree);
 }
 

@@ -49,7 +49,7 @@ public:
 
     BucketTree& tree(TableId table);
     /// The first tokens of all partitions of the ring, ascending (BucketTree::divide).
-    void divide(std::vector<Token> partitions);
+    void divide(BucketTree::Partitions partitions);
     /// Names the tables with key groups, and the number of keys from which a group may be large.
     void watch(std::set<TableId> tables, std::uint32_t keys);
     /// The table was dropped.

@@ -107,19 +107,14 @@ void AntiEntropy::prioritise(const port::Turn& turn, TableId table, const TokenR
 void AntiEntropy::update_schedule(const port::Turn& turn) {
     const Ring& ring = this->ring();
     const bool moves = tools_.catalogue.topology().moves();
-    const bool moved =
-        moves || compared_moving_ || compared_.members != ring.members || compared_.claims != ring.claims;
+    const bool moved = moves || compared_moving_ || !ring::same_layout(*compared_, ring);
     compared_moving_ = moves;
     epoch_ = ring.epoch;
     tables_ = compared_tables(tools_.catalogue);
     std::vector<TableId> tables;
     for (const ComparedTable& table : tables_) tables.push_back(table.id);
     watch_key_groups();
-    if (moved) {
-        std::vector<Token> partitions;
-        for (const Claim& claim : ring.claims) partitions.push_back(claim.first);
-        tools_.forest.divide(std::move(partitions));
-    }
+    if (moved) tools_.forest.divide(tools_.catalogue.topology().cuts());
     // Other nodes compare groups only with nodes at the same epoch.
     for (auto& [name, running] : running_groups_) running.exchange->stop();
     running_groups_.clear();
@@ -133,10 +128,8 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
         }
     }
     // A proof about other owners says nothing about these. A table that comes or goes changes no owner.
-    if (moved) {
-        proofs_.clear();
-        compared_ = ring;
-    }
+    if (moved) proofs_.clear();
+    compared_ = tools_.catalogue.ring();
     std::ranges::sort(tables);
     std::erase_if(proofs_, [&](const auto& proofs) { return !std::ranges::binary_search(tables, proofs.first); });
     count_led();

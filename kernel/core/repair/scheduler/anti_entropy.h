@@ -175,8 +175,9 @@ private:
     std::map<std::uint64_t, RunningGroup> running_groups_;
     std::uint64_t names_ = 0;
     Epoch epoch_;
-    std::vector<ComparedTable> tables_;                  ///< as of epoch_
-    Ring compared_;                                      ///< the ring whose owners the proofs are about
+    std::vector<ComparedTable> tables_;  ///< as of epoch_
+    /// The ring whose owners the proofs are about.
+    std::shared_ptr<const Ring> compared_ = std::make_shared<const Ring>();
     bool compared_moving_ = false;                       ///< partitions moved in it
     std::set<PartitionSchedule::Place> unproven_joint_;  ///< that were set apart
     std::set<std::uint32_t> unproven_joint_groups_;

@@ -26,7 +26,7 @@ PartitionGroups partition_groups(tables::Catalogue& catalogue, const std::vector
         alike.at.assign(out.ring->claims.size(), PartitionGroups::none);
         ring::Placement& placement = *catalogue.at(alike.tables.front()).placement;
         std::map<std::pair<std::vector<NodeId>, bool>, std::uint32_t> last;  // of the groups with these owners
-        for (std::uint32_t partition = 0; partition < alike.at.size(); ++partition) {
+        for (const std::uint32_t partition : placement.partitions_of(catalogue.self())) {
             const Token first = out.ring->claims[partition].first;
             std::vector<NodeId> owners = placement.holders(first);
             if (std::ranges::find(owners, catalogue.self()) == owners.end()) continue;

@@ -1,6 +1,8 @@
 #include "request/admin/refused_requests.h"
 
 #include <map>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "request/coordinator/quorum.h"
@@ -22,22 +24,40 @@ private:
     const tables::Health& health_;
 };
 
+/// Returns the first token of each partition that has to be checked. These are the partitions of the nodes that are in
+/// trouble, and one for each stage of a rebalancing, which stands for all whose owners are healthy.
+std::vector<Token> tokens_to_check(const ring::Placement& placement, const ring::Topology& topology,
+                                   const tables::Health& health) {
+    const Ring& ring = placement.ring();
+    std::vector<bool> is_checked(ring.claims.size());
+    for (const Member& member : ring.members) {
+        const NodeId node = member.node;
+        if (health.state(node) != PeerState::down && health.takes_writes(node) && health.is_whole(node)) continue;
+        for (const std::uint32_t partition : placement.partitions_of(node)) is_checked[partition] = true;
+    }
+    std::set<std::tuple<std::uint32_t, port::MoveStage, std::uint32_t>> stages;
+    for (const port::RingSpan& span : topology.move().spans)
+        if (stages.emplace(span.layout, span.stage, span.towards).second)
+            is_checked[ring.partition_of(span.first)] = true;
+    std::vector<Token> out;
+    for (std::size_t partition = 0; partition < is_checked.size(); ++partition)
+        if (is_checked[partition]) out.push_back(ring.claims[partition].first);
+    return out;
+}
+
 class Look {
 public:
     /// `moves`: nodes may be sent partitions that they are not read for yet, which is no reason to refuse a request.
     Look(const tables::Health& health, bool writes, bool moves) : health_(health), writes_(writes), moves_(moves) {}
 
     /// Whether every key with this placement can be served at this level.
-    bool reaches(ring::Placement& placement, const Consistency& level) {
-        Token token = 0;
-        for (;;) {
+    bool reaches(ring::Placement& placement, const std::vector<Token>& tokens, const Consistency& level) {
+        for (const Token token : tokens) {
             auto needs = writes_ ? placement.write_needs(level, token) : placement.needs(level, token);
             if (!needs) return true;  // requests of this level are always refused, whichever nodes are up
             if (!reaches(placement, *needs, token)) return false;
-            const TokenRange& run = placement.run(token);
-            if (run.last == ~Token{0} || run.last < token) return true;
-            token = run.last + 1;
         }
+        return true;
     }
 
 private:
@@ -68,9 +88,10 @@ private:
 };
 
 /// Whether every key of a serial table can be read and written: stand-ins do not count there.
-bool has_majorities(ring::Placement& placement, const tables::Health& health, bool moves) {
+bool has_majorities(ring::Placement& placement, const std::vector<Token>& tokens, const tables::Health& health,
+                    bool moves) {
     SerialVotes votes;
-    for (Token token = 0;;) {
+    for (const Token token : tokens) {
         votes.begin(placement, token);
         for (SerialVotes::Voter& voter : votes.voters) {
             voter.state = SerialVotes::Voter::State::yes;
@@ -78,10 +99,8 @@ bool has_majorities(ring::Placement& placement, const tables::Health& health, bo
                            (moves || health.is_whole(voter.node));
         }
         if (!votes.is_won(SerialVotes::Of::both_sides)) return false;
-        const TokenRange& run = placement.run(token);
-        if (run.last == ~Token{0} || run.last < token) return true;
-        token = run.last + 1;
     }
+    return true;
 }
 
 }  // namespace
@@ -93,15 +112,23 @@ RefusedRequests refused_now(tables::Catalogue& catalogue, const tables::Health& 
     Look reads(health, false, moves);
     Look writes(health, true, moves);
     std::map<std::pair<const ring::Placement*, std::pair<Level, std::uint32_t>>, std::pair<bool, bool>> known;
+    std::map<const ring::Placement*, std::vector<Token>> tokens;
+    for (const port::Table& table : catalogue.tables()) {
+        const ring::Placement& placement = *catalogue.at(table.id).placement;
+        if (const auto [at, is_new] = tokens.try_emplace(&placement); is_new)
+            at->second = tokens_to_check(placement, catalogue.topology(), health);
+    }
     auto look = [&](ring::Placement& placement, const Consistency& level) {
         auto [at, is_new] = known.try_emplace({&placement, {level.level, level.count}});
-        if (is_new) at->second = {reads.reaches(placement, level), writes.reaches(placement, level)};
+        if (is_new)
+            at->second = {reads.reaches(placement, tokens[&placement], level),
+                          writes.reaches(placement, tokens[&placement], level)};
         return at->second;
     };
     for (const port::Table& table : catalogue.tables()) {
         ring::Placement& placement = *catalogue.at(table.id).placement;
         const bool is_served = catalogue.at(table.id).is_serial()
-                                   ? has_majorities(placement, health, moves)
+                                   ? has_majorities(placement, tokens[&placement], health, moves)
                                    : look(placement, table.read).first && look(placement, table.write).second;
         if (!is_served) out.tables.push_back(table.name);
     }

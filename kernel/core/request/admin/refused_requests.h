@@ -1,6 +1,6 @@
 // Finds out at which consistency levels requests are refused now, because too few nodes are up.
 //
-// Makes the same check as a coordinator before a request, once for each run of tokens with the same owners. Loop only.
+// Makes the same check as a coordinator before a request, for each partition with an owner in trouble. Loop only.
 #pragma once
 
 #include <string>

@@ -132,9 +132,11 @@ Result<void> TableChanges::check_against_ring(const port::Table& table) const {
         return fail(Code::invalid_request, kit::text("the cluster has no node in data centre '", datacentre,
                                                      "'; `ashlar status` shows each node's data centre"));
     }
-    ring::Placement placement(catalogue_.ring(), catalogue_.replicator(), table.replication, catalogue_.seat());
-    for (const Consistency& level : {table.read, table.write})
-        if (auto needs = placement.needs(level); !needs) return needs.error();
+    for (const Consistency& level : {table.read, table.write}) {
+        const auto needs =
+            catalogue_.replicator().needs(level, *catalogue_.ring(), table.replication, catalogue_.seat().datacentre);
+        if (!needs) return needs.error();
+    }
     return {};
 }
 

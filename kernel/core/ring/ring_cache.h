@@ -1,0 +1,53 @@
+// Finds the topologies and preference lists that are in use, so that each is computed only once.
+//
+// Entries are identified by their contents, and the cache keeps none of them alive. Several nodes that run in one
+// thread may share a cache, provided that their replicators of the same name place keys alike. Loop only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "ring/preference_lists.h"
+#include "ring/topology.h"
+
+namespace ashlar::ring {
+
+class RingCache {
+public:
+    /// Returns the topology of a ring at rest, with `epoch` in place of the ring's own.
+    std::shared_ptr<const Topology> topology(const Ring& ring, Epoch epoch, const std::string& replicator);
+    /// Returns the topology of a rebalancing. `members` is called only if it has to be constructed.
+    std::shared_ptr<const Topology> topology(const Ring& wanted, const port::RingMove& move,
+                                             const std::string& replicator,
+                                             const std::function<std::vector<Member>()>& members);
+
+    /// Returns the lists, and computes them at once if they are not ready. `name` identifies the replicator.
+    std::shared_ptr<const PreferenceLists> lists(const std::string& name, const Replicator& replicator,
+                                                 const std::shared_ptr<const Ring>& ring,
+                                                 const Replication& replication);
+
+    struct Reserved {
+        std::shared_ptr<PreferenceLists> lists;
+        bool is_ready = false;
+    };
+    /// Returns the lists without computing them. If they are not ready, the caller has them computed on the one thread
+    /// that does so, and then calls mark_ready().
+    Reserved reserve(const std::string& name, const std::shared_ptr<const Ring>& ring, const Replication& replication);
+    void mark_ready(const PreferenceLists& lists);
+
+private:
+    struct Entry {
+        std::string replicator;
+        std::weak_ptr<PreferenceLists> lists;
+        bool is_ready = false;
+    };
+    Reserved find(const std::string& name, const Ring& ring, const Replication& replication);
+    std::shared_ptr<const Topology> find(const std::function<bool(const Topology&)>& matches);
+
+    std::vector<Entry> lists_;
+    std::vector<std::weak_ptr<const Topology>> topologies_;
+};
+
+}  // namespace ashlar::ring

@@ -1,0 +1,38 @@
+// Computes the preference lists of new cluster metadata on a worker thread before the node stores and serves it, so
+// that the event loop finds them in the cache. Loop only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "ledger/agreed.h"
+#include "port/works.h"
+#include "ring/replicators.h"
+
+namespace ashlar::tables {
+
+/// Returns the topology of a state, from the cache if it is already in use.
+std::shared_ptr<const ring::Topology> topology_of(const ledger::Agreed& state, const ring::Replicators& replicators);
+/// Returns the replication of a table in each layout of a topology.
+std::vector<Replication> replications_of(const port::Table& table, const port::RingMove& move);
+
+class ListPreparation {
+public:
+    /// The second argument keeps the lists in the cache for as long as it is held.
+    using Then = std::function<void(const port::Turn&, std::shared_ptr<const void>)>;
+
+    ListPreparation(const ring::Replicators& replicators, port::Works& works)
+        : replicators_(replicators), works_(works) {}
+
+    /// Calls `then` once all lists of the state are ready, which may be at once. Calls complete in the order in which
+    /// they were made. All replicators that the state names must be loaded.
+    void prepare(const port::Turn& turn, const ledger::Agreed& state, Then then);
+
+private:
+    const ring::Replicators& replicators_;
+    port::Works& works_;
+    std::size_t waiting_ = 0;
+};
+
+}  // namespace ashlar::tables

@@ -1,0 +1,61 @@
+// Lets one thread at a time call a replicator.
+//
+// A worker thread computes preference lists while the event loop asks about consistency levels. The contract allows
+// that, but a plugin that keeps scratch memory between calls has worked in earlier releases, and must go on working.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+
+#include "ashlar/replicator.h"
+
+namespace ashlar::host {
+
+class SerialisedReplicator final : public Replicator {
+public:
+    explicit SerialisedReplicator(const Replicator& replicator) : replicator_(replicator) {}
+
+    void walk(const Ring& ring, Token token, const Replication& replication,
+              PreferenceList& list) const noexcept override {
+        const Ticket ticket(*this);
+        replicator_.walk(ring, token, replication, list);
+    }
+    Result<std::vector<Need>> needs(const Consistency& consistency, const Ring& ring, const Replication& replication,
+                                    View datacentre) const noexcept override {
+        const Ticket ticket(*this);
+        return replicator_.needs(consistency, ring, replication, datacentre);
+    }
+    Result<void> check(const Replication& replication) const noexcept override {
+        const Ticket ticket(*this);
+        return replicator_.check(replication);
+    }
+
+private:
+    /// Callers are served in the order of their arrival. With an ordinary mutex, the worker thread could take the lock
+    /// again and again while the event loop waits.
+    class Ticket {
+    public:
+        explicit Ticket(const SerialisedReplicator& of) : of_(of) {
+            std::unique_lock lock(of_.mutex_);
+            of_.served_.wait(lock, [this, mine = of_.next_++] { return of_.serving_ == mine; });
+        }
+        Ticket(const Ticket&) = delete;
+        Ticket& operator=(const Ticket&) = delete;
+        ~Ticket() {
+            const std::lock_guard lock(of_.mutex_);
+            ++of_.serving_;
+            of_.served_.notify_all();
+        }
+
+    private:
+        const SerialisedReplicator& of_;
+    };
+
+    const Replicator& replicator_;
+    mutable std::mutex mutex_;
+    mutable std::condition_variable served_;
+    mutable std::uint64_t next_ = 0, serving_ = 0;
+};
+
+}  // namespace ashlar::host

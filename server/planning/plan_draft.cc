@@ -1,0 +1,156 @@
+#include "server/planning/plan_draft.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "balance/cut_ring.h"
+#include "server/planning/machine_risk.h"
+#include "server/planning/plan_figures.h"
+#include "server/planning/plan_risks.h"
+#include "server/planning/rack_risk.h"
+
+namespace ashlar::balance {
+namespace {
+
+/// What comes takes as much room as it does where it is now: about as much belongs to each share. But at first all of
+/// it is in the log, as it was sent.
+void estimate_bytes(port::RingReport& report, const CopyBytes& copies, const std::map<NodeId, NodeSnapshot>& nodes) {
+    constexpr std::uint64_t log_most = 128 << 20;
+    std::uint64_t bytes = 0, shares = 0, one_copy = 0;
+    for (const port::PlannedNode& node : report.nodes) {
+        const std::uint64_t data_bytes = nodes.at(node.node).data_bytes;
+        if (node.held_now == 0 || data_bytes == 0) continue;
+        bytes += data_bytes;
+        shares += node.held_now;
+    }
+    for (const auto& [table, size] : copies) one_copy += size;
+    const std::uint64_t by_share = shares == 0 ? 0 : bytes * 1000 / shares;  // x 1000
+    std::uint64_t most = 0;
+    for (port::PlannedNode& node : report.nodes) {
+        const std::uint64_t stored = by_share * node.receives / 1000;
+        node.receives_bytes = one_copy == 0 ? stored : part_of(one_copy, node.receives);
+        report.moved_bytes += node.receives_bytes;
+        most = std::max(most, node.receives_bytes);
+        const DiskUse& disk = nodes.at(node.node).disk;
+        if (disk.size == 0) continue;
+        node.disk_bytes = disk.size;
+        // What comes is there before what goes is dropped.
+        node.disk_used_then = disk.used + std::max(stored, std::min(node.receives_bytes, log_most));
+    }
+    report.least_bytes = report.moved_bytes * 1000 / std::max<std::uint32_t>(report.moved_milli, 1);
+    report.seconds = most / bytes_a_second + 10;
+}
+
+/// Refuses a risky plan that could be committed. For any other plan, the risks become warnings.
+Result<void> judge_risks(port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
+                         const std::vector<std::string>& allow) {
+    const bool is_offer = report.plan != 0;
+    if (auto safe = check_risks(report, now, then, allow); !safe) {
+        if (is_offer) return safe;
+        report.warnings.push_back(safe.error().detail);
+    }
+    if (auto safe = check_rack_spread(now, then, allow); !safe) {
+        if (is_offer) return safe;
+        report.warnings.push_back(safe.error().detail);
+    }
+    if (auto safe = check_machine_spread(now, then, allow); !safe && is_offer) return safe;
+    for (std::string& warning : machine_warnings(then, report)) report.warnings.push_back(std::move(warning));
+    return {};
+}
+
+class Drafter {
+public:
+    Drafter(const PlanInputs& inputs, const Partitioner& partitioner, const ring::Replicators& replicators)
+        : inputs_(inputs),
+          state_(inputs.state),
+          partitioner_(partitioner),
+          replicators_(replicators),
+          now_{state_.ring, state_.tables, replicators.of(state_.replicator), inputs.lists},
+          loads_(claim_loads(widest_in(now_), inputs.measured)) {
+        for (const Member& member : state_.ring.members) disks_.push_back(inputs.nodes.at(member.node).disk);
+    }
+
+    Result<PlanDraft> run() {
+        measure();
+        if (auto planned = plan(); !planned) return planned.error();
+        std::vector<port::Table> tables = state_.tables;
+        for (const auto& [id, replication] : out_.wanted.replication)
+            std::ranges::find(tables, id, &port::Table::id)->replication = replication;
+        const PlacedTables then{out_.wanted.ring, tables, replicators_.of(out_.wanted.replicator)};
+        describe(then);
+        port::RingReport& report = out_.report;
+        if (report.no_gain.empty() && !is_imagined(inputs_.asked)) report.plan = out_.wanted.plan;
+        if (report.no_gain.empty())
+            if (auto safe = judge_risks(report, now_, then, inputs_.asked.allow); !safe) return safe.error();
+        return std::move(out_);
+    }
+
+private:
+    KeyOwners widest_in(const PlacedTables& placed) const {
+        const Replication widest = widest_replication(state_.tables);
+        return {placed.ring, placed.replicator, widest, placed.lists(widest)};
+    }
+
+    void measure() {
+        const bool balances = inputs_.asked.balance;
+        out_.edit = balances ? balancing_edit(state_.ring, loads_, disks_) : inputs_.edit;
+        // To relieve a node of large partitions, the plan must see each of them.
+        out_.spread =
+            balances ? DataSpread(state_.ring, loads_.copies) : DataSpread::roughly(state_.ring, loads_.copies);
+        if (!balances && keeps_order(partitioner_)) {
+            const CutRing cut = cut_by_data(state_.ring, inputs_.measured);
+            out_.spread = DataSpread::exactly(cut.ring, cut.bytes);
+            deal_by_data(out_.edit, cut);
+            out_.counted = std::accumulate(cut.bytes.begin(), cut.bytes.end(), std::uint64_t{0});
+        }
+        out_.copies = copy_bytes(now_, out_.spread, inputs_.measured);
+    }
+
+    Result<void> plan() {
+        auto wanted = plan_ring(state_, out_.edit, partitioner_, replicators_);
+        // A partitioner that places nodes at random turns greater weights into many more claims.
+        if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
+            return fail(Code::unsupported,
+                        "a disk is nearly full, but this partitioner cannot move individual partitions: increase the "
+                        "capacity of the other nodes instead (`ashlar cluster plan --capacity NODE=WEIGHT`)");
+        if (!wanted) return wanted.error();
+        out_.wanted = std::move(*wanted);
+        return {};
+    }
+
+    void describe(const PlacedTables& then) {
+        port::RingReport& report = out_.report;
+        report = figures(now_, then, inputs_.datacentre, out_.spread, out_.copies);
+        report.epoch = state_.epoch();
+        for (port::PlannedNode& node : report.nodes) {
+            node.name = inputs_.nodes.at(node.node).name;
+            node.machine = inputs_.nodes.at(node.node).machine;
+        }
+        std::ranges::sort(report.nodes, {}, &port::PlannedNode::name);
+        estimate_bytes(report, out_.copies, inputs_.nodes);
+        if (!inputs_.asked.balance) return;
+        judge_balance(report, widest_in(now_), widest_in(then), loads_, disks_);
+        for (const NodeId node : loads_.unknown)
+            report.warnings.push_back(inputs_.nodes.at(node).name +
+                                      " did not report its load, so the plan assumes the average of the other nodes");
+    }
+
+    const PlanInputs& inputs_;
+    const ledger::Agreed& state_;
+    const Partitioner& partitioner_;
+    const ring::Replicators& replicators_;
+    const PlacedTables now_;
+    const ClaimLoads loads_;
+    std::vector<DiskUse> disks_;
+    PlanDraft out_;
+};
+
+}  // namespace
+
+Result<PlanDraft> draft_plan(const PlanInputs& inputs, const Partitioner& partitioner,
+                             const ring::Replicators& replicators) {
+    return Drafter(inputs, partitioner, replicators).run();
+}
+
+}  // namespace ashlar::balance
