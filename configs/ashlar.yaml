@@ -131,7 +131,8 @@ limits:
   # Size at which a page of a scan ends. Values above 12 MiB are treated as 12 MiB. (bytes; 64 KiB to 64 MiB)
   page_bytes: 4 MiB
   # Memory for client scans. The same amount is available for scans on behalf of other nodes. Further scans
-  # wait or are rejected as overloaded. (bytes; 1 MiB to 64 GiB)
+  # wait or are rejected as overloaded, but tables that use little may exceed it by a quarter. (bytes; 1 MiB
+  # to 64 GiB)
   # scan_bytes: 64 MiB
   # Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as
   # overloaded. (integer; 16 to 1000000)

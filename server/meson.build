@@ -8,6 +8,7 @@ operator_modules_library = static_library('ashlar-operator-modules',
   'planning/capacity_watch.cc', 'planning/claim_loads.cc', 'planning/copy_bytes.cc', 'planning/data_spread.cc', 'planning/group_notes.cc',
   'planning/imagined_nodes.cc', 'planning/load_plan.cc', 'planning/machine_risk.cc', 'planning/only_copies.cc', 'planning/plan_draft.cc',
   'planning/plan_figures.cc', 'planning/plan_risks.cc', 'planning/rack_risk.cc', 'planning/ring_changes.cc', 'planning/ring_simulation.cc', 'planning/ring_view.cc',
+  'quota/local_usage.cc', 'quota/usage_exchange.cc',
   dependencies: kernel, include_directories: server_folders)
 operator_modules = declare_dependency(link_with: operator_modules_library, dependencies: kernel, include_directories: server_folders)
 

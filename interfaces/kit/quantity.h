@@ -21,6 +21,12 @@ struct Unit {
 inline constexpr Unit time_units[] = {{"ms", 1},        {"s", 1000},       {"min", 60'000},   {"m", 60'000},
                                       {"h", 3'600'000}, {"d", 86'400'000}, {"w", 604'800'000}};
 
+/// In bytes.
+inline constexpr Unit size_units[] = {{"B", 1},          {"k", 1 << 10},    {"K", 1 << 10},   {"KB", 1 << 10},
+                                      {"KiB", 1 << 10},  {"M", 1 << 20},    {"MB", 1 << 20},  {"MiB", 1 << 20},
+                                      {"G", 1 << 30},    {"GB", 1 << 30},   {"GiB", 1 << 30}, {"T", 1LL << 40},
+                                      {"TB", 1LL << 40}, {"TiB", 1LL << 40}};
+
 /// One number, or several with units that get smaller, as in 1h30m. `bare`: the size of a number without a unit.
 /// Nothing for anything else, and for what does not fit.
 inline std::optional<std::int64_t> read_quantity(std::string_view text, std::span<const Unit> units,

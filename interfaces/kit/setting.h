@@ -19,6 +19,8 @@ namespace ashlar::kit {
 
 /// Sorted, each once.
 using Names = std::vector<std::string>;
+/// A size, which people write with a unit: 20GiB.
+using ByteCount = std::uint64_t;
 /// Values of settings as people type them, by the names of their rows.
 using SettingTexts = std::map<std::string, std::string>;
 
@@ -35,8 +37,8 @@ enum class Use : std::uint8_t {
 
 template <class Owner>
 struct Setting {
-    using Member = std::variant<bool Owner::*, std::uint32_t Owner::*, std::string Owner::*, Duration Owner::*,
-                                Consistency Owner::*, Replication Owner::*, Names Owner::*>;
+    using Member = std::variant<bool Owner::*, std::uint32_t Owner::*, ByteCount Owner::*, std::string Owner::*,
+                                Duration Owner::*, Consistency Owner::*, Replication Owner::*, Names Owner::*>;
     View name;            ///< as on a command line: "blind-puts"
     Member member;        ///< its default is the member's
     std::uint32_t since;  ///< the release that came with it: 300 is 0.3.0

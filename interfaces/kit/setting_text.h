@@ -63,6 +63,24 @@ struct Form<std::uint32_t> {
     static std::string wrong(std::uint32_t most) { return text("is not a whole number from 0 to ", most); }
 };
 template <>
+struct Form<ByteCount> {
+    static bool read(View text, std::uint32_t, ByteCount& out) {
+        const auto bytes = read_quantity(text, size_units, 1);
+        out = static_cast<ByteCount>(bytes.value_or(0));
+        return bytes.has_value();
+    }
+    /// Uses the largest unit that divides the size exactly.
+    static std::string write(ByteCount value) {
+        constexpr std::array<View, 5> units{"", "KiB", "MiB", "GiB", "TiB"};
+        std::size_t unit = 0;
+        for (; value != 0 && value % 1024 == 0 && unit + 1 < units.size(); ++unit) value /= 1024;
+        return text(value, units[unit]);
+    }
+    static std::string wrong(std::uint32_t) {
+        return "is not a size: write a whole number of bytes, KiB, MiB, GiB or TiB, such as 500MiB";
+    }
+};
+template <>
 struct Form<std::string> {
     static bool read(View text, std::uint32_t, std::string& out) { return (out = text).size() <= name_bytes_max; }
     static std::string write(const std::string& value) { return value; }

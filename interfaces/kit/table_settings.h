@@ -22,6 +22,8 @@ struct TableSettings {
     std::uint32_t requests_a_second = 0;
     bool read_only = false;
     std::string group_by;
+    ByteCount quota_bytes = 0;
+    bool deletion_protection = false;
     bool operator==(const TableSettings&) const = default;
 };
 
@@ -48,6 +50,9 @@ inline constexpr Setting<TableSettings> table_settings[] = {
     {"group-by", &TableSettings::group_by, 800,
      "Separator byte for key groups, such as / or 0x00; the part of a key before it is the partition key", 0,
      Use::fixed},
+    {"quota-bytes", &TableSettings::quota_bytes, 1000,
+     "Maximum size of the table's keys and values, such as 20GiB, not counting replicas; 0 means no limit"},
+    {"deletion-protection", &TableSettings::deletion_protection, 1000, "Refuse to drop the table"},
 };
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");

@@ -74,7 +74,10 @@ const i32 ERROR_OVERLOADED = 4
  * fixes the problem.
  */
 const i32 ERROR_NOT_AUTHORIZED = 5
-/** The disks of the replicas are full. Retry after an operator has freed space. */
+/**
+ * The disks of the replicas are full, or the table has reached its quota. Do not retry until space has been freed or
+ * the quota has been raised; `detail` says which.
+ */
 const i32 ERROR_NO_SPACE = 6
 /** A disk operation failed. Retry on another node. */
 const i32 ERROR_IO = 7

@@ -214,6 +214,11 @@ struct TableDescription {
   15: optional bool blind_puts
   /** All other settings that differ from their defaults, in the form of SetTableRequest.settings. */
   16: optional list<Fact> settings
+  /**
+   * From describe_tables: how much of its quota the table uses, in the whole cluster. Absent if the table has no quota
+   * or has not been measured yet.
+   */
+  17: optional i64 used_bytes
 }
 /** Reports which members already enforce a change of permissions or limits. */
 struct Confirmation {

@@ -85,6 +85,17 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full, or will be within hours"
           action: "Free or add disk space, or drop a table. Removing keys does not help, because each removal writes a tombstone."
 
+      - alert: AshlarTableNearQuota
+        expr: max by (job, table) (ashlar_table_quota_used_bytes{job="ashlar"} / ashlar_table_quota_bytes{job="ashlar"}) >= 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Table {{ $labels.table }} uses at least 90% of its quota"
+          action: >-
+            A table that reaches its quota rejects writes that add data. Remove keys, or raise the quota with
+            `ashlar table alter {{ $labels.table }} --quota-bytes SIZE`.
+
       - alert: AshlarWritesRefused
         expr: ashlar_writable{job="ashlar"} == 0
         for: 1m

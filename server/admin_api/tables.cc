@@ -132,6 +132,8 @@ Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesReque
             return asking.node.admit(asking.user, {kit::right::read, kit::text("read '", table.name, "'"), table.name});
         }
         thrift::TableDescription& one = answer.tables.emplace_back(described(table));
+        if (const auto used = asking.node.table_usage().of(table.id))
+            one.__set_used_bytes(static_cast<std::int64_t>(*used));
         if (!sizes) continue;
         const auto found = sizes->find(table.id);
         const TableSize held = found == sizes->end() ? TableSize{} : found->second;

@@ -4,6 +4,7 @@
 #include "server/backup/checkpoints.h"
 #include "server/inspect/key_explain.h"
 #include "server/planning/ring_changes.h"
+#include "server/quota/usage_exchange.h"
 
 namespace ashlar::server {
 namespace {
@@ -26,6 +27,7 @@ OperatorModules::OperatorModules(node::Node& node)
     attach<balance::RingChanges>(node, at.ring_mover, at.load_survey, watch, at.guard);
     attach<request::KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
     attach<backup::Checkpoints>(node, at);
+    attach<quota::UsageExchange>(node, at);
     jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
                                     at.missing, at.changes, at.guard);
 }

@@ -69,6 +69,19 @@ void write_storage(const StatusFacts& status, MetricText& out) {
     out.metric("ashlar_storage_log_bytes", "Size of the commit log.").value(engine.log_bytes);
 }
 
+/// Every table with a quota is reported, because an alert depends on it.
+void write_quotas(const MetricsFacts& facts, MetricText& out) {
+    std::vector<const port::Table*> measured;
+    for (const port::Table& table : facts.tables)
+        if (facts.usage != nullptr && facts.usage->of(table.id)) measured.push_back(&table);
+    if (measured.empty()) return;
+    out.metric("ashlar_table_quota_bytes", "Quota of a table.");
+    for (const port::Table* table : measured) out.value(table->quota_bytes, label_text({{"table", table->name}}));
+    out.metric("ashlar_table_quota_used_bytes", "How much of its quota a table uses, in the whole cluster.");
+    for (const port::Table* table : measured)
+        out.value(*facts.usage->of(table->id), label_text({{"table", table->name}}));
+}
+
 void write_tables(const MetricsFacts& facts, MetricText& out) {
     out.metric("ashlar_tables", "Number of tables. The first 100, sorted by name, have per-table metrics.")
         .value(facts.tables.size());
@@ -196,6 +209,7 @@ std::string metrics_page(const MetricsFacts& facts) {
                   "Time taken to sync the commit log to disk. In sync mode always, writes wait for this.");
     write_latency(facts.syncs, "", out);
     write_tables(facts, out);
+    write_quotas(facts, out);
     write_replication(facts, out);
     write_security(status.security, out);
     write_counters(status.counters, out);

@@ -28,6 +28,7 @@ struct MetricsFacts {
     WallTime started;
     ProcessFigures process;
     Latency syncs;  ///< of the commit log
+    const tables::TableUsage* usage = nullptr;
 };
 
 std::string metrics_page(const MetricsFacts& facts);

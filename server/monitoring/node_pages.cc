@@ -77,7 +77,8 @@ HttpResponse NodePages::metrics() {
                              readiness_of(status, stopping_()).ready,
                              started_,
                              process_figures(descriptors_),
-                             node_.syncs.so_far()};
+                             node_.syncs.so_far(),
+                             &info_.table_usage()};
     return {200, metrics_page(facts), metrics_type};
 }
 

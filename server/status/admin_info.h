@@ -17,6 +17,7 @@
 #include "port/admin_calls.h"
 #include "ring/shares.h"
 #include "server/inspect/admin_job.h"
+#include "tables/table_usage.h"
 #include "wire/message.h"
 
 namespace ashlar::host {
@@ -146,6 +147,7 @@ struct AdminInfo {
     std::function<std::optional<TableSizes>()> table_sizes;
     std::function<Result<ConsoleLink>(const port::User&)> open_console{};
     std::function<std::vector<ClientCertificate>()> clients{};
+    std::function<const tables::TableUsage&()> table_usage{};
 
     const std::vector<port::Table>& tables() const { return state().agreed.tables; }
 };

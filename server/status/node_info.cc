@@ -313,6 +313,7 @@ AdminInfo admin_info(const NodeInfo& at) {
     };
     out.state = [at]() -> const ledger::State& { return at.ledger.state(); };
     out.table_sizes = [at] { return at.node->table_sizes(); };
+    out.table_usage = [at]() -> const tables::TableUsage& { return at.node->table_usage(); };
     out.config = [at]() -> const std::vector<Config::Entry>& { return at.setup.config.entries(); };
     out.plugins = [at] { return plugins_of(at.setup); };
     out.errands = [at] { return jobs_of(at); };

@@ -21,7 +21,7 @@ ONE = RequestOptions(consistency=Consistency(level=constants.LEVEL_ONE))
 # The rules that each class proves.
 OF_CLUSTERS = {"AshlarRequestsSlow", "AshlarRequestsFail", "AshlarNodeDown", "AshlarNotScraped", "AshlarHintsNearlyFull",
                "AshlarReplicasNotCompared", "AshlarRequestsRefused"}
-OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld"}
+OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld", "AshlarTableNearQuota"}
 OF_DISKS = {"AshlarDiskNearlyFull", "AshlarWritesRefused"}
 
 
@@ -94,7 +94,7 @@ class OfNodes(Failing):
         waiting = self.workspace.daemon("waiting", cluster__initial_size=3, listen__peers="127.0.0.1:0",
                                         listen__background="127.0.0.1:0", listen__http="127.0.0.1:0").start()
         crowded = self.workspace.daemon("crowded", limits__connections=1, listen__http="127.0.0.1:0").start()
-        prometheus = self.watch(waiting, crowded, self.damaged())
+        prometheus = self.watch(waiting, crowded, self.damaged(), self.near_quota())
         with Store(crowded.client_port) as store:
             def connect():
                 store.get(GetRequest(table="default", key=b"cup"))
@@ -102,6 +102,12 @@ class OfNodes(Failing):
 
             with self.repeating(connect):
                 prometheus.wait_firing(*OF_NODES)
+
+    def near_quota(self):
+        daemon = self.workspace.daemon("limited", listen__http="127.0.0.1:0").start()
+        Cli(daemon)("table", "alter", "default", "--quota-bytes", "1000")
+        Cli(daemon)("put", "cup", "t" * 850)
+        return daemon
 
     def damaged(self):
         """A node alone with a block that has a wrong checksum, and a backup of three days ago."""

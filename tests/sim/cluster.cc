@@ -51,7 +51,7 @@ void Cluster::draw() {
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
     if (plan_.rights || plan_.serial) storm_.older = 0;  // beside one of them nobody is granted anything, and no table is serial
-    if (plan_.machines) storm_.older = 0;  // they could not read such a ring
+    if (plan_.machines || plan_.quotas) storm_.older = 0;  // they could not read such a ring
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
     if (!plan_.scales && std::ranges::count(plan_.without, "haste") == 0)
         draw_haste(storm_, swarm_, SeededRandom(plan_.seed ^ 0x6861737465));
@@ -198,6 +198,10 @@ Verdict Cluster::run() {
     schedule(storm_.cut_site_every, &Cluster::cut_site);
     schedule(swarm_.table_change_every, &Cluster::change_table);
     schedule(storm_.ring_change_every, &Cluster::change_ring);
+    if (plan_.quotas) {
+        schedule(seconds(5), &Cluster::change_quota);
+        schedule(seconds(2), &Cluster::try_protection);
+    }
     if (plan_.rights) {
         schedule(milliseconds(700), &Cluster::change_rights);
         schedule(milliseconds(40), &Cluster::use_rights);

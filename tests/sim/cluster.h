@@ -101,6 +101,13 @@ private:
     void change_rights();
     void use_rights();
 
+    // cluster_quotas.cc
+    void change_quota();
+    void try_protection();
+    void set_quota(const std::string& table, std::uint64_t bytes);
+    std::string wrong_usage() const;
+    void check_quotas();
+
     // cluster_serial.cc
     void draw_serial(SeededRandom random);
     void make_serial_table();
@@ -231,6 +238,10 @@ private:
     Agenda agenda_;
     TableWatch watch_;
     Users users_;
+    struct {
+        bool changes_quota = false, changes_protection = false;
+        std::optional<bool> is_protected;  ///< as the operator was told; no value: unknown, or there is no such table
+    } isolation_;
     Verdict verdict_;
     std::unique_ptr<Model> model_;
     std::unique_ptr<Network> network_;

@@ -63,6 +63,7 @@ void Cluster::heal() {
     start_all();
     quiet_since_ = agenda_.now();
     if (wrong() || !settle()) return;
+    if (serial_ && plan_.quotas) check_quotas();
     if (serial_) return judge_serial();
     model_->converged();
     compare_tables();
@@ -74,6 +75,7 @@ void Cluster::heal() {
     auto second = read_all(Consistency{Level::all, 0}, false);
     if (!wrong() && !ttls() && first != second) complain("two reads at level all differ");
     if (!wrong()) compare_replicas();
+    if (!wrong() && plan_.quotas) check_quotas();
     if (!wrong() && plan_.groups) compare_lists();
     if (!wrong()) read_all(Consistency{Level::one, 0}, true);
     if (!wrong() && storm_.silent_loss) lose_key_silently();
@@ -137,6 +139,7 @@ std::string Cluster::unsettled() const {
     if (watch_.state == TableWatch::State::changing) return kit::text("table ", watch_.name, " is being changed");
     if (rival_busy_) return kit::text("table ", rival_, " is being changed");
     if (users_.is_changing) return "rights are being changed";
+    if (isolation_.changes_quota || isolation_.changes_protection) return "a table's settings are being changed";
     if (const std::string moves = moving(); !moves.empty()) return moves;
     if (buried_ && is_to_be_given_up(*serving().front()->machine))
         return kit::text("n", *buried_, " is still a member");

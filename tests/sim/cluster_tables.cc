@@ -19,6 +19,8 @@ void Cluster::agreed(std::uint32_t place) {
     for (port::Table& table : now.tables) {
         table.readers = table.writers = {};
         table.requests_a_second = 0;
+        table.quota_bytes = 0;
+        table.deletion_protection = false;
     }
     Epoch epoch = now.ring.epoch;
     if (epoch < post.highest)

@@ -23,6 +23,7 @@ MODES = {
     "serial": ("--engine lsm --serial", 25),
     "counters": ("--engine lsm --counters", 10),
     "rights": ("--engine lsm --rights", 25),
+    "quotas": ("--engine lsm --quotas", 10),
     "groups": ("--engine lsm --groups --partitioner any", 10),
     "machines": ("--engine lsm --machines", 2),
     "scales": ("--engine lsm --scales", 5),

@@ -19,6 +19,7 @@ struct Plan {
     std::uint32_t nodes = 0;            ///< of a cluster; 0: drawn
     bool scales = false;                ///< its size follows a load
     bool rights = false;                ///< users come, whose rights change
+    bool quotas = false;                ///< quotas and deletion protection change
     bool serial = false;                ///< its clients use a serial table
     bool counters = false;              ///< with `serial`: crowds of clients also increment counters
     bool machines = false;              ///< two nodes share each machine, and fail together

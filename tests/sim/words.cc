@@ -12,6 +12,7 @@ std::size_t take_words(std::span<const std::string> words, Plan& plan) {
     if (word == "--verbose") return plan.verbose = true, 1;
     if (word == "--scales") return plan.cluster = plan.scales = true, 1;
     if (word == "--rights") return plan.cluster = plan.rights = true, 1;
+    if (word == "--quotas") return plan.cluster = plan.quotas = true, 1;
     if (word == "--serial") return plan.cluster = plan.serial = true, 1;
     if (word == "--counters") return plan.cluster = plan.serial = plan.counters = true, 1;
     if (word == "--machines") return plan.cluster = plan.machines = true, 1;
@@ -48,6 +49,7 @@ std::string words_for(const Plan& plan) {
     if (plan.cluster) words += plan.nodes == 0 ? std::string(" --nodes any") : kit::text(" --nodes ", plan.nodes);
     if (plan.scales) words += " --scales";
     if (plan.rights) words += " --rights";
+    if (plan.quotas) words += " --quotas";
     if (plan.serial) words += plan.counters ? " --counters" : " --serial";
     if (plan.machines) words += " --machines";
     if (plan.groups) words += " --groups";

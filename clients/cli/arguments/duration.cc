@@ -3,13 +3,6 @@
 #include <charconv>
 
 namespace ashlar::cli {
-namespace {
-
-constexpr kit::Unit sizes[] = {{"B", 1},         {"k", 1 << 10},  {"K", 1 << 10},  {"KB", 1 << 10},
-                               {"KiB", 1 << 10}, {"M", 1 << 20},  {"MB", 1 << 20}, {"MiB", 1 << 20},
-                               {"G", 1 << 30},   {"GB", 1 << 30}, {"GiB", 1 << 30}};
-
-}  // namespace
 
 std::optional<std::int64_t> parse_number(std::string_view text, std::int64_t first, std::int64_t last) {
     if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
@@ -28,7 +21,7 @@ std::optional<std::int64_t> parse_milliseconds(std::string_view text) {
 }
 
 std::optional<std::int64_t> parse_bytes(std::string_view text) {
-    return kit::read_quantity(text, sizes, 1);
+    return kit::read_quantity(text, kit::size_units, 1);
 }
 
 }  // namespace ashlar::cli

@@ -42,8 +42,11 @@ Result<Done> RestoredTable::look() {
 }
 
 Result<Done> RestoredTable::create() {
-    if (!exists)
-        if (auto prepared = target_.prepare(boost::json::serialize(from.settings)); !prepared) return prepared;
+    if (!exists) {
+        boost::json::object settings = from.settings;
+        settings.erase("quota_bytes");  // The plan sets it after the keys.
+        if (auto prepared = target_.prepare(boost::json::serialize(settings)); !prepared) return prepared;
+    }
     restorer.know(target_.merges());
     return Done{};
 }

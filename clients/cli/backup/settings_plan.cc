@@ -1,6 +1,7 @@
 #include "backup/settings_plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "arguments/aliases.h"
 #include "kit/rights.h"
@@ -152,6 +153,9 @@ private:
         if (auto read = read_settings(table.from->settings, kit::table_settings, recorded); !read) return read;
         // Earlier releases let a CRDT table have a default TTL, which can no longer be set.
         if (recorded.resolver == "crdt") recorded.ttl = table.settings ? table.settings->ttl : Duration{0};
+        // The table may have been over its quota, so it gets the quota only after its keys.
+        const kit::ByteCount quota =
+            std::exchange(recorded.quota_bytes, table.settings ? table.settings->quota_bytes : 0);
         const kit::TableSettings before = table.settings.value_or(recorded);
         kit::TableSettings next = before;
         std::string created, kept;
@@ -173,10 +177,19 @@ private:
             else if (*read_only)
                 kept += (kept.empty() ? "" : ", ") + std::string("read-only false instead of true");
         }
+        if (wanted_.rights || !table.settings || (table.is_unused && before.quota_bytes == 0))
+            next.quota_bytes = quota;
+        else if (quota != before.quota_bytes)
+            kept += kit::text(kept.empty() ? "" : ", ", "quota-bytes ",
+                              kit::Form<kit::ByteCount>::write(before.quota_bytes), " instead of ",
+                              kit::Form<kit::ByteCount>::write(quota));
+        const bool tightens_quota =
+            next.quota_bytes != 0 && (before.quota_bytes == 0 || next.quota_bytes < before.quota_bytes);
         if (auto done = take_grants(*table.from, recorded, next); !done) return done;
         if (!table.settings) out_.changes.push_back({Step::create, table.name, "", "", created, ""});
         for (const auto& row : kit::table_settings) {
-            const bool freezes = row.name == "read-only" && next.read_only;
+            const bool freezes =
+                (row.name == "read-only" && next.read_only) || (row.name == "quota-bytes" && tightens_quota);
             compare(is_access_setting(row.name) ? Step::access
                     : freezes                   ? Step::freeze
                                                 : Step::alter,

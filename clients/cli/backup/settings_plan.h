@@ -37,7 +37,7 @@ struct SettingChange {
         create,  ///< `to` lists the settings of the new table
         access,  ///< all in one call, before the keys, so that applications may write meanwhile
         alter,
-        freeze,  ///< makes the table read-only, after its keys
+        freeze,  ///< makes the table read-only or limits its size, after its keys
     };
     Step step = Step::alter;
     std::string table;  ///< empty: the cluster

@@ -49,6 +49,7 @@ json::object json_table(const thrift::TableDescription& table) {
     if (table.per_datacentre.empty()) out.erase("per_datacentre");
     if (table.__isset.keys_here) out["keys_here"] = table.keys_here;
     if (table.__isset.bytes_here) out["bytes_here"] = table.bytes_here;
+    if (table.__isset.used_bytes) out["used_bytes"] = table.used_bytes;
     return out;
 }
 
@@ -64,6 +65,23 @@ json::object json_table(const thrift::TableDescription& table, const std::option
     out["copies_wanted"] = wanted;
     out["copies_there"] = there;
     return out;
+}
+
+/// Prints a line for each table that has a quota.
+void print_usage(const std::vector<thrift::TableDescription>& tables, Session& session) {
+    for (const auto& table : tables) {
+        const auto quota = static_cast<double>(settings_of(table).quota_bytes);
+        if (quota == 0) continue;
+        if (!table.__isset.used_bytes) {
+            session.out.line(escape(table.name) + " has a quota of " + byte_size(quota) +
+                             " and is still being measured");
+            continue;
+        }
+        const auto used = static_cast<double>(table.used_bytes);
+        session.out.line(kit::text(escape(table.name), " uses ", byte_size(used), " of its quota of ", byte_size(quota),
+                                   " (", static_cast<std::uint64_t>(std::min(used * 100 / quota, 1e18)), "%)",
+                                   used >= quota ? ", so writes that add data are rejected" : ""));
+    }
 }
 
 void print_tables(const std::vector<thrift::TableDescription>& tables, const std::optional<RingNodes>& nodes,
@@ -141,6 +159,7 @@ Exit run(const TableList&, Session& session) {
     const auto nodes = nodes_of(session);
     if (!session.json) {
         print_tables(answer->tables, nodes, session);
+        print_usage(answer->tables, session);
         return Exit::ok;
     }
     auto document = json_document();
@@ -156,7 +175,11 @@ Exit run(const TableShow& wanted, Session& session) {
     request.__set_name(wanted.name);
     auto answer = session.admin.ask(Repeat::elsewhere, &Client::describe_tables, request);
     if (!answer) return session.fail(answer.failure());
-    if (!answer->tables.empty()) return show(answer->tables.front(), session);
+    if (!answer->tables.empty()) {
+        const Exit shown = show(answer->tables.front(), session);
+        if (!session.json) print_usage(answer->tables, session);
+        return shown;
+    }
     Failure missing = failed("table " + wanted.name + " does not exist: see ashlar table list");
     missing.exit = Exit::not_found;
     return session.fail(missing);
@@ -215,7 +238,7 @@ void add_table(Verb& ashlar) {
     Verb& table = ashlar.verb("table", "Create, list, alter and drop tables");
     table.verb("list", "List all tables and their settings").does<TableList>(run);
 
-    Verb& describe = table.verb("describe", "Show the settings of one table");
+    Verb& describe = table.verb("describe", "Show the settings of one table, and how much of its quota it uses");
     auto& shown = describe.does<TableShow>(run);
     describe.option("name", &shown.name, "Table name").required().offers(Offers::tables);
     describe.check([&shown](const Common&) -> std::optional<Failure> {

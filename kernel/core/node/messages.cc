@@ -124,6 +124,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    // `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },
+                   // The usage of tables with a quota.
+                   [&](const wire::UsageReport&) { pass_on(); },
+                   [&](const wire::UsageTotals&) { pass_on(); },
                    // Changes of rights.
                    [&](const wire::RightsRequest& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::RightsResponse& m) { rights_survey.hear(turn, from, m); },

@@ -121,9 +121,9 @@ void Node::attach(std::unique_ptr<Module> module) {
 
 Services Node::services() {
     Components& c = *components_;
-    return {c.parts,       c.engine,       c.works,        c.changes,     c.guard,
-            c.members,     c.health,       c.catalogue,    c.replicators, c.missing,
-            c.maintenance, c.anti_entropy, c.block_repair, c.ring_mover,  c.load_survey};
+    return {c.parts,        c.engine,     c.works,       c.changes, c.guard,       c.members,
+            c.health,       c.catalogue,  c.replicators, c.missing, c.maintenance, c.anti_entropy,
+            c.block_repair, c.ring_mover, c.load_survey, c.forest,  c.range_hashes};
 }
 
 const Ring& Node::ring() const {
@@ -148,6 +148,10 @@ std::string_view Node::clients_at(NodeId node) const {
 
 std::optional<TableSizes> Node::table_sizes() const {
     return components_->parts.engine->table_sizes();
+}
+
+const tables::TableUsage& Node::table_usage() const {
+    return components_->catalogue.usage();
 }
 
 Facts Node::facts() const {

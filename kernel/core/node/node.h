@@ -111,6 +111,8 @@ public:
     Facts facts() const;
     /// What this node's engine holds of each table.
     std::optional<TableSizes> table_sizes() const;
+    /// How much of their quotas the tables use.
+    const tables::TableUsage& table_usage() const;
     /// Which requests are refused now because too few nodes are up.
     request::RefusedRequests refused() const;
     /// The share of each member in a table. Fails with unavailable before there is a ring, or with not_found.

@@ -25,6 +25,8 @@ struct Services {
     const repair::BadBlockRepair& block_repair;
     const balance::RingMover& ring_mover;
     balance::LoadSurvey& load_survey;
+    repair::HashTrees& forest;
+    repair::RangeHashes& range_hashes;
 };
 
 }  // namespace ashlar::node

@@ -22,6 +22,7 @@
 #include "tables/deduplicating_resolver.h"
 #include "tables/missing_ranges.h"
 #include "tables/replica_orders.h"
+#include "tables/table_usage.h"
 
 namespace ashlar::tables {
 
@@ -137,6 +138,8 @@ public:
     /// What the partitions of the wanted ring cost this node as a replica.
     ring::PartitionLoads& loads() { return loads_; }
     const ring::PartitionLoads& loads() const { return loads_; }
+    TableUsage& usage() { return usage_; }
+    const TableUsage& usage() const { return usage_; }
     /// This node has read a list that begins with this key: a request for its group.
     void count_list(EntryKey first);
     NodeId self() const { return seat_.self; }
@@ -160,6 +163,7 @@ private:
     WallTime tombstones_from_{0};
     bool keeps_order_ = false;
     ring::PartitionLoads loads_;
+    TableUsage usage_;
 };
 
 }  // namespace ashlar::tables

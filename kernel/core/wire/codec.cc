@@ -77,7 +77,7 @@ const char* name_of(const Message& message) {
         "sync_result",    "forward_ready",   "forward_start",    "load_request",     "load_response",
         "group_request",  "group_response",  "group_result",     "hints_request",    "hints_response",
         "rights_request", "rights_response", "serial_request",   "serial_response",  "serial_read",
-        "serial_write",   "serial_vote",     "decided"};
+        "serial_write",   "serial_vote",     "decided",          "usage_report",     "usage_totals"};
     return names[message.index()];
 }
 

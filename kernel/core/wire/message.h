@@ -335,6 +335,24 @@ struct HintsResponse {
     bool none = false;  ///< and the sender finds the other one up, so it takes no more for it
 };
 
+// ---- quotas (background); since protocol 13 ----
+
+/// The size of a table on some nodes.
+struct MeasuredTable {
+    TableId table;
+    std::uint64_t bytes = 0;
+    std::uint64_t coverage = 0;  ///< The sum of the token ranges that were measured. The whole ring is 2^32.
+};
+/// The sums of a node and its descendants, which it sends to its parent (server/quota/usage_exchange.h).
+struct UsageReport {
+    std::vector<MeasuredTable> tables;
+    bool urgent = false;  ///< A table may be about to reach its quota.
+};
+/// The usage of the tables in the whole cluster, which a node passes on to its children.
+struct UsageTotals {
+    std::vector<TableBytes> tables;
+};
+
 /// The order is the number on the wire (codec.h): only ever append.
 using Message =
     std::variant<Greeting, ReadRequest, ReadResponse, WriteRequest, WriteResponse, ScanRequest, ScanResponse,
@@ -343,7 +361,7 @@ using Message =
                  RelayRequest, HashRequest, HashResponse, FetchRequest, FetchResponse, PushEntries, EntriesAck,
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
                  GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
-                 SerialRead, SerialWrite, SerialVote, Decided>;
+                 SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals>;
 
 /// Whose words a frame carries.
 struct Sender {

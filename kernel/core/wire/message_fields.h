@@ -439,5 +439,22 @@ void fields(Io& io, M& m, const LoadResponse*) {
     });
     io.list(m.replicators, 1, plugins_max, [](Io& one, auto& replicator) { one.text(replicator); });
 }
+template <class Io, class M>
+void fields(Io& io, M& m, const UsageReport*) {
+    constexpr std::size_t measured_least = 3;
+    io.list(m.tables, measured_least, pieces_max, [](Io& one, auto& table) {
+        one.u32(table.table.value);
+        one.number(table.bytes);
+        one.number(table.coverage);
+    });
+    io.flag(m.urgent);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const UsageTotals*) {
+    io.list(m.tables, table_bytes_least, pieces_max, [](Io& one, auto& table) {
+        one.u32(table.table.value);
+        one.number(table.bytes);
+    });
+}
 
 }  // namespace ashlar::wire

@@ -172,7 +172,7 @@ struct MemberRows {
                "Size at which a page of a scan ends. Values above 12 MiB are treated as 12 MiB."),
         member("limits.scan_bytes", &Limits::scan_bytes, mib, 64 * gib,
                "Memory for client scans. The same amount is available for scans on behalf of other nodes. Further "
-               "scans wait or are rejected as overloaded."),
+               "scans wait or are rejected as overloaded, but tables that use little may exceed it by a quarter."),
         member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
                "Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as "
                "overloaded.",

@@ -36,21 +36,21 @@ TEST(Slab, AnIdFindsItsOwnTenantOnly) {
 
 TEST(Budget, SharesComeBackByThemselves) {
     Budget budget(10);
-    Budget::Share large = budget.take(20);
+    Budget::Share large = budget.take(TableId{1}, 20);
     EXPECT_TRUE(large.given()) << "alone it may be too large";
-    EXPECT_FALSE(budget.take(1).given());
+    EXPECT_FALSE(budget.take(TableId{1}, 1).given());
     large = {};
     EXPECT_EQ(budget.used(), 0u);
-    Budget::Share first = budget.take(6);
-    EXPECT_FALSE(budget.take(5).given());
+    Budget::Share first = budget.take(TableId{1}, 6);
+    EXPECT_FALSE(budget.take(TableId{1}, 5).given());
     {
-        Budget::Share second = budget.take(4);
+        Budget::Share second = budget.take(TableId{1}, 4);
         EXPECT_TRUE(second.given());
         Budget::Share moved = std::move(second);
         EXPECT_EQ(budget.used(), 10u);
     }
     EXPECT_EQ(budget.used(), 6u);
-    first = budget.take(4);
+    first = budget.take(TableId{1}, 4);
     EXPECT_EQ(budget.used(), 4u);
 }
 

@@ -9,6 +9,7 @@
 #include "merging.h"
 #include "random.h"
 #include "tables/deduplicating_resolver.h"
+#include "tables/table_usage.h"
 
 namespace ashlar::repair {
 namespace {
@@ -25,6 +26,7 @@ public:
         const std::uint64_t what = random_.below(1000);
         if (what < 550) return write(random_.below(keys_));
         if (what < 700) return compare();
+        if (what < 720) return measure();
         if (what < 850) return move_clock();
         if (what < 920) return store_.trees->pass(milliseconds(300));
         if (what < 990) return maintain();
@@ -111,6 +113,7 @@ private:
         } else {
             now_ = now_ + up_to(2);
         }
+        latest_ = std::max(latest_, now_);
         WallTime& permit = permits_[random_.below(permits_.size())];
         if (random_.one_in(25))
             permit = engine_keep_.forget_before;
@@ -181,6 +184,30 @@ private:
             ASSERT_EQ(told.tombstones, tombstones_in(request.pieces[i], keep)) << "range " << i;
         }
     }
+    /// The size that a quota counts, measured as the quota module does it.
+    void measure() {
+        ASSERT_TRUE(store_.trees->ask({summed_table, Keep{now_, WallTime{0}}, false, {}}));
+        const TokenRange range = random_.one_in(4) ? some_range() : partitions_[random_.below(partitions_.size())];
+        BucketTree::Size size;
+        store_.trees->forest.tree(summed_table).add_size(range, now_, size);
+        const auto scanned = store_.trees->ask({summed_table, Keep{now_, WallTime{0}}, false, size.unknown});
+        ASSERT_TRUE(scanned);
+        for (const Content& piece : scanned->pieces) size.bytes += piece.bytes;
+        // After the clock was set back a little, values stay expired.
+        ASSERT_LE(size.bytes, bytes_in(range, now_));
+        ASSERT_GE(size.bytes, bytes_in(range, latest_));
+    }
+    std::uint64_t bytes_in(const TokenRange& tokens, WallTime now) {
+        const tables::DeduplicatingResolver resolver(*store_.resolver);
+        ScanRange range;
+        range.tokens = tokens;
+        const auto snapshot = store_.engine->snapshot();
+        std::uint64_t sum = 0;
+        for (const auto cursor = std::move(*snapshot->scan(range)); *cursor->next();)
+            if (const auto bytes = tables::counted_bytes_in(*resolver.settle(cursor->entry(), {}), now))
+                sum += cursor->key().key.size() + bytes;
+        return sum;
+    }
     /// The keys that count in a hash, but show no value to a reader.
     std::uint32_t tombstones_in(const TokenRange& tokens, const Keep& keep) {
         const tables::DeduplicatingResolver resolver(*store_.resolver);
@@ -202,6 +229,7 @@ private:
     const bool has_tiny_queues_ = random_.one_in(3), is_throttled_ = random_.one_in(3);
     std::vector<TokenRange> partitions_;
     WallTime now_{seconds(1000).us};
+    WallTime latest_ = now_;             ///< that the clock has shown
     std::array<WallTime, 4> permits_{};  ///< of each partition
     Keep engine_keep_{WallTime{0}, WallTime{0}};
     std::uint64_t counter_ = 0;

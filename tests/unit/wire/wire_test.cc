@@ -126,6 +126,8 @@ std::vector<Message> one_of_each() {
         SerialWrite{Ref{17}, Epoch{2}, 3, EntryKey{4, TableId{3}, "key"}, "entry"},
         SerialVote{Ref{17}, Fault{2, "why"}, 3, true, "entry", true, true},
         Decided{Epoch{5}, ballot},
+        UsageReport{{MeasuredTable{TableId{3}, 4, 5}}, true},
+        UsageTotals{{TableBytes{TableId{3}, 4}}},
     };
 }
 

@@ -11,7 +11,7 @@
 // something has changed in a way that was not tracked (mark()), or after a number of writes that is about as large as
 // the bucket. The last rule costs about one read entry per write. It keeps bulk loads from being tracked key by key.
 //
-// A bucket takes 88 bytes, and the inner nodes a third of that. Loop only. Nothing here fails.
+// A bucket takes 96 bytes, and the inner nodes a third of that. Loop only. Nothing here fails.
 //
 // Source: G. DeCandia et al., "Dynamo: Amazon's Highly Available Key-value Store", SOSP 2007, section 4.7 (Merkle trees
 // per key range); the fixed borders and the commutative hash are ours, for rings that change.
@@ -89,6 +89,18 @@ public:
     /// About how many keys are in a range. A stale bucket counts with the keys that it had when it was last known.
     std::uint64_t keys_about(const TokenRange& range) const { return keys_about(Place{0, whole_circle}, range); }
 
+    /// What the entries of some ranges count towards a quota.
+    struct Size {
+        std::uint64_t bytes = 0;
+        WallTime expires = no_moment;     ///< Without writes, `bytes` does not change before this time.
+        std::vector<TokenRange> unknown;  ///< These parts are not included, and must be scanned.
+    };
+    /// Adds the size of a range as of `now`. Unlike a hash, a size does not depend on purge permits.
+    void add_size(const TokenRange& range, WallTime now, Size& size);
+    /// Sums the sizes of all writes to the table, whatever they replace. This bounds its growth between two sizes.
+    void note_written(std::uint64_t bytes) { written_bytes_ += bytes; }
+    std::uint64_t written_bytes() const { return written_bytes_; }
+
     std::size_t buckets() const { return buckets_; }
     std::uint32_t full() const { return full_; }
 
@@ -129,6 +141,7 @@ private:
 
     void mark_range(const Place& place, const TokenRange& range);
     std::uint64_t keys_about(const Place& place, const TokenRange& range) const;
+    void add_size(const Place& place, const TokenRange& range, WallTime now, Size& size) const;
     Place quarter(const Place& parent, unsigned which) const;
     Place quarter_with(const Place& parent, Token token) const;
     Place bucket_with(Token token) const;
@@ -167,6 +180,7 @@ private:
     std::vector<Node> nodes_;           ///< the first covers the whole table
     std::vector<std::uint32_t> spare_;  ///< groups of four children that are free again
     std::size_t buckets_ = 1;
+    std::uint64_t written_bytes_ = 0;
 };
 
 }  // namespace ashlar::repair

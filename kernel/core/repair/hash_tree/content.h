@@ -33,9 +33,10 @@ struct Delta {
     SetHash sum;
     std::uint32_t keys = 0;
     std::uint32_t tombstones = 0;
+    std::uint64_t bytes = 0;
 
     friend Delta operator-(const Delta& a, const Delta& b) {
-        return {a.sum - b.sum, a.keys - b.keys, a.tombstones - b.tombstones};
+        return {a.sum - b.sum, a.keys - b.keys, a.tombstones - b.tombstones, a.bytes - b.bytes};
     }
     bool operator==(const Delta&) const = default;
 };
@@ -59,6 +60,7 @@ struct Content {
     WallTime forgotten = no_moment;  ///< no purge that is still to come is earlier
     WallTime expired = before_all;   ///< the latest expiry that is included
     WallTime purged = before_all;    ///< the latest purge that is included
+    std::uint64_t bytes = 0;         ///< what the entries count towards a quota (tables/table_usage.h)
 
     bool has_due_transitions(const Keep& keep) const { return expires <= keep.now || forgotten < keep.forget_before; }
     bool holds(const Keep& keep) const {
@@ -70,12 +72,13 @@ struct Content {
     }
     WallTime& next(Transition::Kind kind) { return kind == Transition::Kind::expiry ? expires : forgotten; }
     WallTime& latest(Transition::Kind kind) { return kind == Transition::Kind::expiry ? expired : purged; }
-    Delta totals() const { return {sum, keys, tombstones}; }
+    Delta totals() const { return {sum, keys, tombstones, bytes}; }
 
     Content& operator+=(const Delta& delta) {
         sum += delta.sum;
         keys += delta.keys;
         tombstones += delta.tombstones;
+        bytes += delta.bytes;
         return *this;
     }
     Content& operator+=(const Content& other) {

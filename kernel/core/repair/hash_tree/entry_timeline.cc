@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kit/serial_entry.h"
+#include "tables/table_usage.h"
 
 namespace ashlar::repair {
 namespace {
@@ -18,22 +19,24 @@ Content content_of(View key, View settled, WallTime now) {
         if (serial->is_over(now)) {
             content.forgotten = serial->last_time();
             content.tombstones = 1;
-        } else if (serial->expires.us != 0) {
-            content.expires = serial->expires;
+            return content;
         }
+        if (serial->expires.us != 0) content.expires = serial->expires;
+        content.bytes = key.size() + tables::counted_bytes(serial->value);
         return content;
     }
     WallTime newest{0};  // The entry is purged as a whole, when its newest tombstone may be.
-    bool has_values = false;
     kit::EntryWalk walk(kit::without_records(settled));
     for (kit::StoredVersion version; walk.next(version);) {
-        has_values = has_values || version.kind == VersionKind::value;
+        if (version.kind == VersionKind::value) content.bytes += tables::counted_bytes(version.value);
         if (version.kind == VersionKind::value && version.expires > now)
             content.expires = std::min(content.expires, version.expires);
         if (version.kind != VersionKind::value)
             newest = std::max(newest, version.kind == VersionKind::removed ? version.wall : version.expires);
     }
-    if (!has_values) {
+    if (content.bytes != 0) {
+        content.bytes += key.size();
+    } else {
         content.forgotten = newest;
         content.tombstones = 1;
     }

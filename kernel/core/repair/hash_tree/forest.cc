@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tables/table_usage.h"
+
 namespace ashlar::repair {
 namespace {
 
@@ -20,6 +22,7 @@ void HashTrees::track(std::span<const Write> batch, StorageEngine& engine) {
     for (const Write& write : batch) {
         BucketTree* tree = find(write.key.table);
         if (tree == nullptr) continue;
+        tree->note_written(write.key.key.size() + tables::counted_bytes(write.entry));
         if (waiting() >= waiting_most_ || !waiting_.add(write.key, engine)) tree->mark(write.key.token);
     }
 }

@@ -59,13 +59,13 @@ void RangeHashes::pump(const port::Turn& turn) {
 
 Instant RangeHashes::due() const {
     if (working_ || stopped_) return port::never;
-    if (scan_ != nullptr) return scan_at_;
-    return waiting_.empty() ? update_at_ : std::min(update_at_, scan_at_);
+    if (scan_ != nullptr) return scan_due();
+    return waiting_.empty() ? update_at_ : std::min(update_at_, scan_due());
 }
 
 void RangeHashes::go_on(const port::Turn& turn) {
     while (!working_ && !stopped_) {
-        const bool may_scan = scan_at_ <= turn.now.steady;
+        const bool may_scan = scan_due() <= turn.now.steady;
         if (scan_ != nullptr) return may_scan ? continue_scan(turn) : void();
         Waiting* front = waiting_.empty() ? nullptr : &waiting_.front();
         if (front != nullptr && !std::exchange(front->is_current, true) && !forest_.is_current(front->request.table)) {
@@ -162,7 +162,7 @@ void RangeHashes::begin_scan(const port::Turn& turn, const Scan& next) {
 
 void RangeHashes::continue_scan(const port::Turn& turn) {
     working_ = true;
-    const std::uint64_t budget = pace_.pressure_milli() == 0 ? ~std::uint64_t{0} : base::BackgroundPace::step_bytes;
+    const std::uint64_t budget = pressure_milli() == 0 ? ~std::uint64_t{0} : base::BackgroundPace::step_bytes;
     auto work = base::work_of([&scan = *scan_, &joiner = joiner_, budget]() -> Result<void> {
         const auto is_complete = scan.reader.step(*scan.snapshot, joiner, budget);
         if (!is_complete) return is_complete.error();
@@ -174,7 +174,7 @@ void RangeHashes::continue_scan(const port::Turn& turn) {
         const std::uint64_t bytes = scan_->reader.bytes() - before, cost = bytes / scanned_bytes_per_cost;
         scanned_bytes_.add(static_cast<std::int64_t>(bytes));
         pace_.worked(cost);
-        scan_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pace_.pressure_milli());
+        scan_at_ = later.now.steady + throttle_.pause_after(later.now.steady, cost, pressure_milli());
         if (stopped_ || !outcome) scan_.reset();
         if (stopped_) return;
         if (!outcome)

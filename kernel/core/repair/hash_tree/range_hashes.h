@@ -65,6 +65,8 @@ public:
     void ask(const port::Turn& turn, HashRequest request, Then then);
     void pump(const port::Turn& turn);
     Instant due() const;
+    /// While this is set, scans are not throttled for the sake of clients.
+    void hurry(bool hurries) { hurries_ = hurries; }
     /// Reads nothing more; waiting requests get no answer.
     void stop() { stopped_ = true; }
     /// The largest groups of keys that scans have met, of those that reach `large_from`.
@@ -99,6 +101,8 @@ private:
         bool is_complete = false;
     };
     void go_on(const port::Turn& turn);
+    std::uint32_t pressure_milli() const { return hurries_ ? 0 : pace_.pressure_milli(); }
+    Instant scan_due() const { return hurries_ ? Instant{0} : scan_at_; }
     /// Moves the waiting writes into the trees, as of a snapshot that was taken just now.
     void update_trees(const port::Turn& turn, std::shared_ptr<const Snapshot> now);
     /// Adds what is known. False: `next` must be scanned first.
@@ -140,6 +144,7 @@ private:
     Instant update_at_ = port::never;  ///< when the waiting writes have waited long enough
     Instant full_batch_at_{0};         ///< until then a full batch keeps growing
     bool working_ = false;
+    bool hurries_ = false;
     bool stopped_ = false;
     Meter::Counter &scans_, &scanned_bytes_, &tracked_keys_;
 };

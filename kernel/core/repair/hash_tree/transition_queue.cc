@@ -55,4 +55,13 @@ void TransitionQueue::advance(const Keep& keep, Content& content) {
     }
 }
 
+std::optional<Content> TransitionQueue::after_expiries(WallTime now, Content content) const {
+    const Lane& own = lanes_[static_cast<std::size_t>(Transition::Kind::expiry)];
+    if (own.horizon <= now) return std::nullopt;
+    auto at = own.queued.begin();
+    for (; at != own.queued.end() && at->at <= now; ++at) content += at->delta;
+    content.expires = at == own.queued.end() ? own.horizon : at->at;
+    return content;
+}
+
 }  // namespace ashlar::repair

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "repair/hash_tree/content.h"
@@ -19,7 +20,7 @@ namespace ashlar::repair {
 class TransitionQueue {
 public:
     /// The memory of one queued transition.
-    static constexpr std::size_t transition_bytes = 32;
+    static constexpr std::size_t transition_bytes = 40;
 
     /// Starts empty, with the content's next expiry and purge as its horizons.
     explicit TransitionQueue(const Content& content);
@@ -30,6 +31,8 @@ public:
     bool remove(const Transition& transition, Content& content);
     /// Includes the queued transitions that are due.
     void advance(const Keep& keep, Content& content);
+    /// Returns the bucket's content after the expiries up to `now`, or no value if some are beyond the horizon.
+    std::optional<Content> after_expiries(WallTime now, Content content) const;
 
 private:
     struct Queued {

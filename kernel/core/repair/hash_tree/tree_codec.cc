@@ -1,4 +1,4 @@
-// Version 1 of the saved hash trees. docs/internals/disk.md, section "Trees", has the table.
+// The format of the saved hash trees. docs/internals/disk.md, section "Trees", has the table.
 #include "repair/hash_tree/tree_codec.h"
 
 #include <bit>
@@ -14,12 +14,12 @@ namespace ashlar::repair {
 namespace {
 
 constexpr std::uint64_t magic = 0x3145'5254'5248'5341;  // "ASHRTRE1", little-endian
-constexpr std::uint32_t format = 1;
+constexpr std::uint32_t format = 1000;
 /// Covers sum_of() and the form in which entries are hashed: a change of either needs a new version.
 constexpr std::uint64_t sum_version = 1;
 constexpr std::size_t head_bytes = 8 + 4 + 8 + 4 + 8 + 8 + 8 + 4 + 8;
 constexpr std::size_t piece_head_bytes = 4 + 4 + 8;
-constexpr std::size_t bucket_most = 1 + 16 + 5 + 8;
+constexpr std::size_t bucket_most = 1 + 16 + 5 + 10 + 8;
 /// After so many bytes the remaining buckets are saved as stale, one byte each.
 constexpr std::uint64_t known_most = TreeRecording::bytes_max / 4 * 3;
 
@@ -47,6 +47,7 @@ void put_bucket(kit::Writer& out, const BucketTree::Bucket& bucket, bool known) 
     out.u64(bucket.content.sum.low);
     out.u64(bucket.content.sum.high);
     out.varint(bucket.content.keys);
+    out.varint(bucket.content.bytes);
     if (expires) out.i64(bucket.content.expires.us);
 }
 
@@ -63,6 +64,7 @@ std::optional<BucketTree::Bucket> take_bucket(kit::Reader& in, Token first) {
     const std::uint64_t keys = in.varint();
     if (keys > UINT32_MAX) return std::nullopt;
     bucket.content.keys = static_cast<std::uint32_t>(keys);
+    bucket.content.bytes = in.varint();
     if ((opening & expires_mark) != 0) bucket.content.expires.us = in.i64();
     return in.ok() ? std::optional(bucket) : std::nullopt;
 }

@@ -35,6 +35,12 @@ Result<void> take_table(ledger::Agreed& state, port::Table& table) {
     if (at == state.tables.end() || at->name != table.name) {
         return fail(Code::not_found, kit::text("there is no table '", table.name, "'"));
     }
+    if (at->deletion_protection)
+        return fail(
+            Code::invalid_request,
+            kit::text("table '", table.name,
+                      "' has deletion protection and was not dropped. To drop it, first run: ashlar table alter ",
+                      table.name, " --no-deletion-protection"));
     table = *at;
     state.tables.erase(at);
     return {};

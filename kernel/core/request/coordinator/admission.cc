@@ -190,7 +190,6 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
                       "' does not allow blind puts, which would leave existing values as siblings: pass the context "
                       "from a read to replace the values that were read, or set overwrite to replace all values"));
     op.ticket = request.ticket;
-    op.table = table.table->id;
     op.token = ring::token_of(gate.partitioner, item.key, table.separator);
     op.key.assign(item.key);
     op.began = turn.now.steady;

@@ -91,11 +91,11 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
         return replies_.refuse(turn, request.ticket, increments_not_spoken(common_protocol_.get()));
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
-    if (auto room = ops_.check_room(batch ? request.items.size() : 1); !room) {
-        return replies_.refuse(turn, request.ticket, room.error());
-    }
+    const port::Table& settings = *(*table)->table;
+    if (const std::size_t slots = batch ? request.items.size() : 1; !ops_.has_room(settings.id, slots))
+        return replies_.refuse(turn, request.ticket, ops_.no_room(settings, slots));
     if (batch) return begin_batch(turn, **table, request);
-    Operation& op = ops_.take();
+    Operation& op = ops_.take(settings.id);
     const base::SlotId id = op.id;
     const auto admitted = request.call == port::Call::scan
                               ? scans_.admit(turn, **table, request, op)
@@ -112,7 +112,7 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
     const base::SlotId batch = replies_.begin_batch(request);
     std::set<View> named;  // The batch's request ID can identify only one write per key.
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
-        Operation& op = ops_.take();
+        Operation& op = ops_.take(table.table->id);
         const base::SlotId id = op.id;
         auto admitted = admit_item(context_, turn, table, request, request.items[i], op);
         if (admitted && op.writes() && op.request.given() && !named.insert(request.items[i].key).second)

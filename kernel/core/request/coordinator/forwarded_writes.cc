@@ -37,7 +37,7 @@ wire::ForwardResponse declined(wire::Ref ref, const Error& error) {
 void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
     auto admitted = admit(turn, from, ask);
     if (!admitted) return (void)ops_.send(turn, from, declined(ask.ref, admitted.error()));
-    Operation& op = ops_.take();
+    Operation& op = ops_.take(ask.key.table);
     const base::SlotId id = op.id;
     from_message(ask, op);
     op.doubted = admitted->doubted;
@@ -88,11 +88,11 @@ NodeId Forwarder::origin_of(const Operation& op) {
 Result<Forwarder::Admitted> Forwarder::admit(const port::Turn& turn, NodeId from, const wire::ForwardRequest& ask) {
     if (ops_.closed()) return fail(Code::closed, "this node is stopping; use another node");
     if (ops_.away(turn.now.steady)) return fail(Code::unavailable, std::string(was_away_words));
-    if (auto room = ops_.check_room(1); !room) return room.error();
     auto admitted =
         context_.fence.admit(turn, from, ask.epoch, ask.key.table, TokenRange{ask.key.token, ask.key.token});
     if (!admitted) return admitted.error().code == Code::not_found ? table_dropped() : admitted.error();
     tables::ServedTable* const table = *admitted;
+    if (!ops_.has_room(ask.key.table, 1)) return ops_.no_room(*table->table, 1);
     if (table->is_serial()) return fail(Code::invalid_request, "only the leader can write a key in a serial table");
     if (!single_key(ask.call) || ask.key.key.empty())
         return fail(Code::invalid_request, "only single-key requests can be forwarded");

@@ -47,6 +47,13 @@ bool may_be_done_elsewhere(Code code) {
     }
 }
 
+/// A full table is full on every node, unlike a full disk.
+bool is_over_quota(tables::Catalogue& catalogue, const Operation& op, Code code) {
+    if (code != Code::no_space || op.call == port::Call::remove) return false;
+    const tables::ServedTable* table = catalogue.find(op.table);
+    return table != nullptr && catalogue.usage().is_full(*table->table);
+}
+
 }  // namespace
 
 bool Forwarder::forward(const port::Turn& turn, Operation& op, const tables::ServedTable& table) {
@@ -198,7 +205,8 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
         if (answer.landed != wire::Landed::maybe) {
             unchoose(*op);
             if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
-            const bool elsewhere = may_be_done_elsewhere(static_cast<Code>(answer.fault.code));
+            const auto code = static_cast<Code>(answer.fault.code);
+            const bool elsewhere = may_be_done_elsewhere(code) && !is_over_quota(context_.catalogue, *op, code);
             if (elsewhere && (op->awaits_replicas() || ask_next(turn, *op))) return ops_.park(id);
         }
     }

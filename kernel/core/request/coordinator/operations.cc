@@ -30,21 +30,26 @@ bool may_be_passed_by(const Operation& op, const ReplicaRequest& ask) {
 
 }  // namespace
 
-Operation& Operations::take() {
+Operation& Operations::take(TableId table) {
     const base::SlotId id = slots_.take();
     Operation& op = at(id);
     op.id = id;
+    op.table = table;
+    shares_.add(table);
     return op;
 }
 
 void Operations::end(base::SlotId id) {
-    if (at(id).stage() == Stage::completing) --completing_;
+    if (const Operation& op = at(id); op.stage() == Stage::completing)
+        --completing_;
+    else
+        shares_.remove(op.table);
     deadlines_.clear(id.index);
     slots_.give_back(id);
 }
 
 base::SlotId Operations::rename(base::SlotId id) {
-    Operation& op = take();
+    Operation& op = take(at(id).table);
     const base::SlotId fresh = op.id;
     std::swap(op, at(id));
     op.id = fresh;
@@ -57,12 +62,14 @@ void Operations::begin_completing(Operation& op) {
     op.enter(Stage::completing);
     op.epoch_wait.until = port::never;  // Replicas that are in another epoch get a hint instead.
     ++completing_;
+    shares_.remove(op.table);
 }
 
-Result<void> Operations::check_room(std::size_t more) const {
-    if (waiting() + more <= context_.limits.requests_in_flight) return {};
-    return fail(Code::overloaded, kit::text(waiting(), " requests are in flight, and the limit is ",
-                                            context_.limits.requests_in_flight, " (limits.requests_in_flight)"));
+Error Operations::no_room(const port::Table& table, std::size_t more) const {
+    const std::uint32_t limit = context_.limits.requests_in_flight;
+    if (waiting() + more <= limit) return shares_.refusal(table.id, table.name, limit);
+    return fail(Code::overloaded, kit::text(waiting(), " requests are in flight, and the limit is ", limit,
+                                            " (limits.requests_in_flight)"));
 }
 
 void Operations::park(base::SlotId id) {

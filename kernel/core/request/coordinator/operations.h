@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/deadlines.h"
+#include "base/fair_slots.h"
 #include "base/slab.h"
 #include "member/members.h"
 #include "request/coordinator/admission.h"
@@ -23,7 +24,8 @@ public:
     Operations(const AdmissionContext& context, member::Members& members, Meter& meter, std::uint64_t life)
         : context_(context), members_(members), timings_(context.limits, meter), life_(life) {}
 
-    Operation& take();
+    /// Begins an operation, which counts towards the share of this table until its client has a reply.
+    Operation& take(TableId table);
     /// Returns nullptr if the operation has ended. Use this for IDs from responses, callbacks and queues.
     Operation* find(base::SlotId id) { return slots_.find(id); }
     /// Returns an operation that cannot have ended.
@@ -48,8 +50,12 @@ public:
     std::size_t completing() const { return completing_; }
     void begin_completing(Operation& op);
     bool idle() const { return slots_.used() == 0; }
-    /// Fails if `more` additional operations would exceed limits.requests_in_flight.
-    Result<void> check_room(std::size_t more) const;
+    /// Whether `more` additional operations are within limits.requests_in_flight and within the table's share of it.
+    bool has_room(TableId table, std::size_t more) const {
+        return shares_.admits(table, more, waiting(), context_.limits.requests_in_flight);
+    }
+    /// The error for operations that has_room() does not admit.
+    Error no_room(const port::Table& table, std::size_t more) const;
 
     /// Sets the operation's next timer, and locks the key of a write that is waiting for a read. This must be called
     /// whenever an operation is left waiting for something new. It does nothing if the operation has ended.
@@ -108,6 +114,7 @@ private:
     LatencyTracker timings_;
     base::Slab<Operation> slots_;
     std::size_t completing_ = 0;
+    base::FairSlots shares_;
     base::Deadlines deadlines_;
     KeyLocks key_locks_;
     std::deque<base::SlotId> ready_;

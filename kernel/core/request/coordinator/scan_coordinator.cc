@@ -14,13 +14,9 @@ namespace {
 constexpr std::uint64_t replies_in_memory = 4;
 /// A small page may have to examine many entries, and should not need a round trip for each.
 constexpr std::uint64_t page_bytes_least = 256 * 1024;
-/// A page takes up to about 10 ms on a worker thread, so the last of this many waits about a second.
+/// A page takes up to about 10 ms on a worker thread, so the last of this many waits about a second. The limit
+/// applies to each table.
 constexpr std::size_t waiting_max = 256;
-
-bool reserve(base::Budget& memory, ScanPlan& plan) {
-    plan.room = memory.take(replies_in_memory * plan.bounds().bytes);
-    return plan.room.given();
-}
 
 }  // namespace
 
@@ -41,7 +37,6 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
 
     op.call = port::Call::scan;
     op.ticket = request.ticket;
-    op.table = from.table;
     op.began = turn.now.steady;
     op.deadline = request.deadline;
     op.strict = request.strict.value_or(table.table->owners_only);
@@ -74,37 +69,61 @@ void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
     send_page(turn, op);
 }
 
-/// Returns false if the page has been queued, or refused because the queue is full.
+bool ScanCoordinator::try_to_reserve(const Operation& op) {
+    ScanPlan& plan = plan_of(op);
+    plan.room = memory_.take(op.table, replies_in_memory * plan.bounds().bytes);
+    if (plan.room.given()) last_admitted_ = op.table;
+    return plan.room.given();
+}
+
+/// Returns false if the page has been queued, or refused because its table's queue is full.
 bool ScanCoordinator::reserve_memory(const port::Turn& turn, Operation& op) {
-    if (waiting_.empty() && reserve(memory_, plan_of(op))) return true;
-    if (waiting_.size() >= waiting_max) {
+    if (!waiting_.contains(op.table) && try_to_reserve(op)) return true;
+    std::deque<base::SlotId>& queue = waiting_[op.table];
+    if (queue.size() >= waiting_max) {
         lifecycle_.refuse(
             turn, op.id,
             fail(Code::overloaded,
-                 kit::text(waiting_.size(), " scans are already waiting for memory (limits.scan_bytes)")));
+                 kit::text(queue.size(), " scans of this table are already waiting for memory (limits.scan_bytes)")));
         return false;
     }
     op.enter(Stage::queued);
-    waiting_.push_back(op.id);
+    queue.push_back(op.id);
     return false;
 }
 
-void ScanCoordinator::admit_waiting() {
-    for (; !waiting_.empty(); waiting_.pop_front()) {
-        const base::SlotId id = waiting_.front();
-        const Operation* op = ops_.find(id);
-        if (op == nullptr) continue;
-        if (!reserve(memory_, plan_of(*op))) return;
-        ops_.make_ready(id);
+Operation* ScanCoordinator::next_waiting() {
+    const auto rank = [this](const Operation& op) {
+        return std::pair(memory_.used_by(op.table), op.table <= last_admitted_);
+    };
+    Operation* next = nullptr;
+    for (auto at = waiting_.begin(); at != waiting_.end();) {
+        std::deque<base::SlotId>& queue = at->second;
+        while (!queue.empty() && ops_.find(queue.front()) == nullptr) queue.pop_front();
+        if (queue.empty()) {
+            at = waiting_.erase(at);
+            continue;
+        }
+        Operation& first = ops_.at(queue.front());
+        if (next == nullptr || rank(first) < rank(*next)) next = &first;
+        ++at;
+    }
+    return next;
+}
+
+void ScanCoordinator::admit_queued_pages() {
+    while (const Operation* op = next_waiting()) {
+        if (!try_to_reserve(*op)) return;
+        waiting_[op->table].pop_front();
+        ops_.make_ready(op->id);
     }
 }
 
 void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment) {
-    Operation& op = ops_.take();
+    Operation& op = ops_.take(whole.table);
     const base::SlotId id = op.id;
     const ScanPlan& plan = plan_of(whole);
     op.call = port::Call::scan;
-    op.table = whole.table;
     op.strict = whole.strict;
     op.read_level = whole.read_level;
     op.read_needs = whole.read_needs;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -33,8 +34,10 @@ public:
     /// Fills in the operation for a page. Fails with invalid_request for a bad page token or consistency level.
     Result<void> admit(const port::Turn& turn, const tables::ServedTable& table, const port::Request& request,
                        Operation& op);
-    /// The pages that wait for memory.
-    void admit_waiting();
+    /// Resumes the pages that wait for memory, as far as there is some.
+    void admit_waiting() {
+        if (!waiting_.empty()) admit_queued_pages();
+    }
     /// Whether the term of this segment has changed since its replicas were asked.
     bool is_outdated(const Operation& segment);
     /// Frees the state of an operation that is ending. If it is a page, its segments end too.
@@ -78,7 +81,12 @@ private:
     SegmentState& segment_of(const Operation& op) { return segments_.at(op.scanning.segment); }
 
     // scan_coordinator.cc
+    bool try_to_reserve(const Operation& op);
     bool reserve_memory(const port::Turn& turn, Operation& op);
+    /// Returns the first waiting page of the table that uses the least memory, or nullptr if no page is waiting. Tables
+    /// that use the same amount take turns.
+    Operation* next_waiting();
+    void admit_queued_pages();
     void begin_segment(const port::Turn& turn, const Operation& whole, ScanPlan::Segment& segment);
     void send_page(const port::Turn& turn, Operation& op);
 
@@ -102,7 +110,8 @@ private:
     base::Budget memory_;  ///< This must outlive the shares that pages hold of it.
     base::Slab<PageState> pages_;
     base::Slab<SegmentState> segments_;
-    std::deque<base::SlotId> waiting_;  ///< pages that wait for memory
+    TableId last_admitted_;                                ///< The table whose page was the last to get memory.
+    std::map<TableId, std::deque<base::SlotId>> waiting_;  ///< The pages that wait for memory, oldest first.
 };
 
 }  // namespace ashlar::request

@@ -81,7 +81,8 @@ VersionMaker::VersionMaker(const AdmissionContext& context, RequestLifecycle& li
       writes_(writes),
       siblings_warned_(meter.metric("ashlar_siblings_warnings_total",
                                     "Writes to keys with more than limits.siblings_warn siblings.",
-                                    "request_siblings_warned")) {}
+                                    "request_siblings_warned")),
+      over_quota_(tables::quota_rejections(meter)) {}
 
 void VersionMaker::begin(const port::Turn& turn, Operation& op, const Held* own) {
     const tables::ServedTable* table = context_.catalogue.find(op.table);
@@ -107,6 +108,8 @@ VersionMaker::Lookup VersionMaker::lookup_for(const port::Turn& turn, const Oper
     // A remove reports whether there was a value, and a node that only finishes a write has nothing else to send.
     if (op.call == port::Call::remove || op.forwarding.only_finishes) return Lookup::required;
     if (table.resolver.resolver->needs_held(change_of(op, turn.now))) return Lookup::required;
+    // A full table accepts only writes that are no larger than what they replace.
+    if (context_.catalogue.usage().is_full(*table.table)) return Lookup::required;
     // The stored version may have a timestamp from the future, which the new version must exceed.
     if (table.resolver.stamps_decide() && context_.stamps.knows_stamps_ahead(turn.now.wall)) return Lookup::required;
     // The context says what the put replaces, and without a request ID the put cannot be a retry.
@@ -155,6 +158,15 @@ void VersionMaker::observe_stamps(const port::Turn& turn, Operation& op, const t
     if (!table.resolver.stamps_decide()) return;
     context_.stamps.observe(reading, turn.now.wall);
     op.stamp = std::max(op.stamp, tables::latest_of(reading));
+}
+
+/// Checks that a new entry does not make its key larger.
+Result<void> VersionMaker::admit_to_full_table(const tables::ServedTable& table, View stored, View made, WallTime now) {
+    const auto joined = stored.empty() ? Result<Bytes>(Bytes(made)) : table.resolver.resolver->join(stored, made);
+    if (!joined) return joined.error();
+    if (tables::counted_bytes_in(*joined, now) <= tables::counted_bytes_in(stored, now)) return {};
+    over_quota_.add();
+    return context_.catalogue.usage().refusal(*table.table);
 }
 
 /// Checks that the key has room for the sibling that a blind write adds.
@@ -251,6 +263,8 @@ void VersionMaker::make(const port::Turn& turn, Operation& op, const Held* held)
         change.past = *op.lookup.past;
     auto entry = resolver.update(stored, change, recording_of(turn, op, *table, held));
     if (!entry) return refuse(entry.error());
+    if (context_.catalogue.usage().is_full(*table->table) && !change.remove)
+        if (auto fits = admit_to_full_table(*table, stored, *entry, turn.now.wall); !fits) return refuse(fits.error());
     if (per_key) {
         if (auto opened = resolver.read(*entry, turn.now.wall, reading_); !opened) return refuse(opened.error());
         dot = newest_of(dot.actor, reading_);

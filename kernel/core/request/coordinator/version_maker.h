@@ -38,6 +38,7 @@ private:
     void note_lookup(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     void look_up(const port::Turn& turn, Operation& op, Lookup lookup);
     void make(const port::Turn& turn, Operation& op, const Held* held);
+    Result<void> admit_to_full_table(const tables::ServedTable& table, View stored, View made, WallTime now);
     Result<void> admit_sibling(const Operation& op, const Reading& reading, View held);
     Change stamped_change(const port::Turn& turn, Operation& op, const tables::ServedTable& table);
     tables::Recording recording_of(const port::Turn& turn, const Operation& op, tables::ServedTable& table,
@@ -53,6 +54,7 @@ private:
     Retries& retries_;
     WritePhase& writes_;
     Meter::Counter& siblings_warned_;
+    Meter::Counter& over_quota_;
     ManySiblings crowded_;
     std::uint32_t unseen_puts_ = 0;  ///< The number of puts since the last one that saw the stored entry.
     Reading reading_;

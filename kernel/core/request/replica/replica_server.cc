@@ -54,9 +54,12 @@ ReplicaServer::ReplicaServer(tables::Catalogue& catalogue, const tables::EpochFe
       replica_(engine, works, syncs, hints, *this),
       scan_room_(limits.scan_bytes) {}
 
-Result<void> ReplicaServer::admit() const {
+Result<void> ReplicaServer::admit(TableId table) const {
     if (closed_) return fail(Code::closed, "this node is stopping");
-    if (asked_.used() < limits_.requests_in_flight) return {};
+    if (shares_.admits(table, 1, asked_.used(), limits_.requests_in_flight)) return {};
+    if (const tables::ServedTable* served = catalogue_.find(table);
+        served != nullptr && asked_.used() < limits_.requests_in_flight)
+        return shares_.refusal(table, served->table->name, limits_.requests_in_flight);
     return fail(
         Code::overloaded,
         kit::text(asked_.used(), " requests from other nodes are already in flight (limits.requests_in_flight)"));
@@ -64,14 +67,16 @@ Result<void> ReplicaServer::admit() const {
 
 Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn& turn, NodeId from, Epoch epoch, TableId table,
                                                   const TokenRange& tokens) const {
-    if (auto room = admit(); !room) return room.error();
+    if (auto room = admit(table); !room) return room.error();
     return fence_.admit(turn, from, epoch, table, tokens);
 }
 
-base::SlotId ReplicaServer::remember(const port::Turn& turn, Kind kind, NodeId from, wire::Ref ref, Duration left) {
+base::SlotId ReplicaServer::remember(const port::Turn& turn, Kind kind, TableId table, NodeId from, wire::Ref ref,
+                                     Duration left) {
     base::SlotId id = asked_.take();
     Asked& asked = asked_.at(id);
-    asked = Asked{from, ref, kind, false, turn.now.steady + left, {}};
+    asked = Asked{from, ref, table, kind, false, turn.now.steady + left, {}};
+    shares_.add(table);
     return id;
 }
 
@@ -84,7 +89,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ReadRe
         refused_.add();
         return say(turn, from, port::Channel::link, answer);
     }
-    base::SlotId id = remember(turn, Kind::read, from, ask.ref, ask.left);
+    base::SlotId id = remember(turn, Kind::read, ask.key.table, from, ask.ref, ask.left);
     asked_.at(id).digest = ask.digest;
     const bool complete = catalogue_.answers_for(**table, TokenRange{ask.key.token, ask.key.token});
     catalogue_.loads().read(ask.key);
@@ -100,7 +105,7 @@ bool ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::WriteR
         fit = table.error();
     else
         fit = entries_.check(turn, **table, ask.entry);
-    base::SlotId id = remember(turn, Kind::write, from, ask.ref, ask.left);
+    base::SlotId id = remember(turn, Kind::write, ask.key.table, from, ask.ref, ask.left);
     if (!fit) {
         write_done(turn, id, LocalWriteResult{false, fit.error(), false});
         return false;
@@ -152,7 +157,7 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::RelayR
 void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRequest& ask) {
     auto table = admit(turn, from, ask.epoch, ask.table, ask.tokens);
     const std::uint32_t bytes = std::min(ask.bytes_max, limits_.page_bytes);
-    base::Budget::Share room = scan_room_.take(bytes);
+    base::Budget::Share room = scan_room_.take(ask.table, bytes);
     if (table && !room.given())
         table = fail(Code::overloaded, "a replica has no memory left for scans from other nodes (limits.scan_bytes)");
     if (!table) {
@@ -178,11 +183,12 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
     if (const std::optional<RangePart> part = read_list_now(engine_, query)) return scan_done(turn, scan, *part, {});
     auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* walked = work.get();
-    base::SlotId id = remember(turn, Kind::scan, from, ask.ref, ask.left);
+    base::SlotId id = remember(turn, Kind::scan, ask.table, from, ask.ref, ask.left);
     asked_.at(id).room = std::move(room);
     works_.start(turn, port::WorkQueue::read, asked_.at(id).until, std::move(work),
                  [this, id, scan, walked](const port::Turn& later, const Result<void>& outcome) {
                      const Asked asked = std::move(asked_.at(id));
+                     shares_.remove(asked.table);
                      asked_.give_back(id);
                      if (later.now.steady <= asked.until) scan_done(later, scan, walked->part, outcome);
                  });
@@ -214,7 +220,7 @@ Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from
     // entries may be gone, and deleted values would return.
     if (catalogue_.ring()->member(from) == nullptr)
         return fail(Code::not_authorized, "hint from a node that is not in the ring");
-    if (auto room = admit(); !room) return room.error();
+    if (auto room = admit(hint.key.table); !room) return room.error();
     tables::ServedTable* table = catalogue_.find(hint.key.table);
     if (table == nullptr)
         return fail(Code::not_found, kit::text("there is no table ", hint.key.table.value, " in this epoch"));
@@ -230,7 +236,7 @@ Result<tables::ServedTable*> ReplicaServer::admit(const port::Turn&, NodeId from
 void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::PushHint& hint) {
     auto table = admit(turn, from, hint);
     const Result<void> fit = table ? entries_.check(turn, **table, hint.entry) : Result<void>(table.error());
-    base::SlotId id = remember(turn, Kind::hint, from, hint.ref, Duration{0});
+    base::SlotId id = remember(turn, Kind::hint, hint.key.table, from, hint.ref, Duration{0});
     if (!fit) return write_done(turn, id, LocalWriteResult{false, fit.error(), false});
     // The sender deletes the hint after the acknowledgement, so the entry must be synced first.
     keep(turn, **table, LocalWrite{id, hint.key, hint.entry, Sync::always, {}});
@@ -252,6 +258,7 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
     answer.returned = read.returned;
     NodeId from = asked->from;
     bool late = asked->until < turn.now.steady;
+    shares_.remove(asked->table);
     asked_.give_back(name);
     (read.ok ? served_ : refused_).add();
     if (!late) say(turn, from, port::Channel::link, answer);
@@ -263,6 +270,7 @@ void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const 
     NodeId from = asked->from;
     wire::Ref ref = asked->ref;
     bool hint = asked->kind == Kind::hint;
+    shares_.remove(asked->table);
     asked_.give_back(name);
     (write.ok ? served_ : refused_).add();
     wire::Fault fault = write.ok ? wire::Fault{} : wire::Fault::of(write.error);

@@ -7,6 +7,7 @@
 
 #include "ashlar/host.h"
 #include "base/budget.h"
+#include "base/fair_slots.h"
 #include "member/members.h"
 #include "port/limits.h"
 #include "request/replica/local_replica.h"
@@ -41,6 +42,7 @@ private:
     struct Asked {
         NodeId from;
         wire::Ref ref;
+        TableId table;
         Kind kind = Kind::read;
         bool digest = false;
         Instant until;
@@ -60,12 +62,12 @@ private:
     /// Writes an entry that was admitted and checked. The response follows when it is as durable as requested.
     void keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask);
     void note_names(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key, View entry);
-    /// Whether there is room for one more request.
-    Result<void> admit() const;
+    /// Whether there is room for one more request to this table.
+    Result<void> admit(TableId table) const;
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, Epoch epoch, TableId table,
                                        const TokenRange& tokens) const;
     Result<tables::ServedTable*> admit(const port::Turn& turn, NodeId from, const wire::PushHint& hint) const;
-    base::SlotId remember(const port::Turn& turn, Kind kind, NodeId from, wire::Ref ref, Duration left);
+    base::SlotId remember(const port::Turn& turn, Kind kind, TableId table, NodeId from, wire::Ref ref, Duration left);
 
     // Both respond to the request, and free its slot.
     void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
@@ -86,6 +88,7 @@ private:
     LocalReplica replica_;
     base::Budget scan_room_;  ///< bytes
     base::Slab<Asked> asked_;
+    base::FairSlots shares_;
     bool closed_ = false;
 };
 

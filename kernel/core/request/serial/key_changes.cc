@@ -83,6 +83,8 @@ wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
         if (asked.repeated) note(asked, Noted::made);
         return {};
     }
+    if (!growth_refusal_.empty() && asked.kind == Kind::put && (!had_value || asked.value.size() > entry_.value.size()))
+        return serial_failure(Code::no_space, growth_refusal_, false);
     write(asked, asked.value, expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made);
     wire::SerialResponse out = shown(Outcome::done, false);
@@ -104,6 +106,8 @@ wire::SerialResponse KeyChanges::increment(const wire::SerialRequest& asked, Byt
         out.outcome = wire::SerialResponse::Outcome::refused;
         return out;
     }
+    // An existing counter can grow by only a few digits, so it keeps counting in a full table.
+    if (!growth_refusal_.empty() && !had_value) return serial_failure(Code::no_space, growth_refusal_, false);
     digits = std::to_string(out.result.value);
     write(asked, digits, had_value ? entry_.expires : expiry_of(asked));
     note(asked, had_value ? Noted::replaced : Noted::made, out.result);

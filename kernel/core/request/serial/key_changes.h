@@ -32,6 +32,8 @@ public:
     KeyChanges(const kit::SerialEntry& latest, const LeaderTimes& times, Bytes& scratch,
                const RecordHistory::Log* history = nullptr);
 
+    /// Rejects the writes that would make the key larger, with this message, which must outlive the answers.
+    void reject_growth(View message) { growth_refusal_ = message; }
     /// Ends the value, whatever the clock shows.
     void expire_now();
     /// Without its ref, and the counts of replicas. may_have_landed: it has changed the value.
@@ -66,6 +68,7 @@ private:
     ForgottenIds forgotten_;
     Bytes& records_;
     const RecordHistory::Log* history_;
+    View growth_refusal_;
     std::size_t noted_ = 0;  ///< records added in this round; if there are any, `records_` holds those of the entry
     bool changed_ = false;
 };

@@ -32,6 +32,7 @@ SerialLeader::SerialLeader(const SerialParts& parts, Meter& meter, std::uint64_t
       rewrites_(
           meter.metric("ashlar_serial_rewrites_total",
                        "Serial table entries that were rewritten unchanged so that they could be returned safely.")),
+      over_quota_(tables::quota_rejections(meter)),
       steps_(static_cast<std::uint32_t>(life)) {}
 
 void SerialLeader::Round::clear() {
@@ -43,11 +44,14 @@ void SerialLeader::Round::clear() {
 
 Result<void> SerialLeader::admit(const port::Turn& turn, NodeId from, const wire::SerialRequest& request) const {
     if (closed_) return fail(Code::closed, "the leader of the key is stopping");
-    if (auto table = parts_.admit(turn, from, request.term, request.key.table); !table) return table.error();
+    const auto table = parts_.admit(turn, from, request.term, request.key.table);
+    if (!table) return table.error();
     if (!has_sound_times(request)) return fail(Code::invalid_request, "a node forwarded a request with invalid times");
     if (waiting_ >= parts_.limits.requests_in_flight)
         return fail(Code::overloaded,
                     kit::text(waiting_, " requests are already queued on the leader (limits.requests_in_flight)"));
+    if (!shares_.admits(request.key.table, 1, waiting_, parts_.limits.requests_in_flight))
+        return shares_.refusal(request.key.table, (*table)->table->name, parts_.limits.requests_in_flight);
     return {};
 }
 
@@ -79,15 +83,18 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialR
             false);
     const Instant until = turn.now.steady + std::min(request.left, serial_left_most);
     round.waiting.push_back(Asked{request, Bytes(request.value), from, until, {}});
+    shares_.add(round.table);
     waiting_shown_.set(static_cast<std::int64_t>(++waiting_));
     if (round.served.empty()) next_round(turn, round);
 }
 
 void SerialLeader::next_round(const port::Turn& turn, Round& round) {
-    waiting_ -= round.served.size();
+    std::size_t ended = round.served.size();
     round.served.clear();
     // The node that the client asked has told it of the time-out.
-    waiting_ -= std::erase_if(round.waiting, [&turn](const Asked& asked) { return asked.until <= turn.now.steady; });
+    ended += std::erase_if(round.waiting, [&turn](const Asked& asked) { return asked.until <= turn.now.steady; });
+    waiting_ -= ended;
+    shares_.remove(round.table, ended);
     waiting_shown_.set(static_cast<std::int64_t>(waiting_));
     if (round.waiting.empty()) {
         looks_.clear(round.id.index);
@@ -184,6 +191,7 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
         const bool is_write = asked.request.kind != wire::SerialRequest::Kind::get;
         asked.answer.synced = is_write && round.step == Step::writing ? answered : 0;
         asked.answer.replicas = replicas;
+        if (asked.answer.fault.code == static_cast<std::uint8_t>(Code::no_space)) over_quota_.add();
         respond(turn, asked.from, asked.answer);
     }
     next_round(turn, round);

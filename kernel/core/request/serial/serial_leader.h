@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/deadlines.h"
+#include "base/fair_slots.h"
 #include "kit/invariant.h"
 #include "request/replica/local_replica.h"
 #include "request/serial/serial_parts.h"
@@ -73,7 +74,8 @@ private:
         SerialVotes votes;
         Bytes latest;  ///< empty: nothing
         std::uint64_t own_digest = 0;
-        Error trouble;  ///< of the owners that failed
+        Error trouble;              ///< of the owners that failed
+        std::string quota_refusal;  ///< Holds the message of the answers that a full table causes.
 
         EntryKey entry_key() const { return EntryKey{token, table, key}; }
         SerialVotes::Of majority() const {
@@ -125,6 +127,7 @@ private:
     LocalReplica replica_;
     Meter::Counter& waiting_shown_;
     Meter::Counter& rewrites_;
+    Meter::Counter& over_quota_;
     base::Slab<Round> rounds_;
     std::map<std::pair<TableId, View>, base::SlotId> by_key_;  ///< views into the rounds
     base::Deadlines looks_;
@@ -133,6 +136,7 @@ private:
     SteadyExpiry steady_expiry_;
     Bytes records_;  ///< memory for KeyChanges
     std::size_t waiting_ = 0;
+    base::FairSlots shares_;  ///< of the requests that `waiting_` counts
     std::uint32_t steps_;
     bool closed_ = false;
 };

@@ -233,6 +233,11 @@ void SerialLeader::decide(const port::Turn& turn, Round& round, bool is_stored) 
     KeyChanges changes(latest, parts_.promises.times(turn.now, round.purged_before), records_,
                        parts_.history.follow(round.entry_key(), latest, turn.now.steady));
     if (steady_expiry_.has_run_out(round.key, latest, turn.now, parts_.limits.clock_skew)) changes.expire_now();
+    if (const tables::ServedTable* table = parts_.catalogue.find(round.table);
+        table != nullptr && parts_.catalogue.usage().is_full(*table->table)) {
+        round.quota_refusal = parts_.catalogue.usage().refusal(*table->table).detail;
+        changes.reject_growth(round.quota_refusal);
+    }
     for (Asked& asked : round.served) {
         asked.request.value = asked.value;
         asked.answer = asked.request.kind == wire::SerialRequest::Kind::increment

@@ -1,0 +1,47 @@
+// What counts towards a table's quota, and how much of its quota each table uses.
+//
+// A table's usage is the size of one copy of its live data in the whole cluster. A module measures it (server/quota).
+// The node that creates a version rejects it if the table is full and the version would make its key larger. Replicas,
+// hints, repair and rebalancing only copy versions, so no quota applies to them. Loop only.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "ashlar/host.h"
+#include "port/request.h"
+
+namespace ashlar::tables {
+
+/// Stands for the metadata that is stored with each value.
+inline constexpr std::uint64_t value_overhead_bytes = 64;
+
+/// What one live value counts for, apart from its key.
+inline std::uint64_t counted_bytes(View value) {
+    return value.size() + value_overhead_bytes;
+}
+/// What the values of an entry count for at this time. Tombstones and expired values count for nothing.
+std::uint64_t counted_bytes_in(View entry, WallTime now);
+
+class TableUsage {
+public:
+    /// Returns no value if the table has no quota, or has not been measured yet.
+    std::optional<std::uint64_t> of(TableId table) const;
+    void set(TableId table, std::uint64_t bytes) { bytes_[table] = bytes; }
+    void forget(TableId table) { bytes_.erase(table); }
+
+    bool is_full(const port::Table& table) const {
+        return table.quota_bytes != 0 && of(table.id).value_or(0) >= table.quota_bytes;
+    }
+    /// The error for a write that would add data to a full table.
+    Error refusal(const port::Table& table) const;
+
+private:
+    std::map<TableId, std::uint64_t> bytes_;
+};
+
+/// The counter of the writes that were rejected with TableUsage::refusal().
+Meter::Counter& quota_rejections(Meter& meter);
+
+}  // namespace ashlar::tables

@@ -1,0 +1,181 @@
+#include "server/quota/local_usage.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ashlar::quota {
+namespace {
+
+/// How often the written bytes are compared with the quotas: while the node is busy, and while it is idle.
+constexpr Duration look_pause_least = milliseconds(20), look_pause_most = milliseconds(500);
+constexpr Duration routine_pause = seconds(1);
+/// After a measurement that needed long scans, the next routine one waits this many times as long, up to a maximum.
+constexpr std::int64_t rest_factor = 4;
+constexpr Duration rest_most = seconds(30);
+/// Even a table that seems unchanged is measured this often, for example in case the clock was set back.
+constexpr Duration measurement_age_most = seconds(60);
+/// Anti-entropy and other tables wait for no more than this many scans.
+constexpr std::size_t scans_per_step = 32;
+/// Clients wait while steps are taken that need no scan.
+constexpr std::size_t steps_per_turn = 16;
+
+/// The coverages of adjacent ranges add up exactly.
+std::uint64_t coverage_of(const base::TokenRanges& tokens) {
+    std::uint64_t sum = 0;
+    for (const TokenRange& range : tokens)
+        sum += (range.last == ~Token{0} ? whole_ring : (range.last + 1) >> 32) - (range.first >> 32);
+    return sum;
+}
+
+}  // namespace
+
+LocalUsage::LocalUsage(const node::Services& node, std::function<void()> notify)
+    : catalogue_(node.catalogue),
+      missing_(node.missing),
+      forest_(node.forest),
+      hashes_(node.range_hashes),
+      notify_(std::move(notify)) {}
+
+void LocalUsage::follow(Instant now) {
+    std::erase_if(tables_, [this](const auto& one) {
+        const tables::ServedTable* served = catalogue_.find(one.first);
+        if (served != nullptr && served->table->quota_bytes != 0) return false;
+        catalogue_.usage().forget(one.first);
+        return true;
+    });
+    bool needs_ranges = false;
+    for (const port::Table& table : catalogue_.tables())
+        if (table.quota_bytes != 0 && tables_.try_emplace(table.id).second) needs_ranges = true;
+    if (tables_.empty()) return hashes_.hurry(false);
+    looked_at_ = Instant{now.us - look_pause_most.us};
+    if (std::exchange(ring_epoch_, catalogue_.ring()->epoch) == catalogue_.ring()->epoch && !needs_ranges) return;
+    const tables::OwnedTokens owned = catalogue_.owned();
+    for (auto& [id, table] : tables_) {
+        if (table.owned != nullptr && *table.owned == *owned.at(id)) continue;
+        table.owned = owned.at(id);
+        table.not_after = Instant{0};
+        // The data of a range that this node no longer owns may be deleted before the measurement reaches it.
+        table.running.reset();
+        std::erase(queue_, id);
+    }
+}
+
+std::vector<wire::MeasuredTable> LocalUsage::measured() const {
+    std::vector<wire::MeasuredTable> out;
+    for (const auto& [id, table] : tables_)
+        if (table.latest) out.push_back(*table.latest);
+    return out;
+}
+
+Instant LocalUsage::due() const {
+    if (tables_.empty()) return port::never;
+    return is_asking_ || queue_.empty() ? looked_at_ + look_pause_most : Instant{0};
+}
+
+void LocalUsage::pump(const port::Turn& turn) {
+    if (tables_.empty()) return;
+    if (looked_at_ + look_pause_least <= turn.now.steady) look(turn);
+    for (std::size_t steps = 0; steps < steps_per_turn && !is_asking_ && !queue_.empty(); ++steps) {
+        const auto next = tables_.find(queue_.front());
+        queue_.pop_front();
+        if (next != tables_.end() && next->second.running != nullptr) step(turn, next->first, next->second);
+    }
+}
+
+/// Begins the measurements that are due.
+void LocalUsage::look(const port::Turn& turn) {
+    const Instant now = looked_at_ = turn.now.steady;
+    bool hurries = false;
+    for (auto& [id, table] : tables_) {
+        const std::uint64_t written = forest_.tree(id).written_bytes() - table.written_bytes;
+        if (!table.is_urgent && written != 0 && may_reach_quota(id, table, written)) {
+            table.is_urgent = true;
+            if (std::erase(queue_, id) != 0) queue_.push_front(id);
+        }
+        hurries = hurries || table.is_urgent;
+        const bool may_have_changed = written != 0 || table.expires <= turn.now.wall || table.not_after <= now;
+        if (table.running == nullptr && (table.is_urgent || (may_have_changed && table.not_before <= now)))
+            begin(now, id, table);
+    }
+    hashes_.hurry(hurries);
+}
+
+/// Assumes that the other nodes have received as many writes, in proportion to their part of the ring.
+bool LocalUsage::may_reach_quota(TableId id, const Table& table, std::uint64_t written_bytes) const {
+    const std::uint64_t quota = catalogue_.at(id).table->quota_bytes;
+    const std::uint64_t used = catalogue_.usage().of(id).value_or(quota - quota / 8);
+    if (used >= quota) return false;
+    const std::uint64_t coverage = table.latest && table.latest->coverage != 0 ? table.latest->coverage : whole_ring;
+    return written_bytes >= (quota - used) / 2 / (whole_ring / coverage);
+}
+
+void LocalUsage::begin(Instant now, TableId id, Table& table) {
+    table.running = std::make_shared<Measurement>();
+    Measurement& measurement = *table.running;
+    measurement.began = now;
+    measurement.written_bytes = forest_.tree(id).written_bytes();
+    measurement.tokens = *table.owned;
+    for (const ledger::Gap& gap : missing_.gaps())
+        if (gap.concerns(id)) measurement.tokens = base::without(measurement.tokens, gap.tokens);
+    measurement.is_partial = measurement.tokens != *table.owned;
+    table.is_urgent ? queue_.push_front(id) : queue_.push_back(id);
+}
+
+/// The first step asks for no ranges, and only waits until the tree includes the latest writes. The other steps have
+/// the ranges scanned that the tree does not know.
+void LocalUsage::step(const port::Turn& turn, TableId id, const Table& table) {
+    std::vector<TokenRange> pieces;
+    if (auto& size = table.running->size) {
+        const auto first =
+            size->unknown.end() - static_cast<std::ptrdiff_t>(std::min(size->unknown.size(), scans_per_step));
+        pieces.assign(first, size->unknown.end());
+        size->unknown.erase(first, size->unknown.end());
+    }
+    is_asking_ = true;
+    hashes_.ask(turn, {id, Keep{turn.now.wall, WallTime{0}}, false, pieces, {}, scans_per_step},
+                [this, id, pieces, measurement = table.running](const port::Turn& later,
+                                                                const Result<repair::HashReport>& report) {
+                    is_asking_ = false;
+                    const auto found = tables_.find(id);
+                    if (found == tables_.end() || found->second.running != measurement) return;
+                    take(later, id, *measurement, pieces, report);
+                    if (measurement->size->unknown.empty()) return conclude(later.now.steady, id, found->second);
+                    found->second.is_urgent ? queue_.push_front(id) : queue_.push_back(id);
+                });
+}
+
+void LocalUsage::take(const port::Turn& turn, TableId id, Measurement& measurement,
+                      const std::vector<TokenRange>& pieces, const Result<repair::HashReport>& report) {
+    if (!measurement.size) {
+        measurement.size.emplace();
+        for (const TokenRange& range : measurement.tokens)
+            forest_.tree(id).add_size(range, turn.now.wall, *measurement.size);
+    }
+    repair::BucketTree::Size& size = *measurement.size;
+    measurement.is_partial = measurement.is_partial || !report;
+    for (std::size_t i = 0; i < pieces.size(); ++i) {
+        if (!report) {
+            // The other replicas account for a range that cannot be read here.
+            base::take_away(measurement.tokens, pieces[i]);
+        } else if (std::ranges::count(report->unknown, i) != 0) {
+            size.unknown.push_back(pieces[i]);
+        } else {
+            size.bytes += report->pieces[i].bytes;
+            size.expires = std::min(size.expires, report->pieces[i].expires);
+        }
+    }
+}
+
+void LocalUsage::conclude(Instant now, TableId id, Table& table) {
+    const std::shared_ptr<const Measurement> done = std::exchange(table.running, nullptr);
+    const bool is_news = std::exchange(table.is_urgent, false) || !table.latest;
+    table.latest = wire::MeasuredTable{id, done->size->bytes, coverage_of(done->tokens)};
+    table.written_bytes = done->written_bytes;
+    table.expires = done->size->expires;
+    const Duration rest = std::min(Duration{(now - done->began).us * rest_factor}, rest_most);
+    table.not_before = std::max(done->began + routine_pause, now + rest);
+    table.not_after = done->is_partial ? now : now + measurement_age_most;
+    if (is_news) notify_();
+}
+
+}  // namespace ashlar::quota

@@ -1,0 +1,78 @@
+// Measures how much this node stores of each table that has a quota.
+//
+// The sizes come from the Merkle trees, which follow every write and expiry, so a measurement reads only the buckets
+// that have become stale. It covers the token ranges of which this node is a complete replica, and so leaves out hints
+// and data that is being moved. A table is measured once a second if it may have changed. If the writes since then
+// could have used half of its remaining quota, it is measured at once, and without throttling. Loop only.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/services.h"
+
+namespace ashlar::quota {
+
+/// The coverage of all tokens (wire::MeasuredTable).
+inline constexpr std::uint64_t whole_ring = std::uint64_t{1} << 32;
+
+class LocalUsage {
+public:
+    /// `notify` is called with each measurement that should not wait for the next routine report.
+    LocalUsage(const node::Services& node, std::function<void()> notify);
+
+    /// Adapts to new cluster metadata. This must be called before pump().
+    void follow(Instant now);
+    void pump(const port::Turn& turn);
+    Instant due() const;
+
+    /// Whether any table has a quota.
+    bool any() const { return !tables_.empty(); }
+    bool has(TableId table) const { return tables_.contains(table); }
+    /// The latest measurements.
+    std::vector<wire::MeasuredTable> measured() const;
+
+private:
+    /// One measurement, which may be in progress.
+    struct Measurement {
+        Instant began;
+        std::uint64_t written_bytes = 0;  ///< BucketTree::written_bytes() when it began.
+        base::TokenRanges tokens;
+        bool is_partial = false;  ///< It leaves out ranges that this node should have.
+        std::optional<repair::BucketTree::Size> size;
+    };
+    struct Table {
+        std::shared_ptr<const base::TokenRanges> owned;
+        std::shared_ptr<Measurement> running;
+        std::optional<wire::MeasuredTable> latest;
+        std::uint64_t written_bytes = 0;  ///< Of the latest measurement.
+        WallTime expires{0};              ///< The latest measurement is out of date from then on.
+        Instant not_before{0}, not_after{0};
+        bool is_urgent = false;
+    };
+
+    void look(const port::Turn& turn);
+    bool may_reach_quota(TableId id, const Table& table, std::uint64_t written_bytes) const;
+    void begin(Instant now, TableId id, Table& table);
+    void step(const port::Turn& turn, TableId id, const Table& table);
+    void take(const port::Turn& turn, TableId id, Measurement& measurement, const std::vector<TokenRange>& pieces,
+              const Result<repair::HashReport>& report);
+    void conclude(Instant now, TableId id, Table& table);
+
+    tables::Catalogue& catalogue_;
+    const tables::MissingRanges& missing_;
+    repair::HashTrees& forest_;
+    repair::RangeHashes& hashes_;
+    std::function<void()> notify_;
+    std::map<TableId, Table> tables_;
+    std::deque<TableId> queue_;  ///< The tables whose measurement has a step to take.
+    Epoch ring_epoch_;           ///< Of Table::owned.
+    Instant looked_at_{0};
+    bool is_asking_ = false;
+};
+
+}  // namespace ashlar::quota

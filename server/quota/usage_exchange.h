@@ -1,0 +1,69 @@
+// Adds up what the nodes store of each table that has a quota, and tells the kernel (tables/table_usage.h).
+//
+// The members that are not down form a tree in the order of their IDs. Every second, each node sends the sums of its
+// subtree to its parent, and the root's totals travel back down. An urgent measurement (local_usage.h) is passed on
+// sooner. No messages are sent while no table has a quota.
+//
+// Each sum of bytes comes with the sum of the token ranges that it covers, and the usage is their quotient: the size of
+// the average replica. The result therefore stays close to the truth if a node is down, is being rebuilt, or is counted
+// twice while the nodes disagree about the tree. A node that hears nothing from its parent acts as a root. Loop only.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/repeats.h"
+#include "server/quota/local_usage.h"
+
+namespace ashlar::quota {
+
+inline constexpr std::size_t children_most = 32;
+
+/// Returns the parent of `self` among the sorted nodes, or no value for the root. A parent has a lower ID than its
+/// children, so reports cannot circulate even if the nodes have different lists.
+std::optional<NodeId> parent_among(std::span<const NodeId> nodes, NodeId self);
+/// Returns the size of one copy of a table. A sum that covers less than the ring is not extrapolated, because the data
+/// may be spread unevenly.
+std::uint64_t usage_of(const wire::MeasuredTable& sum);
+
+class UsageExchange final : public node::Module {
+public:
+    explicit UsageExchange(const node::Services& node);
+
+    void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
+    void pump(const port::Turn& turn) override;
+    Instant due() const override;
+
+private:
+    struct Child {
+        std::vector<wire::MeasuredTable> tables;
+        Instant heard;
+    };
+
+    Instant exchange_due() const;
+    void exchange(const port::Turn& turn);
+    void choose_parent(Instant now);
+    std::vector<wire::MeasuredTable> subtree_sums() const;
+    void decide(const port::Turn& turn, const std::vector<wire::MeasuredTable>& sums);
+    void adopt(const port::Turn& turn, const wire::UsageTotals& totals);
+    void send(const port::Turn& turn, NodeId to, const wire::Message& message) const;
+
+    tables::Catalogue& catalogue_;
+    const access::Guard& guard_;
+    const member::Members& members_;
+    Log& log_;
+    LocalUsage local_;
+    Epoch followed_;  ///< The epoch of the cluster metadata that `local_` knows.
+    std::map<NodeId, Child> children_;
+    std::optional<NodeId> parent_;
+    std::optional<Instant> placed_at_;  ///< When this node got its present parent, or became the root.
+    Instant parent_heard_{0};
+    Instant exchanged_at_{0};
+    std::size_t tables_exchanged_ = 0;
+    bool is_urgent_ = false;
+    base::Repeats warnings_;
+};
+
+}  // namespace ashlar::quota

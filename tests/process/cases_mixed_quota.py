@@ -1,0 +1,30 @@
+"""Quotas and deletion protection beside a node of the last release, which has neither (cases_mixed.py)."""
+
+from cases_mixed import NEW, OLD, load_tests  # noqa: F401
+from cases_mixed_latest import BesideTheLastRelease
+from cases_quota import FULL, used
+from harness import Cli, wait_until
+
+
+class Quotas(BesideTheLastRelease):
+    old = OLD
+
+    def test_wait_for_the_upgrade_and_bind_the_released_command(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        cli = Cli(cluster.daemons[0])
+        for words in ("alter", "default", "--quota-bytes", "1"), ("create", "more", "--deletion-protection"):
+            self.assertRegex(cli("table", *words).stderr.decode(), "requires version 0.10.0 or later.*n3")
+            self.assertIn("this version has no setting", Cli(cluster.daemons[2])("table", *words).stderr.decode())
+        self.ok(cli, "put", "first", "v", "--level", "all")
+        self.switch(cluster, 2, NEW)
+        self.ok(cli, "table", "alter", "default", "--quota-bytes", "1", "--deletion-protection")
+        for daemon in cluster.daemons:
+            wait_until("the usage", lambda: used(Cli(daemon), "default") == 70)
+        released = Cli(cluster.daemons[2], build=OLD)
+        self.assertIn(FULL, released("put", "second", "v").stderr.decode())
+        self.assertIn("has deletion protection", released("table", "drop", "default", "--yes").stderr.decode())
+        self.ok(released, "table", "describe", "default")
+
+        self.ok(cli, "table", "alter", "default", "--quota-bytes", "0", "--no-deletion-protection")
+        self.switch(cluster, 2, OLD)
+        self.ok(released, "put", "second", "v", "--level", "all")
