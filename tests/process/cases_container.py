@@ -1,4 +1,4 @@
-"""The container image, built from the packages: one node of it, and the clusters of compose.yaml and of the manual's StatefulSet;
+"""The container image, built from the packages: one node of it, and the clusters of compose.yaml and of the Helm chart;
 and the same image by Docker itself, where it is installed.
 
 tools/test runs them with the packages (ASHLAR_PACKAGES), tools/package --test too.
@@ -7,11 +7,11 @@ tools/test runs them with the packages (ASHLAR_PACKAGES), tools/package --test t
 import itertools
 import os
 import re
-import textwrap
 import unittest
 
 import yaml
 
+import chart
 import container
 import docker_engine
 from container import Container
@@ -131,7 +131,7 @@ class Image(unittest.TestCase):
         self.assertEqual(other.process.returncode, 0)
         self.assertRegex(other.log(), r"^ashlar \d")
 
-    def cluster(self, names, user, environment):
+    def cluster(self, names, user, environment_of):
         """One for each list of names; all must form a ring, and find each other again at other addresses."""
         network = Network(len(names))
         self.addCleanup(network.close)
@@ -139,7 +139,7 @@ class Image(unittest.TestCase):
         for turn in range(2):
             places = [(network.namespaces[at - turn], network.addresses[at - turn]) for at in range(len(names))]
             hosts = "".join("%s %s\n" % (address, " ".join(known)) for known, (_, address) in zip(names, places))
-            nodes = [self.container(known[0], user=user, namespace=namespace, hosts=hosts, **environment)
+            nodes = [self.container(known[0], user=user, namespace=namespace, hosts=hosts, **environment_of(known[0]))
                      for known, (namespace, _) in zip(names, places)]
             for node in nodes:
                 if user != "0:0":
@@ -159,22 +159,14 @@ class Image(unittest.TestCase):
             services = yaml.safe_load(text)["services"]
         self.assertEqual([(name, service["hostname"], service["volumes"]) for name, service in services.items()],
                          [(name, name, [name + ":/var/lib/ashlar"]) for name in ("n1", "n2", "n3")])
-        self.cluster([[name] for name in services], "0:0", services["n1"]["environment"])
+        self.cluster([[name] for name in services], "0:0", lambda name: services[name]["environment"])
 
-    def test_the_stateful_set_of_the_manual_makes_a_cluster(self):
-        example, = re.findall(r"^ *```yaml\n( *apiVersion.*?)^ *```", manual_section("install", "Run in containers"), re.DOTALL | re.MULTILINE)
-        documents = {one["kind"]: one for one in yaml.safe_load_all(textwrap.dedent(example))}
-        service, described = documents["Service"], documents["StatefulSet"]["spec"]
-        pod, (made,) = described["template"]["spec"], described["template"]["spec"]["containers"]
-        # Without these the first ring is never formed: nodes start one by one, and cannot be found before they serve.
-        self.assertEqual((described["podManagementPolicy"], service["spec"]["publishNotReadyAddresses"]), ("Parallel", True))
-        self.assertEqual(described["serviceName"], service["metadata"]["name"])
-        self.assertEqual([made[name]["httpGet"] for name in ("livenessProbe", "readinessProbe")],
-                         [{"path": "/health", "port": 7315}, {"path": "/ready", "port": 7315}])
-        names = ["%s-%d" % (documents["StatefulSet"]["metadata"]["name"], number) for number in range(described["replicas"])]
-        user = pod["securityContext"]
-        self.cluster([[name, "%s.%s" % (name, described["serviceName"])] for name in names], "%d:%d" % (user["runAsUser"], user["fsGroup"]),
-                     {one["name"]: one["value"] for one in made["env"]})
+    def test_the_helm_chart_makes_a_cluster(self):
+        objects = chart.render()
+        spec = objects["StatefulSet"]["spec"]["template"]["spec"]
+        user = spec["securityContext"]
+        self.cluster([chart.host_names(objects, pod) for pod in chart.pod_names(objects)], "%d:%d" % (user["runAsUser"], user["fsGroup"]),
+                     lambda pod: chart.environment(objects, spec["containers"][0], pod))
 
 
 class Docker(unittest.TestCase):

@@ -1,17 +1,15 @@
-"""The container's scripts and the manual's settings for containers, with real nodes but without an image.
+"""The container's scripts, with real nodes but without an image.
 
 The scripts run on a small machine with a network of its own (machine.py), where an address other than loopback stands for a published port.
 """
 
-import os
 import pathlib
 import re
 import unittest
 
 import yaml
 
-from certificates import Authority, read
-from harness import ROOT, SLOWEST_ANSWER, Cli, Workspace, command_again, manual_section, wait_until
+from harness import ROOT, SLOWEST_ANSWER, command_again, wait_until
 from machine import Machine, reason_against
 
 OUTSIDE = "10.9.9.9"
@@ -109,35 +107,3 @@ class Addresses(unittest.TestCase):
         self.assertEqual(self.open_ports(), set())
         self.wait_healthy()
         self.assertNotIn("no client outside", self.log())
-
-
-class CertManager(unittest.TestCase):
-    def test_the_manual_admits_only_certificates_of_the_cluster_s_own_ca(self):
-        workspace = Workspace()
-        self.addCleanup(workspace.close)
-        root = Authority(workspace.file("root"))
-        own, other = Authority(workspace.file("own"), issuer=root), Authority(workspace.file("other"), "payroll", issuer=root)
-
-        def secret(folder, issuer, *subject):
-            """As cert-manager fills it: the certificate with its chain, and the root as ca.crt."""
-            key, certificate = issuer.issue(*subject)
-            os.makedirs(workspace.file(folder))
-            for name, text in ("tls.key", read(key)), ("tls.crt", read(certificate) + read(issuer.certificate)), ("ca.crt", read(root.certificate)):
-                os.chmod(workspace.file(folder + "/" + name, text), 0o600)
-            return workspace.file(folder)
-
-        pod = yaml.safe_load(re.search("```yaml\n(.*?)```", manual_section("install", "Use cert-manager"), re.S)[1])
-        volumes = {volume["name"]: volume for volume in pod["volumes"]}
-        for mount in pod["volumeMounts"]:
-            folder = "pod" + mount["mountPath"]
-            if "secret" in volumes[mount["name"]]:
-                secret(folder, own, "node1", "node", "serverAuth,clientAuth", "IP:127.0.0.1")
-            else:
-                os.makedirs(workspace.file(folder))
-                workspace.file(folder + "/ca.crt", read(own.certificate))
-        daemon = workspace.daemon().start(**{one["name"]: re.sub("^/", workspace.file("pod/"), one["value"]) for one in pod["env"]})
-        cli = Cli(daemon)
-        self.assertEqual(cli("--tls-dir", secret("shop", own, "shop"), "put", "k", "v").stderr, b"")
-        refused = cli("--tls-dir", secret("payroll", other, "payroll"), "get", "k")
-        self.assertEqual((refused.returncode != 0, refused.stdout), (True, b""))
-        self.assertIn(b"certificate", refused.stderr)

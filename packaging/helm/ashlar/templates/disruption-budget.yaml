@@ -1,0 +1,12 @@
+{{- if and .Values.disruptionBudget.enabled (gt (int .Values.replicas) 1) -}}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "ashlar.name" . }}
+  labels: {{- include "ashlar.labels" . | nindent 4 }}
+spec:
+  # Any two nodes may share a partition.
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "ashlar.nodeLabels" . | nindent 6 }}
+{{- end }}
