@@ -4,7 +4,8 @@ server_folders = [include_directories('..'), kernel_folders]
 # The modules that attach to a node. They are as deterministic as the core, and the simulator runs them too.
 operator_modules_library = static_library('ashlar-operator-modules',
   'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'inspect/admin_jobs.cc',
-  'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'modules/operator_modules.cc', 'planning/capacity_advice.cc', 'planning/capacity_history.cc',
+  'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'inspect/stop_check.cc', 'inspect/stop_risks.cc',
+  'modules/operator_modules.cc', 'planning/capacity_advice.cc', 'planning/capacity_history.cc',
   'planning/capacity_watch.cc', 'planning/claim_loads.cc', 'planning/copy_bytes.cc', 'planning/data_spread.cc', 'planning/group_notes.cc',
   'planning/imagined_nodes.cc', 'planning/load_plan.cc', 'planning/machine_risk.cc', 'planning/only_copies.cc', 'planning/plan_draft.cc',
   'planning/plan_figures.cc', 'planning/plan_risks.cc', 'planning/rack_risk.cc', 'planning/ring_changes.cc', 'planning/ring_simulation.cc', 'planning/ring_view.cc',

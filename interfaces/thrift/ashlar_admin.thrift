@@ -905,6 +905,38 @@ struct OpenConsoleResponse {
   4: bool needs_tls
 }
 
+struct CheckStopRequest {
+  /** The nodes that would be stopped together: names, IDs or "machine:NAME". May be empty. */
+  1: list<string> nodes
+  /** Tables that may become unavailable, and whose data may be lost if it is held only in memory. */
+  2: list<string> ignored_tables
+}
+struct CheckedMember {
+  1: string node
+  2: string name
+  /** Increases with every start of the node. */
+  3: i32 incarnation
+  /** The host:port for clients; empty if it is not known. */
+  4: string address
+  5: string datacentre
+  6: string rack
+  /** Empty if the node does not share a machine. */
+  7: string machine
+  /** Why the node cannot be relied on now, such as "is down". Empty if it can. */
+  8: string trouble
+}
+struct CheckStopResponse {
+  1: i32 status
+  /** Why the nodes must not be stopped now, one sentence each. Empty if they are safe to stop. */
+  2: list<string> reasons
+  /** True if waiting will not help, because a reason would hold even if all members were healthy. */
+  3: bool lasting
+  /** Messages for people that do not affect the result. */
+  4: list<string> notes
+  /** All members except force-removed ones, sorted by name. */
+  5: list<CheckedMember> members
+}
+
 service AshlarAdmin {
   StatusResponse status(1: StatusRequest request) throws (1: ashlar.StoreError failure)
   CreateTableResponse create_table(1: CreateTableRequest request) throws (1: ashlar.StoreError failure)
@@ -933,6 +965,8 @@ service AshlarAdmin {
   ErrandResponse cancel_errand(1: CancelErrandRequest request) throws (1: ashlar.StoreError failure)
   /** Asks every node of the key's preference list what it stores, without changing anything. */
   ExplainKeyResponse explain_key(1: ExplainKeyRequest request) throws (1: ashlar.StoreError failure)
+  /** Asks all members for their condition, and reports whether the given nodes can be stopped. Since 0.10.0. */
+  CheckStopResponse check_stop(1: CheckStopRequest request) throws (1: ashlar.StoreError failure)
   OpenConsoleResponse open_console(1: OpenConsoleRequest request) throws (1: ashlar.StoreError failure)
   /** Creates, describes or deletes a checkpoint of this node's data. */
   CheckpointResponse checkpoint(1: CheckpointRequest request) throws (1: ashlar.StoreError failure)

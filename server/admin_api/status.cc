@@ -1,4 +1,4 @@
-// The methods that say how this node is: status, config, plugins, open_console.
+// The methods that say how this node is: status, config, plugins, open_console, check_stop.
 #include <algorithm>
 
 #include "ashlar/version.h"
@@ -175,13 +175,40 @@ Result<void> tell_link(const Asking& asking, const thrift::OpenConsoleRequest&, 
     return {};
 }
 
+Result<port::AdminCall> check_stop_call(const thrift::CheckStopRequest& asked) {
+    const std::size_t names = asked.nodes.size() + asked.ignored_tables.size();
+    if (names > wire::members_max)
+        return out_of_range("the number of nodes and tables", static_cast<std::int64_t>(names),
+                            kit::text("it must be at most ", wire::members_max));
+    return port::AdminCall(port::CheckStop{asked.nodes, asked.ignored_tables});
+}
+
+void tell_stop_report(const port::StopReport& report, thrift::CheckStopResponse& answer) {
+    answer.reasons = report.reasons;
+    answer.lasting = report.lasting;
+    answer.notes = report.notes;
+    for (const port::StopReport::Member& from : report.members) {
+        thrift::CheckedMember& member = answer.members.emplace_back();
+        member.node = kit::hex16(from.node.value);
+        member.name = from.name;
+        member.incarnation = static_cast<std::int32_t>(ledger::incarnation_of(from.incarnation));
+        member.address = from.clients_at;
+        member.datacentre = from.datacentre;
+        member.rack = from.rack;
+        member.machine = from.machine;
+        member.trouble = from.trouble;
+    }
+}
+
+constexpr AskedOfNode check_stop_method{"check_stop", &Api::check_stop, &check_stop_call, &tell_stop_report};
 constexpr AnsweredHere status_method{"status", &Api::status, kit::right::status, "view the status", &tell_status};
 constexpr AnsweredHere config_method{"config", &Api::config, kit::right::status, "view the configuration",
                                      &tell_config};
 constexpr AnsweredHere plugins_method{"plugins", &Api::plugins, kit::right::status, "view the plugins", &tell_plugins};
 constexpr AnsweredHere console_method{"open_console", &Api::open_console, kit::right::status, "open the console",
                                       &tell_link};
-constexpr const AdminMethod* status_list[] = {&status_method, &config_method, &plugins_method, &console_method};
+constexpr const AdminMethod* status_list[] = {&status_method, &config_method, &plugins_method, &console_method,
+                                              &check_stop_method};
 
 }  // namespace
 

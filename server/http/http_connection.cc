@@ -25,7 +25,7 @@ View view_of(boost::beast::string_view text) {
 }
 
 bool is_for_everybody(View path) {
-    return path == "/health" || path == "/ready";
+    return path == "/health" || path == "/ready" || path == "/caught-up";
 }
 
 }  // namespace

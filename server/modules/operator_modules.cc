@@ -3,6 +3,7 @@
 #include "node/services.h"
 #include "server/backup/checkpoints.h"
 #include "server/inspect/key_explain.h"
+#include "server/inspect/stop_check.h"
 #include "server/planning/ring_changes.h"
 #include "server/quota/usage_exchange.h"
 
@@ -28,6 +29,7 @@ OperatorModules::OperatorModules(node::Node& node)
     attach<request::KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
     attach<backup::Checkpoints>(node, at);
     attach<quota::UsageExchange>(node, at);
+    attach<StopCheck>(node, at);
     jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
                                     at.missing, at.changes, at.guard);
 }

@@ -1,6 +1,7 @@
 #include "server/monitoring/node_pages.h"
 
 #include "kit/text.h"
+#include "node/services.h"
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metrics_page.h"
 
@@ -62,7 +63,18 @@ std::optional<HttpResponse> NodePages::refusal(const HttpRequest& request) const
 HttpResponse NodePages::page(View path) {
     if (path == "/metrics") return recent(metrics_, [this] { return metrics(); });
     if (path == "/ready") return recent(ready_, [this] { return ready(); });
+    if (path == "/caught-up") return caught_up();
     return fixed_page(path);
+}
+
+/// Only the first wait for hints counts. A later one follows a network partition, and must not take every node that
+/// was cut off out of service at once.
+HttpResponse NodePages::caught_up() {
+    HttpResponse out = page("/ready");
+    if (out.status != 200 || has_caught_up_) return out;
+    has_caught_up_ = !node_.node->services().catalogue.stands_aside();
+    if (has_caught_up_) return out;
+    return {unavailable, "not ready: this node is still receiving the writes that it missed\n"};
 }
 
 HttpResponse NodePages::metrics() {

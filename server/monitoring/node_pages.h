@@ -1,4 +1,4 @@
-// The pages /metrics, /health and /ready of a node. Loop only.
+// The pages /metrics, /health, /ready and /caught-up of a node. Loop only.
 //
 // A page is made at most ten times a second, and otherwise served as it was, so that no number of requests for it slows
 // down clients.
@@ -41,6 +41,7 @@ private:
     const HttpResponse& recent(Made& made, Make make);
     HttpResponse metrics();
     HttpResponse ready() const;
+    HttpResponse caught_up();
 
     const NodeInfo node_;
     AdminInfo info_;
@@ -50,6 +51,7 @@ private:
     DescriptorCount descriptors_;
     Made metrics_;
     Made ready_;
+    bool has_caught_up_ = false;
 };
 
 }  // namespace ashlar::host

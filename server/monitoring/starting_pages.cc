@@ -71,7 +71,7 @@ void StartingPages::woken() {
 
 HttpResponse StartingPages::page(View path) const {
     HttpResponse out = fixed_page(path);
-    if (path == "/ready") out = {503, "not ready: this node is " + progress_() + "\n"};
+    if (path == "/ready" || path == "/caught-up") out = {503, "not ready: this node is " + progress_() + "\n"};
     if (path == "/metrics") out = {200, metrics(), metrics_type};
     out.is_last = true;
     return out;

@@ -89,7 +89,9 @@ class Pods(unittest.TestCase):
                     target = pathlib.Path(directory, item["path"])
                     target.parent.mkdir(exist_ok=True)
                     shutil.copyfile(os.path.join(files, item["key"]), target)
-                    target.chmod((volume.get("projected") or named)["defaultMode"])
+                    # In Kubernetes root owns the file and the pod reads it through its group. Here the pod runs as the owner.
+                    self.assertEqual((volume.get("projected") or named)["defaultMode"], 0o440)
+                    target.chmod(0o400)
         return directory
 
     def enter(self, number, pod, spec):
@@ -165,10 +167,13 @@ class Pods(unittest.TestCase):
         self.launch(3).wait_ready()
         wait_until("a plan", lambda: self.run_in(0, "ashlar", "cluster", "plan", "--join", "ashlar-3").returncode == 0)
 
-    def test_a_single_pod_serves(self):
+    def test_a_single_pod_serves_and_can_be_joined(self):
         self.install(replicas=1)
         self.start()
         self.ok(0, "ashlar", "put", "key", "value")
+        self.install(replicas=2)
+        self.launch(1).wait_ready()
+        wait_until("a plan", lambda: self.run_in(0, "ashlar", "cluster", "plan", "--join", "ashlar-1", "--allow", "few-nodes").returncode == 0, 20)
 
     def test_with_tls_from_a_secret_the_hook_and_the_backup_job_work(self):
         self.install(tls={"secretName": "nodes"}, backup=BACKUP)

@@ -97,6 +97,7 @@ class EachCall(WithUsers):
             "config": (admin.ConfigRequest(), status), "plugins": (admin.PluginsRequest(), status),
             "ownership": (admin.OwnershipRequest(), status), "errands": (admin.ErrandsRequest(), status),
             "open_console": (admin.OpenConsoleRequest(), status), "describe_cluster": (admin.DescribeClusterRequest(), status),
+            "check_stop": (admin.CheckStopRequest(nodes=[], ignored_tables=[]), status),
             "history": (admin.HistoryRequest(), status), "unnamed_uses": (admin.UnnamedUsesRequest(), status),
             "explain_key": (admin.ExplainKeyRequest(**key), ["read"]), "change_ring": (admin.ChangeRingRequest(action="pause"), ["operate"]),
             "scrub": (admin.ScrubRequest(), ["operate"]), "repair": (admin.RepairRequest(), ["operate"]),

@@ -11,7 +11,8 @@ using AddVerbs = void(Verb& ashlar);
 AddVerbs add_get, add_put, add_exists, add_scan, add_import, add_export, add_key, add_status, add_table, add_job,
     add_cluster, add_rights, add_cluster_autoscale, add_cluster_simulate, add_plugin, add_config, add_doctor,
     add_playground, add_backup_create, add_backup, add_backup_verify, add_backup_get, add_backup_prune,
-    add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine;
+    add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine,
+    add_restarts;
 
 namespace {
 
@@ -25,7 +26,7 @@ void group_commands(Verb& ashlar) {
     };
     group("Data commands", {"get", "put", "update", "remove", "exists", "scan", "settle"});
     group("Table and backup commands", {"table", "import", "export", "backup"});
-    group("Cluster commands", {"status", "cluster", "ring", "console"});
+    group("Cluster commands", {"status", "cluster", "node", "ring", "console"});
     group("Repair and diagnostic commands", {"repair", "verify", "scrub", "job", "key", "doctor"});
     group("Security commands", {"cert", "acl"});
     group("Node configuration commands", {"config", "plugin", "machine"});
@@ -115,6 +116,7 @@ void add_verbs(Verb& ashlar) {
                           add_rights,
                           add_cluster_autoscale,
                           add_cluster_simulate,
+                          add_restarts,
                           add_plugin,
                           add_config,
                           add_machine,

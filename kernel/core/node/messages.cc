@@ -121,6 +121,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    // `ashlar key explain`.
                    [&](const wire::ExplainRequest&) { pass_on(); },
                    [&](const wire::ExplainResponse&) { pass_on(); },
+                   // `ashlar node safe-to-stop`.
+                   [&](const wire::ConditionRequest&) { pass_on(); },
+                   [&](const wire::ConditionResponse&) { pass_on(); },
                    // `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },

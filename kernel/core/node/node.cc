@@ -121,9 +121,9 @@ void Node::attach(std::unique_ptr<Module> module) {
 
 Services Node::services() {
     Components& c = *components_;
-    return {c.parts,        c.engine,     c.works,       c.changes, c.guard,       c.members,
-            c.health,       c.catalogue,  c.replicators, c.missing, c.maintenance, c.anti_entropy,
-            c.block_repair, c.ring_mover, c.load_survey, c.forest,  c.range_hashes};
+    return {c.parts,        c.engine,     c.works,       c.changes, c.guard,        c.members,
+            c.health,       c.catalogue,  c.replicators, c.missing, c.maintenance,  c.anti_entropy,
+            c.block_repair, c.ring_mover, c.load_survey, c.forest,  c.range_hashes, c.hints};
 }
 
 const Ring& Node::ring() const {

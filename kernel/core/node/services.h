@@ -2,6 +2,7 @@
 #pragma once
 
 #include "balance/ring_mover.h"
+#include "handoff/hints.h"
 #include "node/node.h"
 #include "repair/bad_block_repair.h"
 #include "repair/engine_maintenance.h"
@@ -27,6 +28,7 @@ struct Services {
     balance::LoadSurvey& load_survey;
     repair::HashTrees& forest;
     repair::RangeHashes& range_hashes;
+    const handoff::Hints& hints;
 };
 
 }  // namespace ashlar::node

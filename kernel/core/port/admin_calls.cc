@@ -90,6 +90,10 @@ Need AlterCluster::need() const {
     return {kit::right::admin, "alter the cluster: " + what};
 }
 
+Need CheckStop::need() const {
+    return {kit::right::status, "check whether a node is safe to stop"};
+}
+
 Need AskUnnamed::need() const {
     return {kit::right::status, "view ungranted access"};
 }

@@ -82,9 +82,15 @@ struct AlterCluster {
 struct AskUnnamed {
     Need need() const;
 };
+/// Asks whether these nodes can be stopped together without loss of availability or data.
+struct CheckStop {
+    std::vector<std::string> nodes;             ///< names, IDs or "machine:NAME"
+    std::vector<std::string> ignored_tables{};  ///< their availability and data do not count
+    Need need() const;
+};
 
 using AdminCall = std::variant<CreateTable, DropTable, AlterTable, ExplainKey, Scrub, Repair, CancelJob, ChangeRing,
-                               AskCheckpoint, ReadCheckpoint, AlterCluster, AskUnnamed>;
+                               AskCheckpoint, ReadCheckpoint, AlterCluster, AskUnnamed, CheckStop>;
 
 struct AdminRequest {
     AdminCall call;
@@ -130,8 +136,21 @@ struct UnnamedUses {
     std::vector<std::string> silent;  ///< members that did not say, by name
     bool are_counted = false;         ///< somebody is named, so others are counted
 };
+/// The answer to CheckStop.
+struct StopReport {
+    struct Member {
+        NodeId node;
+        std::uint32_t incarnation = 0;
+        std::string name{}, clients_at{}, datacentre{}, rack{}, machine{};
+        std::string trouble{};  ///< why it cannot be relied on now, such as "is down"; empty if it can
+    };
+    std::vector<std::string> reasons;  ///< why the nodes must not be stopped; empty if they can be
+    bool lasting = false;              ///< one of the reasons would hold even if all members were healthy
+    std::vector<std::string> notes;
+    std::vector<Member> members;  ///< sorted by name
+};
 
 using AdminAnswer = std::variant<TableChanged, ClusterChanged, JobStarted, Explanation, RingReport, Checkpoint,
-                                 CheckpointPiece, UnnamedUses>;
+                                 CheckpointPiece, UnnamedUses, StopReport>;
 
 }  // namespace ashlar::port

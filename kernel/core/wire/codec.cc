@@ -68,16 +68,19 @@ bool decode(View bytes, Message& message, std::uint8_t protocol) {
 
 const char* name_of(const Message& message) {
     static constexpr std::array<const char*, kinds> names{
-        "greeting",       "read_request",    "read_response",    "write_request",    "write_response",
-        "scan_request",   "scan_response",   "forward_request",  "forward_response", "gossip_digest",
-        "gossip_delta",   "probe",           "probe_response",   "prepare",          "promise",
-        "accept",         "accepted",        "state_request",    "push_state",       "push_hint",
-        "hint_ack",       "explain_request", "explain_response", "relay_request",    "hash_request",
-        "hash_response",  "fetch_request",   "fetch_response",   "push_entries",     "entries_ack",
-        "sync_result",    "forward_ready",   "forward_start",    "load_request",     "load_response",
-        "group_request",  "group_response",  "group_result",     "hints_request",    "hints_response",
-        "rights_request", "rights_response", "serial_request",   "serial_response",  "serial_read",
-        "serial_write",   "serial_vote",     "decided",          "usage_report",     "usage_totals"};
+        "greeting",         "read_request",    "read_response",     "write_request",
+        "write_response",   "scan_request",    "scan_response",     "forward_request",
+        "forward_response", "gossip_digest",   "gossip_delta",      "probe",
+        "probe_response",   "prepare",         "promise",           "accept",
+        "accepted",         "state_request",   "push_state",        "push_hint",
+        "hint_ack",         "explain_request", "explain_response",  "relay_request",
+        "hash_request",     "hash_response",   "fetch_request",     "fetch_response",
+        "push_entries",     "entries_ack",     "sync_result",       "forward_ready",
+        "forward_start",    "load_request",    "load_response",     "group_request",
+        "group_response",   "group_result",    "hints_request",     "hints_response",
+        "rights_request",   "rights_response", "serial_request",    "serial_response",
+        "serial_read",      "serial_write",    "serial_vote",       "decided",
+        "usage_report",     "usage_totals",    "condition_request", "condition_response"};
     return names[message.index()];
 }
 

@@ -353,6 +353,26 @@ struct UsageTotals {
     std::vector<TableBytes> tables;
 };
 
+// ---- safe restarts (link); since protocol 13 ----
+
+/// Asks a member whether it can be relied on while another node is stopped.
+struct ConditionRequest {
+    Ref ref;
+};
+struct ConditionResponse {
+    Ref ref;
+    Epoch epoch;
+    std::uint32_t incarnation = 0;
+    bool rebuilding = false;
+    bool rejects_writes = false;
+    bool awaits_hints = false;
+    bool stores_hints = false;
+    bool damaged = false;               ///< it has a corrupt block that it cannot repair
+    bool is_volatile = false;           ///< its storage engine loses all data when the node stops
+    std::vector<NodeId> behind = {};    ///< nodes that it knows to have missed writes
+    std::vector<NodeId> suspects = {};  ///< members that it considers suspect or down
+};
+
 /// The order is the number on the wire (codec.h): only ever append.
 using Message =
     std::variant<Greeting, ReadRequest, ReadResponse, WriteRequest, WriteResponse, ScanRequest, ScanResponse,
@@ -361,7 +381,8 @@ using Message =
                  RelayRequest, HashRequest, HashResponse, FetchRequest, FetchResponse, PushEntries, EntriesAck,
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
                  GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
-                 SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals>;
+                 SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals, ConditionRequest,
+                 ConditionResponse>;
 
 /// Whose words a frame carries.
 struct Sender {

@@ -414,6 +414,20 @@ void fields(Io& io, M& m, const RightsResponse*) {
     io.list(m.users, 1, counted_uses_max, [](Io& one, auto& user) { one.text(user); });
 }
 template <class Io, class M>
+void fields(Io& io, M& m, const ConditionRequest*) {
+    io.number(m.ref.value);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const ConditionResponse*) {
+    io.number(m.ref.value);
+    io.number(m.epoch.value);
+    io.u32(m.incarnation);
+    for (auto* flag : {&m.rebuilding, &m.rejects_writes, &m.awaits_hints, &m.stores_hints, &m.damaged, &m.is_volatile})
+        io.flag(*flag);
+    for (auto* nodes : {&m.behind, &m.suspects})
+        io.list(*nodes, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
+}
+template <class Io, class M>
 void fields(Io& io, M& m, const HintsRequest*) {
     io.number(m.ref.value);
 }

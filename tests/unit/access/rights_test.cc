@@ -132,6 +132,7 @@ TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
         {port::CancelJob{1}, {"operate"}},
         {pause, {"operate"}},
         {port::ChangeRing{}, {"status", "operate", "backup"}},
+        {port::CheckStop{}, {"status", "operate", "backup"}},
         {port::AskUnnamed{}, {"status", "operate", "backup"}},
         {port::AskCheckpoint{7}, {"backup"}},
         {port::ReadCheckpoint{7, "file"}, {"backup"}}};

@@ -182,6 +182,7 @@ void TestNode::answer(port::Ticket ticket, const port::AdminAnswer& answer) {
     }
     if (const auto* changed = std::get_if<port::ClusterChanged>(&answer)) out.confirmation = changed->confirmation;
     if (const auto* uses = std::get_if<port::UnnamedUses>(&answer)) out.unnamed = *uses;
+    if (const auto* report = std::get_if<port::StopReport>(&answer)) out.stop_report = *report;
     if (const auto* job = std::get_if<port::JobStarted>(&answer)) out.job = job->number;
     if (const auto* explanation = std::get_if<port::Explanation>(&answer)) out.explanation = *explanation;
     if (const auto* report = std::get_if<port::RingReport>(&answer)) out.ring = *report;

@@ -48,6 +48,7 @@ struct Answer {
     std::optional<port::Failure> failure;
     std::optional<port::Confirmation> confirmation;
     std::optional<port::UnnamedUses> unnamed;
+    std::optional<port::StopReport> stop_report;
     std::optional<port::Table> table;
     std::optional<port::Explanation> explanation;
     std::optional<port::RingReport> ring;

@@ -128,6 +128,9 @@ std::vector<Message> one_of_each() {
         Decided{Epoch{5}, ballot},
         UsageReport{{MeasuredTable{TableId{3}, 4, 5}}, true},
         UsageTotals{{TableBytes{TableId{3}, 4}}},
+        ConditionRequest{Ref{18}},
+        ConditionResponse{
+            Ref{18}, Epoch{2}, 3, true, false, true, false, true, false, {NodeId{4}}, {NodeId{5}, NodeId{6}}},
     };
 }
 

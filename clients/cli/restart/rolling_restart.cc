@@ -1,0 +1,158 @@
+#include "restart/rolling_restart.h"
+
+#include <algorithm>
+#include <map>
+#include <thread>
+
+#include "common/child.h"
+#include "common/signals.h"
+#include "kit/machine_word.h"
+
+namespace ashlar::cli::restart {
+namespace {
+
+using Members = std::vector<thrift::CheckedMember>;
+
+/// The nodes that one run of the command restarts.
+struct Step {
+    std::string name;
+    Members nodes;
+};
+
+const thrift::CheckedMember* member_named(const Members& members, const std::string& name) {
+    const auto found = std::ranges::find(members, name, &thrift::CheckedMember::name);
+    return found == members.end() ? nullptr : &*found;
+}
+
+/// A node that starts with an empty disk has a new ID, and begins again at the first incarnation.
+bool has_restarted(const thrift::CheckedMember& before, const thrift::CheckedMember& now) {
+    return now.node != before.node || now.incarnation > before.incarnation;
+}
+
+std::string host_part(const std::string& address) {
+    const std::string host = address.substr(0, address.rfind(':'));
+    return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+Result<std::vector<Step>> plan_steps(const Members& members, const RollingOptions& options) {
+    std::map<std::string, Members> by_name;
+    for (const thrift::CheckedMember& member : members) {
+        const bool together = options.by_machine && !member.machine.empty();
+        by_name[together ? kit::machine_word(member.machine) : member.name].push_back(member);
+    }
+    std::vector<std::string> named = options.skipped;
+    if (!options.from.empty()) named.push_back(options.from);
+    for (const std::string& name : named)
+        if (!by_name.contains(name))
+            return Failure{Exit::not_found,
+                           "'" + name + "' is not a member that would be restarted: --dry-run lists them",
+                           0,
+                           {},
+                           {}};
+    std::vector<Step> steps;
+    for (auto step = by_name.lower_bound(options.from); step != by_name.end(); ++step)
+        if (std::ranges::count(options.skipped, step->first) == 0) steps.push_back({step->first, step->second});
+    return steps;
+}
+
+class Restarter {
+public:
+    Restarter(const Route& admin, const RollingOptions& options, const Say& say)
+        : admin_(admin), options_(options), say_(say) {}
+
+    Result<Done> restart(const Step& step) {
+        thrift::CheckStopRequest request;
+        request.ignored_tables = options_.ignored_tables;
+        for (const thrift::CheckedMember& node : step.nodes) request.nodes.push_back(node.name);
+        const auto before =
+            options_.dry_run ? check_stop(admin_, request) : wait_until_safe(admin_, request, deadline(), say_);
+        if (interrupted() != 0) return interruption();
+        if (!before) return before.failure();
+        if (!before->reasons.empty()) return failed(unsafe_text(step.name, *before));
+        say_((options_.dry_run ? "would restart " : "restarting ") + step.name);
+        if (options_.dry_run) return Done{};
+        if (auto ran = run_command(step); !ran) return ran;
+        if (auto back = wait_until_back(step, before->members); !back) return back;
+        say_(step.name + " is healthy again");
+        return Done{};
+    }
+
+private:
+    Clock::time_point deadline() const { return Clock::now() + std::chrono::seconds(options_.wait_s); }
+    std::string wait_text() const { return std::to_string(options_.wait_s) + " s (--wait)"; }
+    static Failure interruption() { return {interrupted_exit(), "interrupted", 0, {}, {}}; }
+
+    Result<Done> run_command(const Step& step) const {
+        const thrift::CheckedMember& first = step.nodes.front();
+        std::string names;
+        for (const thrift::CheckedMember& node : step.nodes) names += (names.empty() ? "" : " ") + node.name;
+        const Environment environment = {{"ASHLAR_NODE", names},
+                                         {"ASHLAR_HOST", host_part(first.address)},
+                                         {"ASHLAR_MACHINE", first.machine},
+                                         {"ASHLAR_DATACENTRE", first.datacentre},
+                                         {"ASHLAR_RACK", first.rack}};
+        // The command's output goes to standard error, so that it cannot corrupt the output of --json.
+        auto child = Child::start({"/bin/sh", "-c", "exec >&2\n" + options_.command}, environment, Child::Pipes::in);
+        if (!child) return child.failure();
+        child->close_in();
+        // An interrupt does not end the command, which could leave the node stopped.
+        for (const auto end = deadline(); !child->has_ended();
+             std::this_thread::sleep_for(std::chrono::milliseconds(20)))
+            if (Clock::now() >= end)
+                return failed("the command for " + step.name + " did not end within " + wait_text());
+        if (!child->finish()) return failed("the command for " + step.name + " ended " + child->how());
+        return Done{};
+    }
+
+    Result<Done> wait_until_back(const Step& step, const Members& before) const {
+        std::string missing, unexpected;
+        const auto awaited = [&](const thrift::CheckStopResponse& checked) {
+            missing.clear();
+            for (const thrift::CheckedMember& was : before) {
+                const thrift::CheckedMember* now = member_named(checked.members, was.name);
+                const bool restarted = now != nullptr && has_restarted(was, *now);
+                if (member_named(step.nodes, was.name) == nullptr) {
+                    if (restarted && was.trouble.empty()) unexpected = was.name;
+                } else if (now == nullptr) {
+                    missing = was.name + " is no longer a member";
+                } else if (!now->trouble.empty()) {
+                    missing = was.name + " " + now->trouble;
+                } else if (!restarted) {
+                    missing = was.name + " has not restarted";
+                }
+            }
+            return unexpected.empty() ? missing : std::string();
+        };
+        const auto checked = check_until(admin_, {}, deadline(), awaited, say_);
+        if (!unexpected.empty())
+            return failed(unexpected + " restarted during the restart of " + step.name +
+                          ": check its log, and that the command restarts only $ASHLAR_NODE");
+        if (checked && missing.empty()) return Done{};
+        if (interrupted() != 0) return interruption();
+        if (!checked) return checked.failure();
+        return failed("the command for " + step.name + " succeeded, but after " + wait_text() + " " + missing);
+    }
+
+    const Route& admin_;
+    const RollingOptions& options_;
+    const Say& say_;
+};
+
+}  // namespace
+
+RollingOutcome rolling_restart(const Route& admin, const RollingOptions& options, const Say& say) {
+    const auto first = check_stop(admin, {});
+    if (!first) return {{}, {}, first.failure()};
+    const auto steps = plan_steps(first->members, options);
+    if (!steps) return {{}, {}, steps.failure()};
+    RollingOutcome out;
+    Restarter restarter(admin, options, say);
+    for (const Step& step : *steps) {
+        if (!out.failure)
+            if (const auto done = restarter.restart(step); !done) out.failure = done.failure();
+        (out.failure ? out.remaining : out.restarted).push_back(step.name);
+    }
+    return out;
+}
+
+}  // namespace ashlar::cli::restart

@@ -1,0 +1,70 @@
+#include "restart/stop_check.h"
+
+#include <thread>
+
+#include "ashlar_constants.h"
+#include "common/signals.h"
+
+namespace ashlar::cli::restart {
+namespace {
+
+constexpr auto check_interval = std::chrono::milliseconds(500);
+
+bool may_pass(const Failure& failure) {
+    const auto& codes = thrift::g_ashlar_constants;
+    if (failure.error_code == 0) return failure.exit != Exit::usage && !failure.unknown_call;
+    return failure.error_code == codes.ERROR_UNAVAILABLE || failure.error_code == codes.ERROR_CLOSED ||
+           failure.error_code == codes.ERROR_OVERLOADED || failure.error_code == codes.ERROR_TIMED_OUT;
+}
+
+}  // namespace
+
+Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request) {
+    // During an upgrade only some of the nodes know the call, so each one is tried.
+    std::optional<Failure> worst;
+    for (const Endpoint& endpoint : admin.endpoints) {
+        Route route = admin;
+        route.endpoints = {endpoint};
+        auto checked = Connection<thrift::AshlarAdminClient>(route).ask(
+            Repeat::elsewhere, &thrift::AshlarAdminClient::check_stop, request);
+        if (checked) return checked;
+        Failure failure = checked.failure();
+        if (failure.error_code == thrift::g_ashlar_constants.ERROR_NOT_FOUND) failure.exit = Exit::not_found;
+        if (failure.unknown_call)
+            failure.sentence += ". This check needs a node of 0.10.0 or later in --admin, so upgrade one node first";
+        else if (!may_pass(failure))
+            return failure;
+        if (!worst || worst->unknown_call) worst = failure;
+    }
+    return worst.value_or(misused("--admin names no node"));
+}
+
+Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::CheckStopRequest& request,
+                                              Clock::time_point deadline, const Awaited& awaited, const Say& say) {
+    for (std::string said;; std::this_thread::sleep_for(check_interval)) {
+        auto checked = check_stop(admin, request);
+        if (!checked && !may_pass(checked.failure())) return checked;
+        const std::string missing = checked ? awaited(*checked) : "no node in --admin can be asked";
+        if (missing.empty() || Clock::now() >= deadline || interrupted() != 0) return checked;
+        if (std::exchange(said, missing) != missing) say("waiting: " + missing);
+    }
+}
+
+Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thrift::CheckStopRequest& request,
+                                                  Clock::time_point deadline, const Say& say) {
+    const auto first_reason = [](const thrift::CheckStopResponse& checked) {
+        return checked.reasons.empty() || checked.lasting ? std::string() : checked.reasons.front();
+    };
+    return check_until(admin, request, deadline, first_reason, say);
+}
+
+std::string unsafe_text(const std::string& who, const thrift::CheckStopResponse& checked) {
+    std::string out = "it is not safe to stop " + who + ":";
+    for (const std::string& reason : checked.reasons) out += "\n  " + reason;
+    if (checked.lasting)
+        out +=
+            "\nWaiting will not help. Stop fewer nodes, add replicas, or accept the outage with --ignore-table TABLE.";
+    return out;
+}
+
+}  // namespace ashlar::cli::restart

@@ -1,0 +1,34 @@
+// Asks the cluster whether nodes can be stopped, once or until they can.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "connection/session.h"
+
+namespace ashlar::cli::restart {
+
+using Clock = std::chrono::steady_clock;
+/// Receives one line of progress.
+using Say = std::function<void(const std::string&)>;
+
+/// Makes one check on a new connection, because the node that answered the last one may have restarted since.
+Result<thrift::CheckStopResponse> check_stop(const Route& admin, const thrift::CheckStopRequest& request);
+
+/// Says what is still missing in a response, or returns an empty text to end the wait.
+using Awaited = std::function<std::string(const thrift::CheckStopResponse&)>;
+
+/// Repeats the check until `awaited` is satisfied, the deadline has passed or the command is interrupted, and returns
+/// the last result. It also ends at an error that a restart of the answering node does not explain.
+Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::CheckStopRequest& request,
+                                              Clock::time_point deadline, const Awaited& awaited, const Say& say);
+
+/// Waits until the nodes are safe to stop, or until it is clear that they will not become so.
+Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thrift::CheckStopRequest& request,
+                                                  Clock::time_point deadline, const Say& say);
+
+/// Explains an unsafe result in several lines. `who` names the nodes.
+std::string unsafe_text(const std::string& who, const thrift::CheckStopResponse& checked);
+
+}  // namespace ashlar::cli::restart

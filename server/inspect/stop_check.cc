@@ -1,0 +1,194 @@
+#include "server/inspect/stop_check.h"
+
+#include <algorithm>
+
+#include "kit/machine_word.h"
+#include "kit/quoted_name.h"
+#include "kit/text.h"
+#include "ledger/agreed_machines.h"
+#include "wire/codec.h"
+
+namespace ashlar::server {
+namespace {
+
+constexpr std::size_t stop_surveys_max = 64;
+constexpr Duration condition_timeout = seconds(2);
+constexpr Duration recent_gossip = seconds(3);
+
+/// The condition of a member that cannot be asked, as far as gossip tells it.
+wire::ConditionResponse gossiped_condition(const wire::RosterEntry& entry) {
+    wire::ConditionResponse out{{}, entry.epoch, entry.incarnation};
+    out.rebuilding = entry.refilling_milli != 0;
+    out.rejects_writes = entry.disk == wire::DiskRoom::none;
+    out.stores_hints = entry.hints != 0;
+    for (const wire::KeptHints& kept : entry.kept) out.behind.push_back(kept.node);
+    out.suspects = entry.accuses;
+    return out;
+}
+
+/// The members of every ring by which some partition is stored, except force-removed ones.
+std::set<NodeId> living_members(const ledger::Agreed& agreed) {
+    std::set<NodeId> out;
+    for (const Member& member : agreed.ring.members) out.insert(member.node);
+    for (const Member& member : agreed.move.leaving) out.insert(member.node);
+    for (const port::FormerRing& former : agreed.move.former)
+        for (const Member& member : former.ring.members) out.insert(member.node);
+    for (const NodeId node : agreed.move.dead) out.erase(node);
+    return out;
+}
+
+}  // namespace
+
+bool StopCheck::administer(const port::Turn& turn, const port::AdminRequest& request) {
+    const auto* call = std::get_if<port::CheckStop>(&request.call);
+    if (call == nullptr) return false;
+    if (surveys_.size() >= stop_surveys_max) {
+        port::refuse(turn, request.ticket,
+                     fail(Code::overloaded, kit::text(surveys_.size(), " checks are already running on this node")));
+        return true;
+    }
+    // References start from the time, so that no response to a request from before a restart matches.
+    ref_ = std::max(ref_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
+    Survey& survey =
+        surveys_.emplace_back(Survey{request.ticket, *call, wire::Ref{ref_}, turn.now.steady + condition_timeout});
+    const wire::Message message = wire::ConditionRequest{survey.ref};
+    for (const NodeId node : living_members(node_.changes.state().agreed)) {
+        const wire::RosterEntry* entry = node_.members.entry(node);
+        if (node == node_.catalogue.self() || node_.members.state(node) == PeerState::down || entry == nullptr ||
+            !wire::is_known(message, entry->protocol_max))
+            continue;
+        if (turn.effects.send(node_.members.peer(node, port::Channel::link), port::Channel::link, message))
+            survey.awaited.insert(node);
+    }
+    pump(turn);
+    return true;
+}
+
+void StopCheck::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
+    if (const auto* asked = std::get_if<wire::ConditionRequest>(&message))
+        (void)turn.effects.send(node_.members.peer(from, port::Channel::link), port::Channel::link,
+                                own_condition(asked->ref));
+    const auto* condition = std::get_if<wire::ConditionResponse>(&message);
+    if (condition == nullptr) return;
+    for (Survey& survey : surveys_)
+        if (survey.ref.value == condition->ref.value && survey.awaited.erase(from) != 0)
+            survey.conditions.emplace(from, *condition);
+    pump(turn);
+}
+
+void StopCheck::lost(const port::Turn& turn, NodeId node) {
+    for (Survey& survey : surveys_) {
+        survey.awaited.erase(node);
+        survey.conditions.erase(node);
+    }
+    pump(turn);
+}
+
+void StopCheck::pump(const port::Turn& turn) {
+    std::erase_if(surveys_, [&](const Survey& survey) {
+        if (!survey.awaited.empty() && turn.now.steady < survey.deadline) return false;
+        if (auto report = report_of(survey, turn.now.steady))
+            turn.effects.answer(survey.ticket, std::move(*report));
+        else
+            port::refuse(turn, survey.ticket, report.error());
+        return true;
+    });
+}
+
+void StopCheck::close(const port::Turn& turn) {
+    for (const Survey& survey : std::exchange(surveys_, {}))
+        port::refuse(turn, survey.ticket, fail(Code::closed, "this node is stopping; use another node"));
+}
+
+wire::ConditionResponse StopCheck::own_condition(wire::Ref ref) const {
+    const wire::RosterEntry& self = node_.members.self();
+    wire::ConditionResponse out{ref, node_.catalogue.ring()->epoch, self.incarnation};
+    out.rebuilding = self.refilling_milli != 0;
+    out.rejects_writes = self.stopping || !node_.engine.stats().writable || node_.members.is_superseded();
+    out.awaits_hints = node_.catalogue.stands_aside();
+    out.stores_hints = !node_.hints.all_delivered();
+    out.damaged = !node_.block_repair.problem().empty();
+    out.is_volatile = !node_.parts.engine_is_persistent;
+    for (const auto& [node, account] : node_.hints.accounts())
+        if (out.behind.size() < wire::members_max) out.behind.push_back(node);
+    for (const Member& member : node_.catalogue.ring()->members) {
+        const PeerState state = node_.members.state(member.node);
+        if (state == PeerState::suspect || state == PeerState::down) out.suspects.push_back(member.node);
+    }
+    return out;
+}
+
+std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant now) const {
+    using Source = SurveyedMember::Source;
+    const ledger::State& state = node_.changes.state();
+    std::vector<SurveyedMember> out;
+    for (const NodeId node : living_members(state.agreed)) {
+        SurveyedMember& member = out.emplace_back(SurveyedMember{{node}});
+        member.about.machine = ledger::machine_name(state.agreed, node);
+        if (const Member* placed = state.agreed.member(node)) {
+            member.about.datacentre = placed->datacentre;
+            member.about.rack = placed->rack;
+        }
+        const wire::RosterEntry* entry = node_.members.entry(node);
+        if (entry == nullptr) {
+            const auto known = std::ranges::find(state.addresses, node, &ledger::Address::node);
+            const bool is_named = known != state.addresses.end() && !known->name.empty();
+            member.about.name = is_named ? known->name : kit::hex16(node.value);
+            continue;
+        }
+        member.about.name = entry->name;
+        member.about.incarnation = entry->incarnation;
+        member.about.clients_at = entry->clients_at;
+        if (const auto told = survey.conditions.find(node); told != survey.conditions.end()) {
+            member.source = Source::response;
+            member.condition = told->second;
+        } else if (node == node_.catalogue.self()) {
+            member.source = Source::response;
+            member.condition = own_condition(survey.ref);
+        } else if (node_.members.state(node) != PeerState::down) {
+            const bool is_older = !wire::is_known(wire::ConditionRequest{}, entry->protocol_max);
+            const bool is_recent = !entry->stopping && now - node_.members.heard(node) < recent_gossip;
+            member.source = is_older && is_recent ? Source::gossip : Source::silent;
+            member.condition = gossiped_condition(*entry);
+            // Gossip does not name the engine, and a cluster normally uses the same one throughout.
+            member.condition.is_volatile = !node_.parts.engine_is_persistent;
+        }
+    }
+    std::ranges::stable_sort(out, {}, [](const SurveyedMember& member) -> View { return member.about.name; });
+    return out;
+}
+
+Result<void> StopCheck::mark_targets(const port::CheckStop& call, std::vector<SurveyedMember>& members) const {
+    const std::set<std::string> wanted(call.nodes.begin(), call.nodes.end());
+    std::set<std::string> unknown = wanted;
+    const auto is_wanted = [&](NodeId node, const std::string& name, const std::string& machine) {
+        bool found = false;
+        for (const std::string& word :
+             {name, kit::hex16(node.value), machine.empty() ? name : kit::machine_word(machine)}) {
+            found = found || wanted.contains(word);
+            unknown.erase(word);
+        }
+        return found;
+    };
+    for (SurveyedMember& member : members)
+        member.is_target = is_wanted(member.about.node, member.about.name, member.about.machine);
+    // A node that is waiting to join, or has left, may be named too. It holds no data.
+    for (const member::MemberStatus& other : node_.members.standings())
+        is_wanted(other.entry->node, other.entry->name, other.entry->machine);
+    if (unknown.empty()) return {};
+    return fail(Code::not_found, kit::text("there is no node ", kit::quoted_name(unknown.begin()->substr(0, 64)),
+                                           ": `ashlar status` lists the nodes"));
+}
+
+Result<port::StopReport> StopCheck::report_of(const Survey& survey, Instant now) const {
+    if (node_.catalogue.ring()->claims.empty())
+        return fail(Code::unavailable, "this node has not joined a cluster yet: `ashlar status` shows why");
+    for (const std::string& table : survey.call.ignored_tables)
+        if (node_.catalogue.find(View(table)) == nullptr)
+            return fail(Code::not_found, "there is no table " + kit::quoted_name(table.substr(0, 64)));
+    std::vector<SurveyedMember> members = members_of(survey, now);
+    if (auto marked = mark_targets(survey.call, members); !marked) return marked.error();
+    return assess_stop(std::move(members), node_.catalogue, survey.call.ignored_tables);
+}
+
+}  // namespace ashlar::server

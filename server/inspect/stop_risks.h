@@ -1,0 +1,30 @@
+// Decides from the condition of all members whether some of them can be stopped.
+//
+// They can if, in every partition of every table, the remaining reliable replicas satisfy the table's default
+// consistency levels without fallback nodes, and also form a majority where there are three or more replicas. In
+// addition, the nodes to be stopped must not store hints or have damage that they cannot repair.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "port/admin_calls.h"
+#include "tables/catalogue.h"
+#include "wire/message.h"
+
+namespace ashlar::server {
+
+struct SurveyedMember {
+    /// How the member's condition is known. For a `silent` member it is the last one that gossip reported.
+    enum class Source : std::uint8_t { down, silent, gossip, response };
+
+    port::StopReport::Member about;
+    Source source = Source::down;
+    wire::ConditionResponse condition = {};
+    bool is_target = false;
+};
+
+port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,
+                             const std::vector<std::string>& ignored_tables);
+
+}  // namespace ashlar::server

@@ -1,0 +1,95 @@
+// Whether nodes are safe to stop, as decided from the condition of all members.
+#include <gtest/gtest.h>
+
+#include "kit/joined.h"
+#include "test_cluster.h"
+
+namespace ashlar::test {
+namespace {
+
+port::StopReport stop_report(TestCluster& cluster, std::uint32_t asked, std::initializer_list<std::uint32_t> nodes) {
+    port::CheckStop call;
+    for (const std::uint32_t node : nodes) call.nodes.push_back(cluster.at(node).name());
+    const port::Ticket ticket = cluster.at(asked).ask({call});
+    cluster.run(milliseconds(2100));
+    return cluster.at(asked).take(ticket).value().stop_report.value();
+}
+
+std::string stop_reasons(TestCluster& cluster, std::uint32_t asked, std::initializer_list<std::uint32_t> nodes) {
+    return kit::joined(stop_report(cluster, asked, nodes).reasons);
+}
+
+void set_default_levels(TestCluster& cluster, const std::string& level) {
+    const port::Ticket ticket = cluster.at(1).ask({port::AlterTable{"default", {{"read", level}, {"write", level}}}});
+    cluster.run(seconds(5));
+    ASSERT_TRUE(cluster.at(1).take(ticket).value().ok());
+}
+
+TEST(StopCheck, AMinorityOfTheReplicasCanBeStopped) {
+    TestCluster cluster(5, 5);
+    EXPECT_EQ(stop_reasons(cluster, 1, {1, 2}), "");
+    EXPECT_TRUE(stop_report(cluster, 1, {1, 2, 3}).lasting);
+    cluster.lose({5});
+    cluster.run(seconds(4));
+    EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
+    const port::StopReport report = stop_report(cluster, 1, {2, 3});
+    EXPECT_FALSE(report.lasting);
+    EXPECT_EQ(
+        kit::joined(report.reasons),
+        "table default would have no quorum: some keys need 3 of 5 replicas, but only 2 would remain (node 5 is down)");
+}
+
+TEST(StopCheck, AMemberThatDoesNotRespondIsNotReliedOn) {
+    TestCluster cluster(3);
+    cluster.silence(1, 3);
+    EXPECT_NE(stop_reasons(cluster, 1, {2}).find("node 3 did not respond"), std::string::npos);
+}
+
+TEST(StopCheck, AMajorityMustRemainEvenIfTheTableNeedsOnlyOneReplica) {
+    TestCluster cluster(3);
+    set_default_levels(cluster, "one");
+    EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
+    EXPECT_NE(stop_reasons(cluster, 1, {2, 3}), "");
+    set_default_levels(cluster, "all");
+    EXPECT_TRUE(stop_report(cluster, 1, {2}).lasting);
+}
+
+TEST(StopCheck, ALocalQuorumMustHoldInEveryDataCentre) {
+    TestCluster cluster(ClusterOptions{.nodes = 3, .datacentres = 2});
+    EXPECT_EQ(stop_reasons(cluster, 1, {4, 5}), "");
+    set_default_levels(cluster, "local_quorum");
+    EXPECT_EQ(stop_reasons(cluster, 1, {1, 4}), "");
+    EXPECT_NE(stop_reasons(cluster, 1, {4, 5}).find("2 of 3 replicas in dc2"), std::string::npos);
+}
+
+TEST(StopCheck, HintsKeepTheirHolderAndTheOtherReplicasRunning) {
+    TestCluster cluster(4);
+    cluster.lose({3});
+    cluster.run(seconds(4));
+    ASSERT_TRUE(cluster.put(1, "key", "value").ok());
+    cluster.hold_back("push_hint");
+    cluster.bring_back(3);
+    ASSERT_NE(owed(cluster, 4, 3), 0u);
+    EXPECT_NE(stop_reasons(cluster, 1, {4}).find("node 4 stores hints that it has not delivered to node 3"),
+              std::string::npos);
+    EXPECT_NE(stop_reasons(cluster, 1, {2}).find("only 1 would remain (node 3 "), std::string::npos);
+    cluster.let_go();
+    cluster.run(seconds(10));
+    EXPECT_EQ(stop_reasons(cluster, 1, {4}), "");
+    EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
+}
+
+TEST(StopCheck, AMemberOfAnEarlierReleaseIsJudgedByRecentGossip) {
+    TestCluster cluster(ClusterOptions{.older = {3}});
+    const port::StopReport report = stop_report(cluster, 1, {2});
+    EXPECT_EQ(kit::joined(report.reasons), "");
+    EXPECT_NE(kit::joined(report.notes).find("earlier release"), std::string::npos);
+    EXPECT_EQ(cluster.said("condition_request"), 1u);
+    cluster.silence(1, 3);
+    cluster.silence(2, 3);
+    cluster.run(seconds(5));
+    EXPECT_NE(stop_reasons(cluster, 1, {2}), "");
+}
+
+}  // namespace
+}  // namespace ashlar::test
