@@ -62,9 +62,13 @@ class Pods(unittest.TestCase):
 
     def setUp(self):
         self.network = Network(4)
+        if "overlay" not in pathlib.Path("/proc/filesystems").read_text():
+            self.skipTest("the pods need the overlay file system")
         self.addCleanup(self.network.close)
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
+        os.makedirs(self.workspace.file("etc/ashlar"))
+        shutil.copy(os.path.join(ROOT, "packaging", "container", "ashlar.yaml"), self.workspace.file("etc/ashlar"))
         self.sources = {}  # the directory with the files of each secret, ConfigMap and claim
 
     def install(self, **values):
@@ -73,7 +77,7 @@ class Pods(unittest.TestCase):
         self.spec = self.objects["StatefulSet"]["spec"]["template"]["spec"]
         self.container, = self.spec["containers"]
         self.names = chart.pod_names(self.objects)
-        self.workspace.file("hosts", "127.0.0.1 localhost\n" + "".join(
+        self.workspace.file("etc/hosts", "127.0.0.1 localhost\n" + "".join(
             "%s %s\n" % (address, " ".join(chart.host_names(self.objects, "ashlar-%d" % number)))
             for number, address in enumerate(self.network.addresses)))
 
@@ -109,12 +113,12 @@ class Pods(unittest.TestCase):
         environment.update(ASHLAR_PLUGINS_DIRECTORY=plugin_directory(), ASHLAR_TIMEOUT=SLOWEST_ANSWER,
                            PATH=os.pathsep.join([os.path.dirname(ASHLAR), os.path.dirname(ASHLARD), os.environ["PATH"]]))
         return ["ip", "netns", "exec", self.network.namespaces[number], "unshare", "--mount", "--uts", "sh", "-c",
-                'mount --bind "$0" /etc/hosts && hostname %s && exec "$@"' % pod, self.workspace.file("hosts")], environment
+                'mount -t overlay -o "lowerdir=$0:/etc" etc /etc && hostname %s && exec "$@"' % pod, self.workspace.file("etc")], environment
 
     def launch(self, number):
         daemon = self.workspace.daemon(self.names[number])
         words, daemon.environment = self.enter(number, self.names[number], self.spec)
-        daemon.command = [*words, ASHLARD, "--config", os.path.join(ROOT, "packaging", "container", "ashlar.yaml")]
+        daemon.command = [*words, ASHLARD]
         return daemon.launch()
 
     def run_in(self, number, *command, pod=None, spec=None):
@@ -169,11 +173,14 @@ class Pods(unittest.TestCase):
 
     def test_a_single_pod_serves_and_can_be_joined(self):
         self.install(replicas=1)
-        self.start()
+        first, = self.start()
         self.ok(0, "ashlar", "put", "key", "value")
         self.install(replicas=2)
         self.launch(1).wait_ready()
-        wait_until("a plan", lambda: self.run_in(0, "ashlar", "cluster", "plan", "--join", "ashlar-1", "--allow", "few-nodes").returncode == 0, 20)
+        self.assertEqual(first.terminate(), 0)
+        self.launch(0).wait_ready()
+        wait_until("a plan", lambda: self.run_in(0, "ashlar", "cluster", "plan", "--join", "ashlar-1", "--allow", "few-nodes").returncode == 0)
+        self.assertEqual(self.ok(0, "ashlar", "get", "key"), "value")
 
     def test_with_tls_from_a_secret_the_hook_and_the_backup_job_work(self):
         self.install(tls={"secretName": "nodes"}, backup=BACKUP)
