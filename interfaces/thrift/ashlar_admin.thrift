@@ -914,8 +914,8 @@ struct CheckStopRequest {
 struct CheckedMember {
   1: string node
   2: string name
-  /** Increases with every start of the node. */
-  3: i32 incarnation
+  /** Changes with every start of the node, unlike NodeStanding.incarnation, which outlasts a clean restart. */
+  3: i32 start
   /** The host:port for clients; empty if it is not known. */
   4: string address
   5: string datacentre

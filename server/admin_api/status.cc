@@ -191,7 +191,7 @@ void tell_stop_report(const port::StopReport& report, thrift::CheckStopResponse&
         thrift::CheckedMember& member = answer.members.emplace_back();
         member.node = kit::hex16(from.node.value);
         member.name = from.name;
-        member.incarnation = static_cast<std::int32_t>(ledger::incarnation_of(from.incarnation));
+        member.start = static_cast<std::int32_t>(from.incarnation);
         member.address = from.clients_at;
         member.datacentre = from.datacentre;
         member.rack = from.rack;

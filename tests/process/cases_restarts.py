@@ -11,7 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from cluster import QUICK, Cluster, WholeCluster
+from cluster import Cluster, WholeCluster
 from harness import PATIENCE_S, ROOT, Cli, Workspace, wait_until
 from traffic import lost, value_of
 
@@ -27,7 +27,7 @@ def rolling_restart(cluster, cli, restart, *options):
     """Runs the command. The test owns the daemons, so the shell command only asks it to call restart(number), and waits for that."""
     asked = pathlib.Path(cluster.workspace.file("restart"))
     command = 'echo "$ASHLAR_NODE $ASHLAR_HOST" >{0}.new; mv {0}.new {0}; while [ -e {0} ]; do sleep 0.05; done'.format(asked)
-    with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", *options], env=cli.environment,
+    with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", "--wait", str(PATIENCE_S), *options], env=cli.environment,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         try:
             while wait_until("the next step", lambda: asked.exists() or process.poll() is not None, 3 * PATIENCE_S) and asked.exists():
@@ -47,7 +47,6 @@ def restart_cleanly(cluster, number):
 
 class SafeToStop(WholeCluster):
     long = True
-    settings = QUICK
 
     def setUp(self):
         super().setUp()
@@ -150,11 +149,12 @@ class UnderLoad(unittest.TestCase):
         self.addCleanup(loader.join)
         self.addCleanup(done.set)
         wait_until("some keys", lambda: len(keys) > 100 or errors)
+        before = [daemon.process.pid for daemon in cluster.daemons]
         code, report = rolling_restart(cluster, cli_of(cluster, 0), lambda number: restart_cleanly(cluster, number))
         done.set()
         loader.join()
         self.assertEqual((code, report.get("error"), report["restarted"], errors), (0, None, ["n1", "n2", "n3", "n4"], []))
-        self.assertEqual([status.incarnation for status in cluster.statuses()], [2] * 4)
+        self.assertTrue(all(daemon.alive() and daemon.process.pid not in before for daemon in cluster.daemons))
         with cluster.store(0) as store:
             self.assertEqual(lost(store, keys), [])
 

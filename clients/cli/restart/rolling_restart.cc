@@ -24,9 +24,9 @@ const thrift::CheckedMember* member_named(const Members& members, const std::str
     return found == members.end() ? nullptr : &*found;
 }
 
-/// A node that starts with an empty disk has a new ID, and begins again at the first incarnation.
+/// A node that starts with an empty disk has a new ID, and counts its starts from the beginning.
 bool has_restarted(const thrift::CheckedMember& before, const thrift::CheckedMember& now) {
-    return now.node != before.node || now.incarnation > before.incarnation;
+    return now.node != before.node || now.start != before.start;
 }
 
 std::string host_part(const std::string& address) {
