@@ -254,10 +254,11 @@ partitioner:
   # Name of the partitioner plugin. It cannot be changed once the node has data. (text)
   use: equal_partitions
 
-  # Consistent hashing with a fixed number of equal-sized partitions (strategy 3 in the Dynamo paper).
+  # Consistent hashing with equal-sized partitions (strategy 3 in the Dynamo paper).
   equal_partitions:
-    # Number of partitions, which must be a power of two. It is fixed when the ring is first formed. With at
-    # least 32 partitions per node, the nodes' shares of the ring differ by at most 3 %. (integer; 1 to 65536)
+    # Number of partitions of a new cluster, which must be a power of two. `ashlar cluster plan --partitions`
+    # doubles it later. With at least 32 partitions per node, the nodes' shares of the ring differ by at most
+    # 3 %. (integer; 1 to 65536)
     partitions: 1024
 
   # Consistent hashing with random virtual nodes.

@@ -439,6 +439,11 @@ struct ChangeRingRequest {
   16: optional CapacityRules rules
   /** For "note". */
   17: optional AutoscaleNote autoscale
+  /**
+   * For "plan": double the number of partitions until there are this many. Cannot be combined with other changes. A node
+   * before 0.10.0 ignores this field, and does not set partitions_then in its response.
+   */
+  18: optional i32 partitions
 }
 /**
  * One node before ("now") and after ("then") a plan. Shares are relative to one copy of all data, and sizes are
@@ -534,6 +539,9 @@ struct ChangeRingResponse {
   27: optional list<CapacityAdvice> advice
   /** From "status" and "advice": the latest note, without its expired sentences. */
   28: optional AutoscaleNote autoscale
+  /** From "plan": the number of partitions before and after it. */
+  40: optional i32 partitions_now
+  41: optional i32 partitions_then
 }
 struct DescribeTablesRequest {
   /** Empty for all tables. */

@@ -133,6 +133,17 @@ Result<void> take_ring(const thrift::ChangeRingRequest& from, port::RingRequest&
         return fail(Code::invalid_request, "imagined_join and imagined_leave must not be negative");
     if (from.__isset.imagined_join) into.imagined_join = static_cast<std::uint32_t>(from.imagined_join);
     if (from.__isset.imagined_leave) into.imagined_leave = static_cast<std::uint32_t>(from.imagined_leave);
+    if (from.__isset.partitions) {
+        if (from.partitions < 1)
+            return fail(Code::invalid_request,
+                        kit::text("the number of partitions must be positive, not ", from.partitions));
+        if (changes_members || into.balance || !into.replicator.empty() || into.imagined_join != 0 ||
+            into.imagined_leave != 0)
+            return fail(Code::invalid_request,
+                        "a plan that changes the number of partitions cannot change anything else: use two separate "
+                        "plans");
+        into.partitions = static_cast<std::uint32_t>(from.partitions);
+    }
     if (!from.__isset.plan) return {};
     auto [end, error] = std::from_chars(from.plan.data(), from.plan.data() + from.plan.size(), into.plan, 16);
     if (from.plan.size() <= 16 && error == std::errc{} && end == from.plan.data() + from.plan.size()) return {};
@@ -156,6 +167,10 @@ void tell_ring(const port::RingReport& report, thrift::ChangeRingResponse& answe
     answer.seconds = static_cast<std::int64_t>(report.seconds);
     answer.busiest_now_milli = static_cast<std::int32_t>(report.busiest_now);
     answer.busiest_then_milli = static_cast<std::int32_t>(report.busiest_then);
+    if (report.partitions_then != 0) {
+        answer.__set_partitions_now(static_cast<std::int32_t>(report.partitions_now));
+        answer.__set_partitions_then(static_cast<std::int32_t>(report.partitions_then));
+    }
     answer.before = described(report.before);
     answer.during = described(report.during);
     answer.after = described(report.after);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "balance/cut_ring.h"
+#include "server/planning/doubling.h"
 #include "server/planning/machine_risk.h"
 #include "server/planning/plan_figures.h"
 #include "server/planning/plan_risks.h"
@@ -108,7 +109,9 @@ private:
     }
 
     Result<void> plan() {
-        auto wanted = plan_ring(state_, out_.edit, partitioner_, replicators_);
+        const std::uint32_t partitions = inputs_.asked.partitions;
+        auto wanted = partitions != 0 ? plan_doubling(state_, partitions, partitioner_, replicators_)
+                                      : plan_ring(state_, out_.edit, partitioner_, replicators_);
         // A partitioner that places nodes at random turns greater weights into many more claims.
         if (!out_.edit.weights.empty() && (!wanted || wanted->ring.claims.size() > 2 * state_.ring.claims.size()))
             return fail(Code::unsupported,
@@ -123,6 +126,9 @@ private:
         port::RingReport& report = out_.report;
         report = figures(now_, then, inputs_.datacentre, out_.spread, out_.copies);
         report.epoch = state_.epoch();
+        report.partitions_now = static_cast<std::uint32_t>(now_.ring.claims.size());
+        report.partitions_then = static_cast<std::uint32_t>(then.ring.claims.size());
+        if (auto few = few_partitions_warning(then.ring, partitioner_)) report.warnings.push_back(std::move(*few));
         for (port::PlannedNode& node : report.nodes) {
             node.name = inputs_.nodes.at(node.node).name;
             node.machine = inputs_.nodes.at(node.node).machine;

@@ -29,6 +29,8 @@ Result<PlanInputs> RingChanges::inputs_of(const port::RingRequest& asked,
             return able.error();
     if (!edit->replicator.empty())
         if (auto able = agreement_.all_have(edit->replicator, measured); !able) return able.error();
+    if (asked.partitions != 0)
+        if (auto able = agreement_.all_support_doubling(); !able) return able.error();
     auto nodes = snapshots(*edit);
     return PlanInputs{asked,
                       std::move(*edit),

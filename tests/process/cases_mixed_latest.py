@@ -8,6 +8,7 @@ from cases_mixed import LATEST, NEW, OLD, SMALL, Mixed, load_tests  # noqa: F401
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
 from harness import Cli, Workspace, plugin_directory, wait_until
 from rivals import Rivals
+from traffic import ALL, missing
 
 
 class BesideTheLastRelease(Mixed):
@@ -34,6 +35,25 @@ class NodeDiscovery(BesideTheLastRelease):
         self.assertIn(b"the admin addresses of n3 are not known", Cli(first)(*words).stderr)
         code, made = Cli(first, admin=old.admin_endpoint + "," + first.admin_endpoint).json(*words)
         self.assertEqual((code, made["nodes"], made["missing"]), (0, 3, []))
+
+
+class Doubling(BesideTheLastRelease):
+    def test_waits_for_the_upgrade_and_survives_a_downgrade(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        keys = [b"doubled-%03d" % number for number in range(200)]
+        self.fill(cluster, keys)
+        words = ("cluster", "plan", "--partitions", "512")
+        new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[2])
+        self.assertRegex(new(*words).stderr.decode(), "requires version 0.10.0 or later.*n3")
+        self.assertIn(b"requires version 0.10.0 or later", old(*words).stderr)
+        self.switch(cluster, 2, NEW)
+        wait_until("news of the upgrade", lambda: new(*words).returncode == 0)
+        self.ok(new, "cluster", "commit", json.loads(self.ok(new, "--json", *words))["plan"])
+        wait_until("the end of the doubling", lambda: "no rebalancing in progress" in self.ok(new, "cluster", "status"))
+        self.switch(cluster, 2, LATEST)
+        with cluster.store(2) as store:
+            wait_until("every key from all replicas", lambda: not missing(store, keys, ALL))
+        wait_until("equal replicas", lambda: old("verify").returncode == 0)
 
 
 class SerialTables(BesideTheLastRelease):

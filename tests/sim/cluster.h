@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -159,6 +160,7 @@ private:
     void strike(Epoch epoch);
     std::optional<port::RingRequest> draw_ring_change(const Machine& asked);
     void ring_planned(std::uint32_t place, const port::RingRequest& request, const OwnedAnswer& answer);
+    void check_doubling(const port::RingRequest& request, const port::RingReport& plan);
     void send_ring_request(std::uint32_t place, port::RingRequest request,
                            std::function<void(const OwnedAnswer&)> answered);
     bool is_member(const Post& post) const;
@@ -275,6 +277,7 @@ private:
     std::string move_waits_for_;           ///< as a node told behind the faults
     Instant complains_since_{0};           ///< the unlucky machine, of a block that it cannot heal; 0: it does not
     std::optional<std::uint32_t> buried_;  ///< who never starts again
+    std::set<std::size_t> planned_partitions_;  ///< the numbers of partitions that operators have planned
     bool allows_loss_ = false;             ///< the operator was told what would be lost with it
     std::unique_ptr<Scaling> scaling_;     ///< where the size follows a load
     bool began_another_ = false;           ///< behind the faults, before it was given up

@@ -18,6 +18,7 @@ std::string text_of(const port::RingRequest& request) {
     for (const std::string& name : request.leave) out += " -" + name;
     for (const std::string& name : request.dead) out += " dead " + name;
     if (!request.replicator.empty()) out += " by " + request.replicator;
+    if (request.partitions != 0) out += kit::text(" partitions ", request.partitions);
     return out;
 }
 
@@ -78,6 +79,12 @@ std::optional<port::RingRequest> Cluster::draw_ring_change(const Machine& asked)
         if (asked.move().paused || operator_.one_in(2)) return request;
     }
     request.action = Action::plan;
+    // The other partitioners must refuse it.
+    if (const auto partitions = static_cast<std::uint32_t>(asked.agreed().ring.claims.size());
+        storm_.doubling && partitions <= 64 && operator_.one_in(3)) {
+        request.partitions = partitions * (operator_.one_in(4) ? 4 : 2);
+        return request;
+    }
     if (storm_.other_replicators && operator_.one_in(3)) {
         const std::string& usual = plan_.recipe.replicator;
         const std::string other = usual == "simple" ? "datacentre_aware" : "simple";
@@ -116,11 +123,21 @@ void Cluster::change_ring() {
     });
 }
 
+void Cluster::check_doubling(const port::RingRequest& request, const port::RingReport& plan) {
+    planned_partitions_.insert(request.partitions);
+    if (plan.partitions_then != request.partitions)
+        complain(kit::text("a plan for ", request.partitions, " partitions has ", plan.partitions_then));
+    if (is_outside(PluginKind::replicator, plan_.recipe.replicator)) return;
+    for (const port::PlannedNode& node : plan.nodes)
+        if (node.receives != 0) return complain("doubling the partitions moves data to " + node.name);
+}
+
 void Cluster::ring_planned(std::uint32_t place, const port::RingRequest& request, const OwnedAnswer& answer) {
     allows_loss_ = allows_loss_ || answer.failure.error.detail.find("data-loss") != std::string::npos;
     if (!answer.ring || answer.ring->nodes.empty() || !posts_[place]->machine->up() ||
         posts_[place]->machine->stopping())
         return;
+    if (request.partitions != 0) check_doubling(request, *answer.ring);
     if (plan_.machines) check_leaving_machines(request, *answer.ring);
     if (!request.dead.empty()) check_given_up(*posts_[place]->machine);
     port::RingRequest commit;

@@ -34,7 +34,8 @@ void Cluster::agreed(std::uint32_t place) {
     }
     // All layouts cut the ring alike, so this counts the finest of them.
     const Ring& before = agreed_.begin()->second.ring;
-    if (plan_.recipe.partitioner == "equal_partitions" && now.ring.claims.size() != before.claims.size())
+    if (plan_.recipe.partitioner == "equal_partitions" && now.ring.claims.size() != before.claims.size() &&
+        !planned_partitions_.contains(now.ring.claims.size()))
         complain(kit::text("the ring had ", before.claims.size(), " partitions, and was dealt anew with ",
                            now.ring.claims.size()));
     for (const port::Table& table : now.tables) {

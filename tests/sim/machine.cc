@@ -165,6 +165,7 @@ void Machine::step(const port::Event& event) {
         epoch_ = node_->ring().epoch;
         trace_.note(agenda_.now(), seat_.name, " serves epoch ", epoch_.value, move_text());
         reports_.agreed();
+        check_owners();
         drop_early();
     }
     if (!std::holds_alternative<port::TurnEnded>(event)) return end_turn_soon();

@@ -231,6 +231,8 @@ public:
     const ledger::Agreed& agreed() const { return ledger_->state().agreed; }
     /// Whether some keys of the table have no other owner than this node.
     bool owns_alone(NodeId node, const port::Table& table) const;
+    /// Complains if the node serves a partition with other owners than the replicator gives it.
+    void check_owners();
     NodeId node_id() const override { return self_.node; }
     std::uint8_t protocol() const override { return seat_.protocol; }
     bool joins() const { return seat_.joins; }

@@ -5,6 +5,7 @@
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
 #include "machine.h"
+#include "node/services.h"
 #include "ring/key_groups.h"
 #include "ring/machines.h"
 #include "tables/deduplicating_resolver.h"
@@ -200,6 +201,28 @@ void Machine::pause(Duration length) {
     if (paused_until_ + seconds(1) < agenda_.now()) dozed_off_ = agenda_.now();
     paused_until_ = std::max(paused_until_, agenda_.now() + length);
     dozed_ = paused_until_ - dozed_off_;
+}
+
+void Machine::check_owners() {
+    tables::Catalogue& catalogue = node_->services().catalogue;
+    const Ring& ring = agreed().ring;
+    if (ring.members.size() < 2 || agreed().ring_epoch() != catalogue.ring()->epoch) return;
+    ring::ReplicaPlacer placer(replicator(agreed().replicator), ring);
+    std::vector<Replication> checked;
+    Walk walk;
+    for (const port::Table& table : catalogue.tables()) {
+        if (std::ranges::count(checked, table.replication) != 0) continue;
+        checked.push_back(table.replication);
+        const auto& lists = catalogue.at(table.id).placement->lists(agreed().move.former.size());
+        // A sample of at most 32 partitions, which changes with the epoch.
+        const std::size_t stride = (ring.claims.size() + 31) / 32;
+        for (std::size_t at = epoch_.value % stride; at < ring.claims.size(); at += stride) {
+            placer.place(ring.claims[at].first, table.replication, walk);
+            if (!std::ranges::equal(lists->owners(at), std::span(walk.nodes).first(walk.owners)))
+                return reports_.complain(kit::text("in epoch ", epoch_.value, ", partition ", at, " of table ",
+                                                   table.name, " has other owners than its replicator gives it"));
+        }
+    }
 }
 
 Result<Machine::Held> Machine::held(const std::string& name, View key, WallTime wall) const {

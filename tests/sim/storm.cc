@@ -211,6 +211,7 @@ void draw_losses(Storm& storm, SeededRandom random) {
 void draw_replicators(Storm& storm, SeededRandom random) {
     // The other one could not place tables that name data centres.
     storm.other_replicators = random.one_in(3) && storm.ring_change_every.us != 0 && storm.by_site.empty();
+    storm.doubling = random.one_in(3) && storm.ring_change_every.us != 0;
 }
 
 Terms draw_terms(const Storm& storm, SeededRandom& random) {
@@ -247,7 +248,7 @@ const std::vector<std::string>& fault_kinds() {
         "rot",          "absence",    "table_ttl", "hint_room",    "older",          "rollback",
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
         "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk",
-        "tree_limits",  "silent_loss"};
+        "tree_limits",  "doubling",   "silent_loss"};
     return kinds;
 }
 
@@ -301,6 +302,7 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
     if (kind == "blackout") return storm.blackout = false, true;
     if (kind == "other_settings") return storm.other_settings = false, true;
     if (kind == "replicator") return storm.other_replicators = false, true;
+    if (kind == "doubling") return storm.doubling = false, true;
     if (kind == "alter") return storm.alters = false, true;
     if (kind == "one_way") return storm.one_way = false, true;
     if (kind == "table_ttl") return storm.table_ttl = false, true;
@@ -327,7 +329,7 @@ std::string Storm::describe() const {
         older, "; ", newcomers, " newcomers, ring changes every ", ring_change_every.us, " us, late_nodes ", late_nodes,
         " of ", late_most.us, " us", timely ? ", little else" : "", "; death within ", death_within.us, " us in stage ",
         static_cast<int>(death_stage), blackout ? ", then a blackout" : "", other_settings ? ", other settings" : "",
-        alters ? ", alters" : "", other_replicators ? ", other replicators" : "",
+        alters ? ", alters" : "", doubling ? ", doubling" : "", other_replicators ? ", other replicators" : "",
         wrong_clocks ? ", wrong clocks" : "", silent_loss ? ", a silent loss" : "");
 }
 

@@ -78,6 +78,7 @@ struct Storm {
     bool blackout = false;           ///< then all lose their power at once
     bool other_settings = false;     ///< newcomers would make another first ring
     bool alters = false;             ///< an operator gives a table other replicas now and then
+    bool doubling = false;  ///< and doubles the number of partitions
     bool other_replicators = false;  ///< and lets another plugin place the keys; the machines stand in two racks
 
     // With a serial table, or with groups.
@@ -110,7 +111,7 @@ void draw_haste(Storm& storm, Swarm& swarm, SeededRandom random);
 void draw_ring_changes(Storm& storm, Swarm& swarm, SeededRandom random);
 /// Whether a machine dies for good while the ring changes, and what else makes that harder.
 void draw_losses(Storm& storm, SeededRandom random);
-/// Whether an operator changes the replicator.
+/// Whether an operator changes the replicator, or the number of partitions.
 void draw_replicators(Storm& storm, SeededRandom random);
 /// Of a table with replicas and levels of its own.
 Terms draw_terms(const Storm& storm, SeededRandom& random);

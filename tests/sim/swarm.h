@@ -57,8 +57,11 @@ enum class Sabotage : std::uint8_t {
     list_includes_end,         ///< a list shows the key that its range is to stay below
     list_trusts_digest,        ///< a replica's hash of a list counts without being compared
     skip_slices,               ///< of the slices of a group that differ, only some are fetched
-    // Of overwrites and machines.
+    // Of preference lists, overwrites and machines.
+    keep_old_lists = 44,  ///< preference lists are not computed again when a node is replaced
     overwrite_unread = 45,    ///< an overwrite replaces what its coordinator holds, whatever other replicas have
+    miss_rack,  ///< a walk stops as soon as it has met enough nodes, whatever their racks
+    shift_halves,  ///< after a doubling, the second half of a partition gets the owners of the next one
     forget_machines = 48,     ///< what nodes say of their machines is not heard
     leave_one_of_machine,     ///< of a machine that is to leave only one node does
     // Of serial tables.

@@ -1,6 +1,8 @@
 // ashlar cluster: plans of the ring, and how far they are.
 #include "commands/cluster.h"
 
+#include <algorithm>
+
 #include "arguments/duration.h"
 #include "commands/ring_text.h"
 #include "output/byte_text.h"
@@ -103,6 +105,10 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
         document["seconds"] = ring.seconds;
         document["busiest_now_milli"] = ring.busiest_now_milli;
         document["busiest_then_milli"] = ring.busiest_then_milli;
+        if (ring.__isset.partitions_then) {
+            document["partitions_now"] = ring.partitions_now;
+            document["partitions_then"] = ring.partitions_then;
+        }
         document["survives_before"] = json_survival(ring.before);
         document["survives_during"] = json_survival(ring.during);
         document["survives_after"] = json_survival(ring.after);
@@ -202,6 +208,16 @@ void print_plan(const thrift::ChangeRingResponse& ring, Session& session) {
     print_ending(ring, session);
 }
 
+void print_doubling(const thrift::ChangeRingResponse& ring, Session& session) {
+    session.out.line("partitions: " + grouped(ring.partitions_now) + " now, " + grouped(ring.partitions_then) +
+                     " afterwards");
+    // A third-party replicator may give the halves of a partition other replicas.
+    if (std::ranges::any_of(ring.nodes, [](const auto& node) { return node.receives_ppm != 0; }))
+        return print_plan(ring, session);
+    session.out.line("moves no data");
+    print_ending(ring, session);
+}
+
 void print_autoscale(const thrift::ChangeRingResponse& ring, Session& session) {
     for (const auto& [datacentre, sentence] : ring.autoscale.sentences)
         session.out.line(escape((datacentre.empty() ? "" : datacentre + ": ") + sentence));
@@ -289,6 +305,8 @@ void describe_plan(Verb& plan, thrift::ChangeRingRequest& request) {
           "NODE=DATACENTRE: record that a node is now in another data centre");
     plan.option("--replicator", &request.replicator,
                 "Switch to another replicator plugin, such as datacentre_aware or simple");
+    plan.number("--partitions", request.partitions,
+                "Double the number of partitions until there are this many; no data moves", 1, 65'536);
     plan.option("--allow", &request.allow, "Accept a risk, using the name that the rejected plan reported");
     plan.check([&](const Common&) -> std::optional<Failure> {
         request.__isset.datacentre = !request.datacentre.empty();
@@ -297,7 +315,11 @@ void describe_plan(Verb& plan, thrift::ChangeRingRequest& request) {
         const bool is_empty = request.join.empty() && request.leave.empty() && request.dead.empty() &&
                               request.replace.empty() && request.capacity.empty() && request.rack.empty() &&
                               request.datacentre.empty();
-        if (is_empty && request.replicator.empty() && balance.empty())
+        request.__isset.partitions = request.partitions != 0;
+        const bool has_no_other_change = is_empty && request.replicator.empty() && balance.empty();
+        if (request.__isset.partitions && !has_no_other_change)
+            return misused("cluster plan --partitions cannot be combined with other changes: use two separate plans");
+        if (has_no_other_change && !request.__isset.partitions)
             return misused("cluster plan requires a change, such as --join n4, --leave n1 or balance");
         if (!request.replicator.empty() && (!is_empty || !balance.empty()))
             return misused("cluster plan --replicator cannot be combined with other changes: use two separate plans");
@@ -316,13 +338,18 @@ Exit change_ring(const thrift::ChangeRingRequest& asked, Session& session) {
     const bool only_looks = action == "status" || action == "plan" || action == "advice";
     auto ring = session.admin.ask(only_looks ? Repeat::elsewhere : Repeat::never, &Client::change_ring, request);
     if (!ring) return session.fail(ring.failure());
+    if (request.__isset.partitions && !ring->__isset.partitions_then)
+        return session.fail(
+            misused("changing the number of partitions requires version 0.10.0 or later, but this "
+                    "node runs an older version: upgrade all nodes first"));
     if (session.json)
         print_json(*ring, action == "plan", session);
     else
-        action == "advice" ? print_advice(*ring, session)
-        : action != "plan" ? print_status(*ring, session)
-        : request.balance  ? print_balance(*ring, session)
-                           : print_plan(*ring, session);
+        action == "advice"           ? print_advice(*ring, session)
+        : action != "plan"           ? print_status(*ring, session)
+        : request.balance            ? print_balance(*ring, session)
+        : request.__isset.partitions ? print_doubling(*ring, session)
+                                     : print_plan(*ring, session);
     return Exit::ok;
 }
 

@@ -15,6 +15,8 @@ constexpr std::uint8_t protocol_of_moves = 4;
 constexpr std::uint8_t protocol_of_overtaking = 5;
 /// Its nodes read one that names the replicator.
 constexpr std::uint8_t protocol_of_replicators = 6;
+/// Its nodes make balanced plans for a ring whose partitions were doubled.
+constexpr std::uint8_t protocol_of_doubling = 13;
 
 }  // namespace
 
@@ -137,6 +139,15 @@ Result<void> AgreementCheck::all_have(const std::string& replicator, const std::
         kit::text(
             names_.list_of(silent), " did not report whether the replicator ", replicator,
             " is installed: start the nodes that are down, or force-remove them first (`ashlar cluster plan --dead`)"));
+}
+
+Result<void> AgreementCheck::all_support_doubling() const {
+    const std::vector<NodeId> older = below(protocol_of_doubling, {});
+    if (older.empty()) return {};
+    return fail(Code::unsupported,
+                "changing the number of partitions requires version 0.10.0 or later, but these nodes run an older "
+                "version or have not been reachable since this node started: " +
+                    names_.list_of(older) + ". Start them with 0.10.0 or later first");
 }
 
 bool AgreementCheck::may_overtake(const RingEdit& edit) const {

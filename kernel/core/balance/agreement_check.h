@@ -21,6 +21,8 @@ public:
     bool may_overtake(const RingEdit& edit) const;
     /// Fails with unsupported, and names them, if a member cannot read which replicator counts, or lacks the plugin.
     Result<void> all_have(const std::string& replicator, const std::vector<MeasuredNode>& measured) const;
+    /// Fails unless every member can plan a ring whose partitions were doubled.
+    Result<void> all_support_doubling() const;
 
 private:
     /// The newest protocol that the node speaks, or spoke when it was heard last; 0: not known.

@@ -59,7 +59,25 @@ std::uint32_t count_of(const Replication& replication) {
     return count;
 }
 
-std::uint64_t name_of(const ledger::Agreed& state, const WantedRing& wanted) {
+}  // namespace
+
+std::shared_ptr<const ring::PreferenceLists> PlacedTables::lists(const Replication& replication) const {
+    for (const auto& one : known)
+        if (one->replication() == replication) return one;
+    return known.emplace_back(ring::PreferenceLists::of(replicator, ring, replication));
+}
+
+std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const ledger::Agreed& state,
+                                                                       const ring::Replicators& replicators) {
+    std::vector<std::shared_ptr<const ring::PreferenceLists>> out;
+    const std::shared_ptr<const Ring> ring = tables::topology_of(state, replicators)->layouts().back();
+    for (const port::Table& table : state.tables)
+        if (std::ranges::count(out, table.replication, &ring::PreferenceLists::replication) == 0)
+            out.push_back(replicators.lists(state.replicator, ring, table.replication));
+    return out;
+}
+
+std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted) {
     // How far an earlier plan is makes no difference: in a long move each second is another epoch.
     ledger::Agreed now = state;
     now.move = {};
@@ -81,26 +99,8 @@ std::uint64_t name_of(const ledger::Agreed& state, const WantedRing& wanted) {
     return kit::hash64(bytes) | 1;
 }
 
-}  // namespace
-
-std::shared_ptr<const ring::PreferenceLists> PlacedTables::lists(const Replication& replication) const {
-    for (const auto& one : known)
-        if (one->replication() == replication) return one;
-    return known.emplace_back(ring::PreferenceLists::of(replicator, ring, replication));
-}
-
-std::vector<std::shared_ptr<const ring::PreferenceLists>> served_lists(const ledger::Agreed& state,
-                                                                       const ring::Replicators& replicators) {
-    std::vector<std::shared_ptr<const ring::PreferenceLists>> out;
-    const std::shared_ptr<const Ring> ring = tables::topology_of(state, replicators)->layouts().back();
-    for (const port::Table& table : state.tables)
-        if (std::ranges::count(out, table.replication, &ring::PreferenceLists::replication) == 0)
-            out.push_back(replicators.lists(state.replicator, ring, table.replication));
-    return out;
-}
-
 bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted) {
-    return members_after(state, edit) && name_of(state, wanted) == wanted.plan;
+    return members_after(state, edit) && plan_number(state, wanted) == wanted.plan;
 }
 
 Result<void> check_machine_places(std::span<const Member> members, const std::vector<std::string>& machines) {
@@ -198,7 +198,7 @@ Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, 
     out.machines = edit.machines;
     std::ranges::sort(out.dead);
     // Odd: the number of what takes a plan back is even (ring_cancel.cc).
-    out.plan = name_of(state, out);
+    out.plan = plan_number(state, out);
     return out;
 }
 

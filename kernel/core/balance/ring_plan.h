@@ -74,6 +74,8 @@ std::uint32_t neighbours_of(const std::vector<port::Table>& tables);
 Result<WantedRing> plan_ring(const ledger::Agreed& state, const RingEdit& edit, const Partitioner& partitioner,
                              const ring::Replicators& replicators);
 
+/// Returns the value for WantedRing::plan.
+std::uint64_t plan_number(const ledger::Agreed& state, const WantedRing& wanted);
 /// Returns whether plan_ring() would produce the same plan from this state, without computing it again.
 bool is_up_to_date(const ledger::Agreed& state, const RingEdit& edit, const WantedRing& wanted);
 

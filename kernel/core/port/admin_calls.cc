@@ -19,6 +19,7 @@ std::string plan_words(const RingRequest& plan) {
     for (const std::string& node : plan.leave) add("leave", node);
     for (const std::string& node : plan.dead) add("dead", node);
     for (const auto& [before, next] : plan.replace) add("replace", before + "=" + next);
+    if (plan.partitions != 0) add("partitions", kit::text(plan.partitions));
     return out;
 }
 

@@ -37,6 +37,7 @@ struct RingRequest {
     std::string replicator;                                        ///< the plugin that shall place keys; empty: as now
     std::vector<std::string> allow;                                ///< risks that are taken knowingly: PlanRisk names
     bool balance = false;                                          ///< plan: move load off busy nodes, and nothing else
+    std::uint32_t partitions = 0;  ///< plan: split the partitions until there are this many; 0: as now
     // plan: only to see what it would be like; nothing can be committed
     std::uint32_t imagined_join = 0;  ///< so many nodes that do not exist yet
     std::uint32_t imagined_leave = 0;
@@ -95,6 +96,8 @@ struct RingReport {
     std::uint64_t seconds = 0;      ///< an estimate of the time
     std::uint32_t busiest_now = 0;  ///< share of the busiest node over the mean by capacity, x 1000
     std::uint32_t busiest_then = 0;
+    std::uint32_t partitions_now = 0;
+    std::uint32_t partitions_then = 0;
     Survival before, during, after;
     std::vector<std::string> warnings;
     // plan, balance

@@ -79,6 +79,8 @@ std::string unused_ring_setting(const Setup& setup, const ledger::Ledger& ledger
     if (!keeps_first) request.current = &ring;
     const auto planned = partitioner.plan(request);
     if (!planned || planned->claims.size() == ring.claims.size()) return {};
+    // After `ashlar cluster plan --partitions`, the setting only records how the cluster began.
+    if (used == "equal_partitions" && planned->claims.size() < ring.claims.size()) return {};
     return kit::text(blamed(setup.config, "partitioner." + used, planned->claims.size()), "the ring has ",
                      ring.claims.size(), " partitions, but these settings specify ", planned->claims.size(),
                      keeps_first

@@ -10,6 +10,7 @@
 #include "layout.h"
 #include "quota.h"
 #include "rack_walks.h"
+#include "runs.h"
 #include "shift.h"
 
 namespace ashlar::equal_partitions {
@@ -59,15 +60,19 @@ Result<Ring> EqualPartitions::plan(const PlanRequest& request) const noexcept {
     const std::uint32_t partitions = partitions_of(request.current, partitions_);
     const Owners before = owners_today(request, partitions);
     Owners owners = before;
-    if (owners.empty() || able <= request.replicas) {
+    const bool is_new = owners.empty() || able <= request.replicas;
+    const bool was_doubled = !is_new && has_runs(*request.current, window);
+    if (is_new) {
         owners = lay_out(request.members, partitions, window);
+    } else if (was_doubled) {
+        owners = deal_runs(request, window);
     } else {
         const std::vector<Member> members =
             in_proportion(request.members, count(owners, request.members.size()), request.current->members);
         shift(owners, members, window);
-        if (request.loads.size() == owners.size()) even_out(owners, request.loads, request.members, window);
     }
-    spread_walks(owners, before, request.members, window);
+    if (!is_new && request.loads.size() == owners.size()) even_out(owners, request.loads, request.members, window);
+    if (!was_doubled) spread_walks(owners, before, request.members, window);
 
     Ring ring;
     ring.epoch.value = request.current != nullptr ? request.current->epoch.value + 1 : 1;

@@ -1,1 +1,1 @@
-plugin_sources = files('equal_partitions.cc', 'even_out.cc', 'layout.cc', 'neighbours.cc', 'quota.cc', 'rack_walks.cc', 'shift.cc')
+plugin_sources = files('equal_partitions.cc', 'even_out.cc', 'holdings.cc', 'layout.cc', 'runs.cc', 'neighbours.cc', 'quota.cc', 'rack_walks.cc', 'shift.cc')

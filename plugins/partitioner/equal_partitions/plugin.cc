@@ -15,8 +15,8 @@ using ashlar::equal_partitions::partitions_max;
 constexpr std::array settings{
     ashlar::SettingSpec{
         "partitions", ashlar::SettingType::integer, "1024", 1, partitions_max, nullptr,
-        "Number of partitions, which must be a power of two. It is fixed when the ring is first formed. With at least "
-        "32 partitions per node, the nodes' shares of the ring differ by at most 3 %."},
+        "Number of partitions of a new cluster, which must be a power of two. `ashlar cluster plan --partitions` "
+        "doubles it later. With at least 32 partitions per node, the nodes' shares of the ring differ by at most 3 %."},
 };
 
 ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const ashlar::Settings& given) {
@@ -30,5 +30,5 @@ ashlar::Result<std::unique_ptr<ashlar::Partitioner>> make(ashlar::Host&, const a
 }  // namespace
 
 ASHLAR_PLUGIN(partitioner, ashlar::Partitioner, "equal_partitions", "1.0.0",
-              "Consistent hashing with a fixed number of equal-sized partitions (strategy 3 in the Dynamo paper).",
+              "Consistent hashing with equal-sized partitions (strategy 3 in the Dynamo paper).",
               ashlar::deterministic | ashlar::cluster_affecting | ashlar::plans_by_ring, settings, make)

@@ -1,0 +1,53 @@
+// Counts the replicas that each member holds if a partition is stored on the next distinct owners clockwise, and
+// predicts how the counts change when some claims get another owner. Pure.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "kit/member_sites.h"
+#include "neighbours.h"
+
+namespace ashlar::equal_partitions {
+
+/// Neighbouring partitions that get one new owner. They do not wrap around the end of the ring.
+struct Handover {
+    std::size_t first = 0, end = 0;
+    std::uint32_t taker = nobody;
+};
+
+struct Effect {
+    std::vector<std::pair<std::uint32_t, std::int64_t>> changes;  ///< members, with the replicas that each gains
+    /// How many more pairs of replicas share a rack, and how many more share a data centre.
+    std::int64_t same_rack = 0, same_datacentre = 0;
+
+    std::int64_t gain_of(std::uint32_t member) const;
+};
+
+class Holdings {
+public:
+    Holdings(Owners owners, std::span<const Member> members, std::uint32_t window);
+
+    const Owners& owners() const { return owners_; }
+    std::int64_t held(std::uint32_t member) const { return held_[member]; }
+    std::uint32_t rack(std::uint32_t member) const { return sites_.rack[member]; }
+    bool has_several_datacentres() const { return sites_.datacentres > 1; }
+    Effect effect_of(const Handover& handover) const;
+    void apply(const Handover& handover);
+
+private:
+    using Replicas = std::vector<std::uint32_t>;
+    std::uint32_t owner_after(const Handover& handover, std::size_t partition) const;
+    Replicas replicas_of(std::size_t partition, const Handover& handover) const;
+    void step_back(Replicas& replicas, std::uint32_t owner) const;
+    void count_in(Effect& effect, const Replicas& replicas, std::int64_t partitions) const;
+
+    Owners owners_;
+    kit::MemberSites sites_;
+    std::uint32_t window_;
+    std::vector<std::int64_t> held_;
+};
+
+}  // namespace ashlar::equal_partitions

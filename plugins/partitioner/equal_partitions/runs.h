@@ -1,0 +1,23 @@
+// Changes the members of a ring whose number of partitions was doubled.
+//
+// Doubling leaves runs of neighbouring partitions with one owner. A preference list skips the rest of a run, so the
+// data of a node is no longer proportional to its claims: the first claim of a run attracts far more than the others.
+// This planner therefore counts the replicas that each node holds, and hands over whole runs or parts of them until the
+// counts follow the capacities. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "ashlar/partitioner.h"
+#include "neighbours.h"
+
+namespace ashlar::equal_partitions {
+
+/// Returns whether a ring has so many runs that dealing its claims by their number would misjudge a node's share.
+bool has_runs(const Ring& ring, std::uint32_t window);
+
+/// Returns the next owners of the partitions of `request.current`, as indices into `request.members`. More than
+/// `window` members must have capacity.
+Owners deal_runs(const PlanRequest& request, std::uint32_t window);
+
+}  // namespace ashlar::equal_partitions

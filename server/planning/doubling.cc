@@ -1,0 +1,84 @@
+#include "server/planning/doubling.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "balance/cut_ring.h"
+#include "kit/text.h"
+
+namespace ashlar::balance {
+namespace {
+
+/// The limit of equal_partitions. A ring of this size still fits into the cluster metadata during a rebalancing.
+constexpr std::size_t doubled_max = 65'536;
+/// Plans warn below the first number of partitions per node, and recommend the second.
+constexpr std::size_t per_node_least = 8, per_node_advised = 32;
+
+/// `partitions` is a power of two.
+Token first_token(std::size_t partition, std::size_t partitions) {
+    return partitions == 1 ? 0 : Token{partition} << (64 - std::countr_zero(partitions));
+}
+
+bool has_equal_partitions(const Ring& ring, const Partitioner& partitioner) {
+    if (!std::has_single_bit(ring.claims.size()) || keeps_order(partitioner)) return false;
+    for (std::size_t i = 0; i < ring.claims.size(); ++i)
+        if (ring.claims[i].first != first_token(i, ring.claims.size())) return false;
+    return true;
+}
+
+Result<void> check_partition_count(std::size_t now, std::size_t wanted) {
+    if (wanted == now) return fail(Code::invalid_request, kit::text("the ring already has ", now, " partitions"));
+    if (wanted < now)
+        return fail(Code::invalid_request,
+                    kit::text("the number of partitions cannot be reduced from ", now, " to ", wanted));
+    if (wanted > doubled_max)
+        return fail(Code::invalid_request,
+                    kit::text("a ring can have at most ", doubled_max, " partitions, not ", wanted));
+    if (!std::has_single_bit(wanted))
+        return fail(Code::invalid_request, kit::text("the number of partitions must be a power of two, such as ",
+                                                     std::bit_ceil(wanted), ", not ", wanted));
+    return {};
+}
+
+}  // namespace
+
+Result<WantedRing> plan_doubling(const ledger::Agreed& state, std::uint32_t partitions, const Partitioner& partitioner,
+                                 const ring::Replicators& replicators) {
+    const Error unsupported =
+        fail(Code::unsupported,
+             "the number of partitions can be changed only with a partitioner such as equal_partitions. With "
+             "hash_ring, every node adds its own partitions, and with ordered, plans split key ranges as needed");
+    if (!has_equal_partitions(state.ring, partitioner)) return unsupported;
+    if (auto valid = check_partition_count(state.ring.claims.size(), partitions); !valid) return valid.error();
+    if (state.move.any())
+        return fail(Code::conflict,
+                    "the number of partitions cannot change during rebalancing: wait until `ashlar cluster status` "
+                    "shows that it has finished");
+    WantedRing out;
+    out.ring.members = state.ring.members;
+    const std::size_t parts = partitions / state.ring.claims.size();
+    for (std::size_t i = 0; i < partitions; ++i)
+        out.ring.claims.push_back({first_token(i, partitions), state.ring.claims[i / parts].owner});
+    // A partitioner that goes by its own settings would undo the change in the next plan, and move all data.
+    const auto next = partitioner.plan({out.ring.members, &out.ring, {}, neighbours_of(state.tables)});
+    if (!next || !std::ranges::equal(next->claims, out.ring.claims, {}, &Claim::first, &Claim::first))
+        return unsupported;
+    out.replicator = state.replicator;
+    out.usual_replicator = replicators.name_of("");
+    out.plan = plan_number(state, out);
+    return out;
+}
+
+std::optional<std::string> few_partitions_warning(const Ring& ring, const Partitioner& partitioner) {
+    const auto nodes = static_cast<std::size_t>(
+        std::ranges::count_if(ring.members, [](const Member& member) { return member.capacity > 0; }));
+    const std::size_t partitions = ring.claims.size();
+    if (partitions >= std::min(nodes * per_node_least, doubled_max) || !has_equal_partitions(ring, partitioner))
+        return std::nullopt;
+    return kit::text("the ring would have ", partitions, " partitions for ", nodes, " nodes. With fewer than ",
+                     per_node_least,
+                     " partitions per node, data is spread unevenly: run `ashlar cluster plan --partitions ",
+                     std::min(std::bit_ceil(nodes * per_node_advised), doubled_max), "` before you add nodes");
+}
+
+}  // namespace ashlar::balance
