@@ -32,9 +32,10 @@ bool TransitionQueue::remove(const Transition& transition, Content& content) {
     }
     Lane& own = lane(transition.kind);
     if (own.horizon <= transition.at) return true;
-    const auto same_time = std::ranges::equal_range(own.queued, transition.at, {}, &Queued::at);
-    const auto found = std::ranges::find(same_time, transition.delta, &Queued::delta);
-    if (found == same_time.end()) return false;
+    const auto first = std::ranges::lower_bound(own.queued, transition.at, {}, &Queued::at);
+    const auto last = std::ranges::upper_bound(own.queued, transition.at, {}, &Queued::at);
+    const auto found = std::ranges::find(first, last, transition.delta, &Queued::delta);
+    if (found == last) return false;
     own.queued.erase(found);
     content.next(transition.kind) = own.next();
     return true;

@@ -29,8 +29,8 @@ bool WrittenKeys::add(const EntryKey& key, StorageEngine& engine) {
 void WrittenKeys::sort() {
     const auto order = [this](const Key& key) { return std::tuple(key.token, key.table, full_key(key).key); };
     std::ranges::sort(keys_, {}, order);
-    const auto duplicates = std::ranges::unique(keys_, {}, order);
-    keys_.erase(duplicates.begin(), duplicates.end());
+    const auto same = [&order](const Key& a, const Key& b) { return order(a) == order(b); };
+    keys_.erase(std::unique(keys_.begin(), keys_.end(), same), keys_.end());
 }
 
 std::vector<std::optional<WrittenKeys::Change>> WrittenKeys::changes_until(const Snapshot& later,
