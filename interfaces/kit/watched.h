@@ -60,9 +60,9 @@ struct Watched {
 };
 
 /// A direct probe of each peer that is not well: suspect, down, or slow, for whoever is slow is asked by few others,
-/// and only answers tell that it is over. `Peer` is a Watched.
-template <class Peer, class SuspectFrom>
-std::vector<Probe> probe_unwell(std::map<NodeId, Peer>& peers, Duration timeout, Instant now,
+/// and only answers tell that it is over. `Peers` is a std::map or a PeerTable of Watched.
+template <class Peers, class SuspectFrom>
+std::vector<Probe> probe_unwell(Peers& peers, Duration timeout, Instant now,
                                 const SuspectFrom& suspect_from) {
     std::vector<Probe> out;
     for (auto& [id, peer] : peers) {
@@ -75,8 +75,8 @@ std::vector<Probe> probe_unwell(std::map<NodeId, Peer>& peers, Duration timeout,
 
 /// This node was paused until now: that is nobody's silence, and after a pause as long as `patience` every peer that
 /// was not suspect starts anew.
-template <class Peer, class SuspectFrom>
-void wake(std::map<NodeId, Peer>& peers, Duration away, Duration patience, Instant now,
+template <class Peers, class SuspectFrom>
+void wake(Peers& peers, Duration away, Duration patience, Instant now,
           const SuspectFrom& suspect_from) {
     const Instant slept{now.us - away.us};
     for (auto& [id, peer] : peers) {

@@ -164,6 +164,7 @@ Seat Cluster::seat_of(std::uint32_t place, const std::vector<Member>& founders, 
         seat.protocol = static_cast<std::uint8_t>(wire::protocol_min +
                                                   (plan_.seed + place) % (wire::protocol_max - wire::protocol_min));
     seat.acts_large = plan_.seed % 3 == 0;
+    seat.gossips_large = plan_.seed % 3 == 2 && storm_.nodes < port::Limits{}.survey_from;
     seat.joins = place >= storm_.nodes;
     if (storm_.by_vote || seat.joins) return seat;
     seat.node = founders[place].node;

@@ -161,6 +161,7 @@ void Machine::later(Duration wait, std::function<void()> act) {
 void Machine::step(const port::Event& event) {
     Now now{steady(), wall_for_node()};
     node_->step(now, event, *this);
+    audit_gossip(std::holds_alternative<port::TurnEnded>(event));
     if (node_->ring().epoch != epoch_) {
         epoch_ = node_->ring().epoch;
         trace_.note(agenda_.now(), seat_.name, " serves epoch ", epoch_.value, move_text());

@@ -27,6 +27,7 @@
 #include "plain_host.h"
 #include "rack.h"
 #include "sub_disk.h"
+#include "survey_audit.h"
 #include "swarm.h"
 #include "trace.h"
 #include "tree_audit.h"
@@ -133,6 +134,8 @@ struct Seat {
     std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks
     /// It encodes and paces the cluster metadata as only the nodes of a large cluster otherwise do.
     bool acts_large = false;
+    /// It gossips and surveys the members for purges as only the nodes of a large cluster otherwise do.
+    bool gossips_large = false;
     bool joins = false;                          ///< it founds no ring, and is taken into one later
 };
 
@@ -300,6 +303,9 @@ private:
     void bend_tracking(node::Parts& parts);
     void remember_trees();
     void restore_old_trees();
+    // machine_gossip.cc: checks and planted bugs of gossip and purges in large clusters
+    void audit_gossip(bool ends_turn);
+    void bend_gossip(wire::Message& message);
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);
@@ -397,6 +403,7 @@ private:
     std::optional<ledger::State> kept_ledger_;             ///< what the planted bug puts on the next, empty disk
     Bytes old_trees_;                                      ///< of the last clean stop, for the planted bug
     TreeAudit audit_;
+    SurveyAudit survey_audit_;
     bool is_auditing_ = false;  ///< the reads of the audit do not fail
     bool has_lost_silently_ = false;
     bool has_clock_fallen_ = false;

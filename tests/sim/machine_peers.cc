@@ -65,6 +65,7 @@ void Machine::found_without_vote() {
 void Machine::describe_self(node::Parts& parts) const {
     parts.cluster.cluster = node::Identity{}.cluster;
     parts.cluster.seeds = seat_.seeds;
+    if (seat_.gossips_large) parts.cluster.large_from = parts.limits.survey_from = 2;
     parts.consensus.replace_dead_node_after = seat_.replace_dead_node_after;
     if (seat_.acts_large) {
         parts.consensus.compact_from = 0;
@@ -110,6 +111,7 @@ wire::Message twice_given(const wire::Message& message) {
 bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Message& message) {
     if (seat_.network == nullptr) return false;
     audit_said(to.node, message);
+    if (const auto problem = survey_audit_.said(self_.node, to.node, message)) reports_.complain(*problem);
     std::string address(to.address);
     // A link carries both directions: an answer needs no address.
     if (address.empty() && channel == port::Channel::link) address = seat_.network->caller(place_, to.node);
@@ -176,6 +178,8 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         if (auto* order = std::get_if<wire::ForwardRequest>(&message);
             order && recipe_.sabotage == Sabotage::make_twice)
             order->again = false;
+        survey_audit_.heard(reader->sender().node, message, node_->ring());
+        bend_gossip(message);
         bend(message);
         bend_groups(message);
         if (bend_serial(reader->sender().node, message)) continue;

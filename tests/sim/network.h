@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "agenda.h"
+#include "gossip_audit.h"
 #include "port/event.h"
 #include "storm.h"
 #include "trace.h"
@@ -68,6 +69,7 @@ public:
     void went_down(std::size_t place);
     /// From now on only delays.
     void heal();
+    GossipAudit& gossip_audit() { return gossip_audit_; }
     std::uint64_t carried() const { return carried_; }
 
 private:
@@ -102,6 +104,7 @@ private:
     SeededRandom random_;
     std::vector<Socket*> sockets_;
     std::vector<Way> ways_;
+    GossipAudit gossip_audit_;
     bool healed_ = false;
     bool loses_hints_ = false;
     std::uint64_t carried_ = 0;

@@ -121,6 +121,10 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
                                          Planted{Sabotage::forget_request_records, "forget_request_records", 135},
                                          Planted{Sabotage::skip_first_write, "skip_first_write", 1},
                                          Planted{Sabotage::restore_old_trees, "restore_old_trees", 13},
+                                         Planted{Sabotage::revive_by_old_mark, "revive_by_old_mark", 5},
+                                         Planted{Sabotage::keep_withdrawn_accusation, "keep_withdrawn_accusation", 5},
+                                         Planted{Sabotage::leave_out_member, "leave_out_member", 14},
+                                         Planted{Sabotage::clear_in_other_ring, "clear_in_other_ring", 38},
                                          Planted{Sabotage::ignore_overflow, "ignore_overflow", 20}),
                          [](const auto& param) { return std::string(param.param.name); });
 

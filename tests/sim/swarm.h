@@ -95,6 +95,11 @@ enum class Sabotage : std::uint8_t {
     skip_first_write,   ///< the first write of each batch is not tracked
     restore_old_trees,  ///< after a crash, a node restores the trees of its last clean stop
     ignore_overflow,    ///< a write that does not fit into its batch leaves its bucket known
+    // Of gossip and purges in large clusters.
+    revive_by_old_mark = 100,   ///< a heartbeat mark that was heard before counts as a new heartbeat
+    keep_withdrawn_accusation,  ///< an accusation counts after its author has withdrawn it
+    leave_out_member,           ///< a survey goes on without a member that is not clear
+    clear_in_other_ring,        ///< a member that is clear in another ring counts as clear in the survey's
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -69,6 +69,7 @@ std::string difference(const wire::RosterEntry& ours, const wire::RosterEntry& t
     if (theirs.protocol_max < ours.protocol_min || theirs.protocol_min > ours.protocol_max)
         return kit::text("protocol is ", range(ours), " on this node and ", range(theirs), " on the other. ",
                          wire::upgrade_advice(ours.protocol_max, theirs.protocol_max));
+    if (ours.parts == theirs.parts && ours.settings == theirs.settings && ours.formats == theirs.formats) return out;
     const bool is_new = ours.epoch.value == 0 || theirs.epoch.value == 0;
     // Between members the agreed state says which replicator counts, and they may not be at the same one.
     const std::string here = replicator_name(ours.parts), there = replicator_name(theirs.parts);

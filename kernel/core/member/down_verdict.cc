@@ -33,38 +33,46 @@ std::size_t own_channels(const Opinion& opinion) {
 }
 
 bool another_witness(const Roster& roster, NodeId node) {
-    return std::any_of(roster.peers.begin(), roster.peers.end(),
-                       [node](const auto& peer) { return peer.first != node && believed(peer.second); });
+    return std::ranges::any_of(roster.peers,
+                               [node](const Peer& peer) { return peer.node != node && peer.is_believed(); });
 }
 
-bool second_source(const Roster& roster, NodeId node, const PeerRecord& known) {
-    if (!known.accusers.empty() || known.entry.stopping) return true;
-    return !another_witness(roster, node) && own_channels(known.own) >= 2;
+bool second_source(const Roster& roster, const Peer& peer) {
+    if (peer.is_accused || peer.entry().stopping) return true;
+    return !another_witness(roster, peer.node) && own_channels(peer.record->own) >= 2;
 }
 
 }  // namespace
 
 void gather_accusers(Roster& roster, Instant fresh_from) {
-    for (auto& [node, known] : roster.peers) known.accusers.clear();
-    for (const auto& [accuser, word] : roster.peers) {
-        if (!believed(word) || word.advanced <= fresh_from) continue;
-        for (NodeId accused : word.entry.accuses)
-            if (PeerRecord* known = accused == accuser ? nullptr : roster.find(accused))
-                known->accusers.push_back(accuser);
+    std::vector<const Peer*> accusers;
+    for (Peer& peer : roster.peers) {
+        if (peer.accuses && peer.is_believed() && peer.advanced > fresh_from && peer.is_current())
+            accusers.push_back(&peer);
+        if (!peer.is_accused) continue;
+        peer.record->accusers.clear();
+        peer.is_accused = false;
     }
+    for (const Peer* accuser : accusers)
+        for (NodeId node : accuser->entry().accuses) {
+            Peer* accused = node == accuser->node ? nullptr : roster.find(node);
+            if (accused == nullptr) continue;
+            accused->record->accusers.push_back(accuser->node);
+            accused->is_accused = true;
+        }
 }
 
-PeerState verdict(const Roster& roster, NodeId node, const PeerRecord& known, bool lenient) {
-    switch (known.own.state) {
+PeerState verdict(const Roster& roster, const Peer& peer, bool lenient) {
+    switch (peer.opinion) {
         case PeerState::down:
-            if (known.state == PeerState::down) return PeerState::down;
-            return !lenient && second_source(roster, node, known) ? PeerState::down : PeerState::suspect;
+            if (peer.state == PeerState::down) return PeerState::down;
+            return !lenient && second_source(roster, peer) ? PeerState::down : PeerState::suspect;
         case PeerState::suspect:
             return PeerState::suspect;
         default:
             // The peer announced that it stops; or it never showed life here, and others report it.
-            if (known.entry.stopping || (!known.proven && !known.accusers.empty())) return PeerState::suspect;
-            return known.own.state;
+            if (peer.entry().stopping || (!peer.proven && peer.is_accused)) return PeerState::suspect;
+            return peer.opinion;
     }
 }
 

@@ -11,17 +11,12 @@
 
 namespace ashlar::member {
 
-/// Whether this node's own detector finds the peer alive or slow.
-inline bool believed(const PeerRecord& known) {
-    return known.own.state == PeerState::alive || known.own.state == PeerState::slow;
-}
-
-/// Fills PeerRecord::accusers of each peer with the believed nodes that report it, if their entry is newer than
-/// `fresh_from`.
+/// Fills PeerRecord::accusers of each peer with the believed nodes that report it. A report counts if its author's
+/// heartbeat has risen since `fresh_from` and the entry with the report is the newest version.
 void gather_accusers(Roster& roster, Instant fresh_from);
 
 /// `lenient`: this node was paused lately and marks no further peer down.
-PeerState verdict(const Roster& roster, NodeId node, const PeerRecord& known, bool lenient);
+PeerState verdict(const Roster& roster, const Peer& peer, bool lenient);
 
 /// "no response to gossip, probe; suspected by 0000000000000002": the reasons of a verdict, for people.
 std::string reasons(const PeerRecord& known);

@@ -54,6 +54,8 @@ void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::
     const Instant now = turn.now.steady;
     wire::RosterEntry& self = roster.self;
     const bool same_life = entry.incarnation == self.incarnation && entry.heartbeat > self.heartbeat;
+    // Others would keep a version that this process never wrote, and never fetch its own.
+    if (entry.incarnation == self.incarnation && version_of(entry) > version_of(self)) news.refresh();
     if (entry.incarnation <= self.incarnation && !same_life) return;
     if (!rules.is_confirmed && !same_life) {
         if (entry.incarnation - self.incarnation <= life_leap_max) later_incarnations[from] = entry.incarnation;
@@ -67,12 +69,27 @@ void Members::Impl::about_self(const port::Turn& turn, NodeId from, const wire::
     // What others remember from before a restart may arrive late, but its heartbeat does not rise any more.
     if (!same_life || duplicate.rises >= rises_enough || schedule.overtaken >= namesake_counts)
         meet(entry, entry.incarnation, false, now);
-    if (!same_life || schedule.refuted == schedule.rounds + 1) return;
-    if (entry.heartbeat - self.heartbeat > heartbeat_leap_max) return;
-    if (entry.heartbeat >= heartbeat_end - heartbeat_leap_max) return;
+    if (same_life) overtake(entry.heartbeat, is_elsewhere(entry) ? moved_lead : 1);
+}
+
+/// If the sender also holds a later entry than this node has written, that entry follows, and shows its address.
+void Members::Impl::about_self(const wire::HeartbeatMark& mark) {
+    const wire::RosterEntry& self = roster.self;
+    if (mark.incarnation != self.incarnation) return;
+    const std::uint64_t version = mark.heartbeat - mark.news_age;
+    if (version > version_of(self)) news.refresh();
+    if (mark.heartbeat > self.heartbeat && version - mark.lag <= self.heartbeat) overtake(mark.heartbeat, 1);
+}
+
+/// Continues `lead` above a heartbeat that others attribute to this node.
+void Members::Impl::overtake(std::uint64_t heartbeat, std::uint64_t lead) {
+    wire::RosterEntry& self = roster.self;
+    if (schedule.refuted == schedule.rounds + 1 || heartbeat - self.heartbeat > heartbeat_leap_max) return;
+    if (heartbeat >= heartbeat_end - heartbeat_leap_max) return;
     schedule.refuted = schedule.rounds + 1;
     if (schedule.rounds > settled_rounds) ++schedule.overtaken;
-    self.heartbeat = entry.heartbeat + (is_elsewhere(entry) ? moved_lead : 1);
+    self.heartbeat = heartbeat + lead;
+    self.news_age = 0;
 }
 
 void Members::Impl::meet(const wire::RosterEntry& entry, std::uint32_t life, bool by_itself, Instant now) {
@@ -102,7 +119,7 @@ std::string Members::Impl::duplicate_problem() const {
 std::uint32_t Members::Impl::newer_incarnation() const {
     if (later_incarnations.empty()) return 0;
     const auto there = std::count_if(roster.peers.begin(), roster.peers.end(),
-                                     [](const auto& peer) { return peer.second.state != PeerState::down; });
+                                     [](const Peer& peer) { return peer.state != PeerState::down; });
     if (later_incarnations.size() * 2 < static_cast<std::size_t>(there)) return 0;
     return std::ranges::max_element(later_incarnations, {}, [](const auto& one) { return one.second; })->second;
 }

@@ -1,7 +1,7 @@
 #include "member/gossip_targets.h"
 
 #include <algorithm>
-#include <set>
+#include <bit>
 #include <utility>
 
 namespace ashlar::member {
@@ -10,16 +10,8 @@ namespace {
 /// Seeds contacted per round while no other node is known: clients may be waiting for this node to join.
 constexpr std::size_t seeds_max = 16;
 
-/// Seeds whose address is neither this node's nor that of a known node: a cluster may have formed apart there. A seed
-/// given as a host name never matches an address, so the node keeps contacting it.
-std::vector<View> unmet(const Roster& roster, const std::vector<std::string>& seeds) {
-    std::set<View> met{roster.self.background_at};
-    for (const auto& [node, known] : roster.peers) met.insert(known.entry.background_at);
-    std::vector<View> out;
-    for (const std::string& seed : seeds)
-        if (!met.contains(seed)) out.push_back(seed);
-    return out;
-}
+/// One in so many partners of choose_nearby is random, which joins parts of a cluster whose regular links are cut.
+constexpr std::uint64_t distant_one_in = 40;
 
 }  // namespace
 
@@ -35,28 +27,54 @@ port::Peer peer_of(const wire::RosterEntry& ours, const wire::RosterEntry& their
                       std::min(ours.protocol_max, theirs.protocol_max)};
 }
 
-std::vector<port::Peer> choose_targets(const Roster& roster, const std::vector<std::string>& seeds,
-                                       std::uint32_t gossip_peers, Random& random) {
-    std::vector<NodeId> living, fallen, accusers;
-    for (const auto& [node, known] : roster.peers) {
-        (known.state == PeerState::down ? fallen : living).push_back(node);
-        const auto& accused = known.entry.accuses;
-        if (std::binary_search(accused.begin(), accused.end(), roster.self.node)) accusers.push_back(node);
+std::vector<NodeId> choose_anywhere(const Roster& roster, std::size_t count, Random& random) {
+    std::vector<NodeId> living;
+    for (const Peer& peer : roster.peers)
+        if (peer.state != PeerState::down) living.push_back(peer.node);
+    return choose(std::move(living), count, random);
+}
+
+std::vector<NodeId> choose_nearby(const Roster& roster, std::size_t count, Random& random) {
+    const auto is_live = [](const Peer& peer) { return peer.proven && peer.state <= PeerState::slow; };
+    const std::size_t all = roster.peers.size(), first = roster.place_of(roster.self.node);
+    std::vector<NodeId> nearby;
+    std::size_t distance = 0;
+    for (std::size_t i = first; i < first + all; ++i) {
+        const Peer& peer = roster.peers[i < all ? i : i - all];
+        if (is_live(peer) && std::has_single_bit(++distance)) nearby.push_back(peer.node);
     }
-    std::vector<NodeId> chosen = choose(living, gossip_peers, random);
-    if (random.next() % (living.size() + 1) < fallen.size())
+    // A node that has heard of few of its peers lately may be the one that is cut off, and must try the others, too.
+    const std::uint64_t anywhere_one_in = distance * 2 <= all ? 2 : distant_one_in;
+    if (nearby.empty() || random.next() % anywhere_one_in == 0) return choose_anywhere(roster, count, random);
+    return choose(std::move(nearby), count, random);
+}
+
+void add_doubters(const Roster& roster, std::vector<NodeId>& chosen, Random& random) {
+    std::vector<NodeId> fallen, accusers;
+    for (const Peer& peer : roster.peers) {
+        if (peer.state == PeerState::down) fallen.push_back(peer.node);
+        if (peer.accuses && std::ranges::binary_search(peer.entry().accuses, roster.self.node))
+            accusers.push_back(peer.node);
+    }
+    if (random.next() % (roster.peers.size() - fallen.size() + 1) < fallen.size())
         for (NodeId node : choose(fallen, 1, random)) chosen.push_back(node);
     for (NodeId node : choose(accusers, 1, random))
         if (std::find(chosen.begin(), chosen.end(), node) == chosen.end()) chosen.push_back(node);
+}
 
-    std::vector<port::Peer> out;
-    for (NodeId node : chosen)
-        out.push_back(
-            peer_of(roster.self, kit::existing(roster.find(node), in_roster).entry, port::Channel::background));
-    const std::vector<View> islands = unmet(roster, seeds);
-    const std::size_t told = std::min(islands.size(), roster.peers.empty() ? seeds_max : 1);
-    const std::uint64_t first = told > 0 ? random.next() % islands.size() : 0;
-    for (std::size_t i = 0; i < told; ++i) out.push_back(port::Peer{NodeId{}, islands[(first + i) % islands.size()]});
+std::vector<View> UnmetSeeds::choose(const Roster& roster, const std::vector<std::string>& seeds, Random& random) {
+    if (std::exchange(as_of_, roster.address_changes()) != roster.address_changes()) {
+        std::vector<View> met{roster.self.background_at};
+        for (const Peer& peer : roster.peers) met.push_back(peer.entry().background_at);
+        std::ranges::sort(met);
+        unmet_.clear();
+        for (const std::string& seed : seeds)
+            if (!std::ranges::binary_search(met, View(seed))) unmet_.push_back(seed);
+    }
+    const std::size_t told = std::min(unmet_.size(), roster.peers.empty() ? seeds_max : 1);
+    const std::uint64_t first = told > 0 ? random.next() % unmet_.size() : 0;
+    std::vector<View> out;
+    for (std::size_t i = 0; i < told; ++i) out.push_back(unmet_[(first + i) % unmet_.size()]);
     return out;
 }
 

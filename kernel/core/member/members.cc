@@ -24,7 +24,7 @@ void Members::data_path(NodeId peer, bool alive, Duration round_trip, const Now&
     if (alive)
         impl_->alive(peer, evidence, now.steady);
     else
-        impl_->detector.heard(peer, evidence, now.steady);
+        impl_->failed(peer, evidence, now.steady);
 }
 
 void Members::pump(const port::Turn& turn) {
@@ -40,19 +40,15 @@ void Members::keep_to(const Ring& ring, const Now& now) {
 }
 
 void Members::report(const port::Turn& turn, NodeId to) {
-    wire::RosterEntry& self = impl_->roster.self;
-    self.wall = turn.now.wall;
-    ++self.heartbeat;
-    impl_->say(turn, to, wire::GossipDelta{{self}, {}});
+    impl_->report(turn, to);
 }
 
 void Members::announce_stop(const port::Turn& turn) {
-    wire::RosterEntry& self = impl_->roster.self;
-    self.stopping = true;
-    self.wall = turn.now.wall;
-    ++self.heartbeat;
-    for (const auto& [node, known] : impl_->roster.peers)
-        if (known.state != PeerState::down) impl_->say(turn, node, wire::GossipDelta{{self}, {}});
+    self().stopping = true;
+    impl_->beat(turn);
+    const wire::Message own = wire::GossipDelta{{self()}, {}};
+    for (const Peer& peer : impl_->roster.peers)
+        if (peer.state != PeerState::down) impl_->say(turn, peer.node, own);
 }
 
 wire::RosterEntry& Members::self() {
@@ -65,19 +61,33 @@ const wire::RosterEntry& Members::self() const {
 
 PeerState Members::state(NodeId node) const {
     if (node == self().node) return PeerState::alive;
-    const PeerRecord* known = impl_->roster.find(node);
+    const Peer* known = impl_->roster.find(node);
     return known == nullptr ? PeerState::down : known->state;
 }
 
 Instant Members::heard(NodeId node) const {
-    const PeerRecord* known = impl_->roster.find(node);
+    const Peer* known = impl_->roster.find(node);
     return known == nullptr ? Instant{0} : known->heard;
+}
+
+std::uint64_t Members::heartbeat(NodeId node) const {
+    const Peer* known = impl_->roster.find(node);
+    return known == nullptr ? 0 : known->heartbeat;
+}
+
+Duration Members::entry_age(NodeId node, Instant now) const {
+    const Peer* known = impl_->roster.find(node);
+    if (known == nullptr) return Duration{0};
+    // The entry may have been old when it arrived. A round lasts at most a tenth longer than the interval.
+    const auto rounds = static_cast<std::int64_t>(known->heartbeat - known->entry().heartbeat);
+    const Duration before_heartbeat{rounds * impl_->rules.gossip_interval.us * 11 / 10};
+    return std::max(now - known->record->taken, (now - known->advanced) + before_heartbeat);
 }
 
 const wire::RosterEntry* Members::entry(NodeId node) const {
     if (node == self().node) return &self();
-    const PeerRecord* known = impl_->roster.find(node);
-    return known == nullptr ? nullptr : &known->entry;
+    const Peer* known = impl_->roster.find(node);
+    return known == nullptr ? nullptr : &known->entry();
 }
 
 port::Peer Members::peer(NodeId node, port::Channel channel) const {
@@ -91,13 +101,14 @@ std::vector<MemberStatus> Members::standings() const {
     out.reserve(impl_->roster.peers.size() + 1);
     const MemberStatus own{&self(), PeerState::alive, {}, {}, impl_->schedule.now, {}};
     bool listed = false;
-    for (const auto& [node, known] : impl_->roster.peers) {
-        if (!listed && self().node < node) {
+    for (const Peer& peer : impl_->roster.peers) {
+        if (!listed && own.entry->node < peer.node) {
             out.push_back(own);
             listed = true;
         }
-        out.push_back(MemberStatus{&known.entry, known.state, known.own, known.accusers, known.heard,
-                                   known.clock.value(), !known.spoken});
+        const PeerRecord& known = *peer.record;
+        out.push_back(MemberStatus{&known.entry, peer.state, known.own, known.accusers, peer.heard, known.clock.value(),
+                                   !known.spoken});
     }
     if (!listed) out.push_back(own);
     return out;
@@ -106,11 +117,12 @@ std::vector<MemberStatus> Members::standings() const {
 std::string Members::clock_problem() const {
     std::string off;
     std::size_t count = 0, others = 0;
-    for (const auto& [node, known] : impl_->roster.peers) {
-        if (known.state == PeerState::down) continue;
+    for (const Peer& peer : impl_->roster.peers) {
+        // In a large cluster, this node has a clock reading of only the peers that have contacted it.
+        if (peer.state == PeerState::down || (impl_->is_large() && !peer.record->spoken)) continue;
         ++others;
-        if (!known.clock_is_off) continue;
-        off += (++count == 1 ? "" : ", ") + lead_text(known);
+        if (!peer.clock_is_off) continue;
+        off += (++count == 1 ? "" : ", ") + lead_text(*peer.record);
     }
     if (count == 0) return {};
     // If more than one clock differs, and most do, this node's own clock is probably wrong.

@@ -8,11 +8,15 @@
 // After a pause of more than three rounds this node does not count the silence of others against them, and marks no
 // further peer down for five rounds.
 //
+// In a *large* cluster (Rules::large_from) the digest carries the heartbeats, and entries travel only when they have
+// news (heartbeat_digest.h, own_news.h). The statistics and the epoch in an entry can then be as old as one round for
+// every 32 nodes: see entry_age(). Only the nearest live nodes accuse a suspect, and probes are rationed.
+//
 // A roster entry also carries its node's wall clock: the operator is told of a clock that is far off (clock_lead.h).
 //
 // Deterministic: no clock but Turn::now, no randomness but `random`. Bounded: wire::members_max nodes, messages below
-// 64 KiB, a limited number of probes. Nothing here fails: malformed, refused and surplus input is counted. Decides
-// liveness only, never ownership. Loop only.
+// 64 KiB for up to 2,048 nodes, a limited number of probes. Nothing here fails: malformed, refused and surplus input is
+// counted. Decides liveness only, never ownership. Loop only.
 // Papers: van Renesse et al., "A gossip-style failure detection service", 1998; DeCandia et al., Dynamo, 4.8; Das et
 // al., "SWIM", 2002.
 #pragma once
@@ -42,6 +46,8 @@ struct Rules {
     /// Other nodes have confirmed this node's incarnation before it started. If not, a peer that remembers a higher one
     /// shows that this disk is an older copy.
     bool is_confirmed = true;
+    /// From this many nodes on, the cluster is large. Tests lower it, and the limits that apply then follow it.
+    std::uint32_t large_from = 64;
 };
 
 /// One peer as the operator sees it.
@@ -75,7 +81,7 @@ public:
     /// replaced. Call in every turn of the loop.
     void keep_to(const Ring& ring, const Now& now);
 
-    /// Tells one node what this one's entry says now, which others hear with the next round.
+    /// Tells one node what this one's entry says now, which others hear with the next round or refresh.
     void report(const port::Turn& turn, NodeId to);
     /// Announces to every node that is not down that this one stops, so that they avoid it at once.
     void announce_stop(const port::Turn& turn);
@@ -91,6 +97,10 @@ public:
     bool healthy(NodeId node) const { return state(node) == PeerState::alive; }
     /// The last sign of life of a peer, whatever it was.
     Instant heard(NodeId node) const;
+    /// The highest heartbeat of a peer that this node has heard, which can be above that of its entry; 0: unknown.
+    std::uint64_t heartbeat(NodeId node) const;
+    /// How long ago a peer wrote the entry that this node holds, not counting the time that its heartbeats travel.
+    Duration entry_age(NodeId node, Instant now) const;
     /// nullptr: unknown. Valid until the next call that is not const.
     const wire::RosterEntry* entry(NodeId node) const;
     /// The node's address on a channel; the address is empty while unknown.

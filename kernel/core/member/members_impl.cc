@@ -3,33 +3,27 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/clock_skew.h"
 #include "kit/text.h"
-#include "member/down_verdict.h"
-#include "member/gossip_targets.h"
+#include "member/entry_digest.h"
+#include "member/heartbeat_digest.h"
 
 namespace ashlar::member {
 namespace {
 
 /// A call that is more rounds late than this means that the node was paused (SIGSTOP, a suspended machine), not busy.
 constexpr std::int64_t away_rounds = 3;
-/// An accusation counts while its author's entry was renewed within so many rounds.
-constexpr std::int64_t fresh_rounds = 5;
 /// For so many rounds after a pause the node marks no further peer down: it must first read what others sent meanwhile,
 /// and every accusation from before has expired by then.
 constexpr std::int64_t lenient_rounds = fresh_rounds;
 constexpr Duration tick_longest = milliseconds(250);
-/// An answer that arrives so long after the timeout still counts as a sign of life.
-constexpr Duration late_answers = seconds(2);
-/// The longest that a helper waits, whatever the request says.
-constexpr Duration relay_longest = seconds(10);
 /// Nodes that are down, in no ring and silent for so many rounds are forgotten.
 constexpr std::int64_t absent_rounds = 30;
-/// A refused node that has not sent its entry for so many rounds is down. It sends it to each seed and each member it
-/// remembers, but not in every round.
-constexpr std::int64_t refused_rounds = 15;
-/// Doubtful peers probed per round.
-constexpr std::size_t looks_max = 16;
+/// In a large cluster a lost report would only be made up for by the next refresh, so it is sent this many times more.
+constexpr std::uint64_t report_repeats = 2;
+/// Well below heartbeat_slack, beyond which marks no longer count.
+constexpr std::uint64_t refresh_rounds_most = 128;
+/// Peers with a wrong clock that a node of a large cluster asks for a new reading in each round.
+constexpr std::size_t clock_checks_max = 2;
 
 }  // namespace
 
@@ -73,11 +67,12 @@ Members::Impl::Impl(FailureDetector& the_detector, Random& the_random, Log& the_
       roster(std::move(self), std::max(rules.gossip_interval, milliseconds(1))),
       compatibility(the_log, meter),
       probing(the_random.next()) {
+    rules.large_from = std::max(rules.large_from, 2u);
     rules.gossip_interval.us = std::max<std::int64_t>(rules.gossip_interval.us, 1000);
 }
 
 Instant Members::Impl::due() const {
-    return schedule.started ? std::min(schedule.round, schedule.tick) : Instant{0};
+    return schedule.started ? std::min({schedule.round, schedule.half_round, schedule.tick}) : Instant{0};
 }
 
 void Members::Impl::pump(const port::Turn& turn) {
@@ -93,6 +88,9 @@ void Members::Impl::pump(const port::Turn& turn) {
     notice(now);
     if (now >= schedule.tick) tick(turn);
     if (now >= schedule.round) round(turn);
+    if (now < schedule.half_round) return;
+    schedule.half_round = port::never;
+    gossip(turn, partners(rules.gossip_peers / 2), {});
 }
 
 void Members::Impl::notice(Instant now) {
@@ -106,27 +104,18 @@ void Members::Impl::notice(Instant now) {
                         " ms, or its machine was overloaded; ignoring the heartbeats missed in that time"));
     detector.paused(away, now);
     probing.clear();
+    news.refresh();
     schedule.lenient_until = now + Duration{rules.gossip_interval.us * lenient_rounds};
     schedule.round = schedule.tick = now;
 }
 
 void Members::Impl::tick(const port::Turn& turn) {
     const Instant now = turn.now.steady;
-    for (const Asked& asked : probing.overdue(now, late_answers)) {
-        if (asked.asker != NodeId{}) {
-            say(turn, asked.asker, wire::ProbeResponse{asked.asker_ref, asked.target, false});
-        } else if (asked.direct()) {
-            counters.probes_failed.add();
-            if (PeerRecord* known = roster.find(asked.target)) known->unanswered = true;
-            detector.heard(asked.target, Evidence{Channel::probe, false, roster.self.node, 0, {}}, now);
-        }
-    }
-    for (const Probe& wanted : detector.due(now)) {
-        const Duration wait = wanted.wait.us > 0 ? wanted.wait : rules.probe_timeout;
-        if (wanted.helpers.empty()) probe(turn, wanted.target, wanted.target, wait);
-        for (NodeId helper : wanted.helpers) probe(turn, helper, wanted.target, wait);
-    }
+    ++schedule.ticks;
+    expire_probes(turn);
+    probe_for_detector(turn);
     judge(now);
+    if (is_large()) probe_overdue(turn);
     const Duration step{std::min(tick_longest.us, rules.gossip_interval.us / 4)};
     schedule.tick = std::min(now + step, probing.earliest());
 }
@@ -135,42 +124,76 @@ void Members::Impl::round(const port::Turn& turn) {
     const Instant now = turn.now.steady;
     counters.rounds.add();
     ++schedule.rounds;
-    ++roster.self.heartbeat;
-    // This node's own entry goes first, so that a peer that does not know it yet learns where to answer.
-    const wire::Message own = wire::GossipDelta{{roster.self}, {}};
-    const wire::Message digest = roster.digest(random);
-    for (port::Peer& peer : choose_targets(roster, rules.seeds, rules.gossip_peers, random)) {
-        if (peer.node == NodeId{}) peer.protocol = compatibility.protocol_at(peer.address);
-        turn.effects.send(peer, port::Channel::background, own);
-        turn.effects.send(peer, port::Channel::background, digest);
-    }
-    // Probe the peers that are in doubt, so that detectors that use gossip alone get a second channel. Probe those
-    // known only through others. Probe again those that did not answer, so that one lost message does not count against
-    // them for ever.
-    std::vector<NodeId> doubtful;
-    for (const auto& [node, known] : roster.peers)
-        if ((!believed(known) || !known.proven || known.unanswered) && !probing.waits_for(node))
-            doubtful.push_back(node);
-    for (NodeId node : choose(std::move(doubtful), looks_max, random)) probe(turn, node, node, rules.probe_timeout);
+    schedule.overdue_probes = schedule.suspect_probes = 0;
+    // The interval grows with the cluster, so each node receives about 32 refreshed entries a round. The node's id
+    // spreads the refreshes evenly over the interval.
+    const std::uint64_t refresh_rounds =
+        std::clamp<std::uint64_t>((roster.peers.size() + 1) * 2 / rules.large_from, 1, refresh_rounds_most);
+    const bool refreshes = (schedule.rounds + roster.self.node.value) % refresh_rounds == 0;
+    if (refreshes) news.refresh();
+    beat(turn);
+    // Contacting the partners one after the other passes on what the first one said, and shortens the longest gaps.
+    const std::size_t later = is_large() ? rules.gossip_peers / 2 : 0;
+    schedule.half_round = later != 0 ? now + Duration{rules.gossip_interval.us / 2} : port::never;
+    std::vector<NodeId> nodes = partners(rules.gossip_peers - later);
+    add_doubters(roster, nodes, random);
+    // All nodes contact a seed that has a host name for ever, so a large cluster must do it less often.
+    gossip(turn, nodes,
+           !is_large() || refreshes ? unmet_seeds.choose(roster, rules.seeds, random) : std::vector<View>{});
+    if (is_large()) recheck_clocks(turn);
+    if (schedule.rounds <= schedule.report_until) say(turn, schedule.report_to, wire::GossipDelta{{roster.self}, {}});
+    probe_doubtful(turn);
     const std::int64_t fifth = rules.gossip_interval.us / 5;
     const auto jitter = static_cast<std::int64_t>(random.next() % static_cast<std::uint64_t>(fifth + 1));
     schedule.round = now + Duration{rules.gossip_interval.us - fifth / 2 + jitter};
 }
 
-void Members::Impl::judge(Instant now) {
-    for (auto& [node, known] : roster.peers) known.own = detector.suspicion(node, now);
-    gather_accusers(roster, Instant{now.us - rules.gossip_interval.us * fresh_rounds});
-    std::int64_t suspect = 0, down = 0;
-    for (auto& [node, known] : roster.peers) {
-        settle(node, known, now);
-        compare_clock(known);
-        suspect += known.state == PeerState::suspect ? 1 : 0;
-        down += known.state == PeerState::down ? 1 : 0;
+void Members::Impl::beat(const port::Turn& turn) {
+    roster.self.wall = turn.now.wall;
+    news.beat(roster.self, spreads_all());
+}
+
+std::vector<NodeId> Members::Impl::partners(std::size_t count) {
+    return spreads_all() ? choose_anywhere(roster, count, random) : choose_nearby(roster, count, random);
+}
+
+void Members::Impl::gossip(const port::Turn& turn, const std::vector<NodeId>& nodes, const std::vector<View>& seeds) {
+    if (!spreads_all()) news.observe(roster.self);
+    // This node's own entry goes first, so that a peer that does not know it yet learns where to answer.
+    const wire::Message own = wire::GossipDelta{{roster.self}, {}};
+    std::optional<wire::Message> of_entries, of_heartbeats;
+    const auto digest_for = [&](bool takes_heartbeats) -> const wire::Message& {
+        if (takes_heartbeats && !of_heartbeats) of_heartbeats = wire::GossipDigest{{}, heartbeat_digest(roster)};
+        if (!takes_heartbeats && !of_entries) of_entries = entry_digest(roster, random);
+        return takes_heartbeats ? *of_heartbeats : *of_entries;
+    };
+    for (NodeId node : nodes) {
+        say(turn, node, own);
+        say(turn, node, digest_for(is_large() && !kit::existing(roster.find(node), in_roster).is_older));
     }
-    accuse(now);
-    counters.known.set(static_cast<std::int64_t>(roster.peers.size()) + 1);
-    counters.suspect.set(suspect);
-    counters.down.set(down);
+    for (View address : seeds) {
+        const port::Peer seed{NodeId{}, address, compatibility.protocol_at(address)};
+        turn.effects.send(seed, port::Channel::background, own);
+        // A seed that knows this node's entry spreads it, which is enough for two large clusters to meet.
+        if (spreads_all()) turn.effects.send(seed, port::Channel::background, digest_for(false));
+    }
+}
+
+/// Only a node's own message shows its clock, and in a large cluster the next one may be hours away.
+void Members::Impl::recheck_clocks(const port::Turn& turn) {
+    std::vector<NodeId> wrong;
+    for (const Peer& peer : roster.peers)
+        if (peer.clock_is_off && peer.state != PeerState::down) wrong.push_back(peer.node);
+    for (NodeId node : choose(std::move(wrong), clock_checks_max, random))
+        say(turn, node, wire::GossipDelta{{roster.self}, {wire::RosterMark{node, 0, 0}}});
+}
+
+void Members::Impl::report(const port::Turn& turn, NodeId to) {
+    beat(turn);
+    say(turn, to, wire::GossipDelta{{roster.self}, {}});
+    if (spreads_all()) return;
+    schedule.report_to = to;
+    schedule.report_until = schedule.rounds + report_repeats;
 }
 
 void Members::Impl::keep_to(const Ring& ring, Instant now) {
@@ -178,44 +201,16 @@ void Members::Impl::keep_to(const Ring& ring, Instant now) {
     schedule.swept = now;
     const Duration absent{rules.gossip_interval.us * absent_rounds};
     std::vector<NodeId> gone;
-    for (const auto& [node, known] : roster.peers)
-        if (known.state == PeerState::down && now - known.heard >= absent && ring.member(node) == nullptr)
-            gone.push_back(node);
+    for (const Peer& peer : roster.peers)
+        if (peer.state == PeerState::down && now - peer.heard >= absent && ring.member(peer.node) == nullptr)
+            gone.push_back(peer.node);
     for (NodeId node : gone) {
-        tell("state", kit::existing(roster.find(node), in_roster).entry,
+        tell("state", kit::existing(roster.find(node), in_roster).entry(),
              "is down and not in the ring; removed it from the membership list", now);
         roster.forget(node);
         detector.forget(node);
         ++changes;
     }
-}
-
-void Members::Impl::judge_one(NodeId node, PeerRecord& known, Instant now) {
-    known.own = detector.suspicion(node, now);
-    settle(node, known, now);
-}
-
-Instant Members::Impl::refused_since() const {
-    return Instant{schedule.now.us - rules.gossip_interval.us * refused_rounds};
-}
-
-void Members::Impl::settle(NodeId node, PeerRecord& known, Instant now) {
-    // Nothing may be sent to a node that is refused. The log has the reason already.
-    if (compatibility.refuses_since(node, refused_since())) {
-        if (known.state != PeerState::down) ++changes;
-        known.state = PeerState::down;
-        return;
-    }
-    const PeerState state = verdict(roster, node, known, lenient(now));
-    if (state == known.state) return;
-    std::string why;
-    if (state == PeerState::suspect || state == PeerState::down) why = reasons(known);
-    tell("state", known.entry,
-         kit::text("is ", name_of(state), " (was ", name_of(known.state), ")", why.empty() ? "" : ": ", why), now,
-         state == PeerState::down ? LogLevel::warn : LogLevel::info);
-    if (state == PeerState::down) counters.marked_down.add();
-    known.state = state;
-    ++changes;
 }
 
 void Members::Impl::tell(View topic, const wire::RosterEntry& entry, const std::string& what, Instant now,
@@ -225,58 +220,10 @@ void Members::Impl::tell(View topic, const wire::RosterEntry& entry, const std::
         log.write_fields(level, *line, {{"peer", entry.name}, {"peer_id", kit::hex16(entry.node.value)}});
 }
 
-void Members::Impl::compare_clock(PeerRecord& known) {
-    if (known.clock_is_off == base::is_far_off(known.clock.value(), rules.clock_skew)) return;
-    known.clock_is_off = !known.clock_is_off;
-    const std::string line =
-        known.clock_is_off
-            ? kit::text("the clock of ", lead_text(known),
-                        " relative to this node, which exceeds limits.clock_skew: one of the two clocks is wrong")
-            : kit::text("the clocks of ", called(known.entry), " and this node are in sync again");
-    log.write_fields(known.clock_is_off ? LogLevel::warn : LogLevel::info, line,
-                     {{"peer", known.entry.name}, {"peer_id", kit::hex16(known.entry.node.value)}});
-}
-
-/// Accuses only nodes that this node's own detector suspects: a repeated accusation would look like a second witness.
-void Members::Impl::accuse(Instant now) {
-    std::vector<NodeId>& accuses = roster.self.accuses;
-    accuses.clear();
-    if (lenient(now)) return;
-    for (const auto& [node, known] : roster.peers)
-        if (!believed(known)) accuses.push_back(node);
-    if (accuses.size() <= accuses_max) return;
-    const std::size_t first = schedule.rounds * accuses_max % accuses.size();
-    std::rotate(accuses.begin(), accuses.begin() + static_cast<std::ptrdiff_t>(first), accuses.end());
-    accuses.resize(accuses_max);
-    std::sort(accuses.begin(), accuses.end());
-}
-
-void Members::Impl::probe(const port::Turn& turn, NodeId to, NodeId target, Duration wait) {
-    const Instant now = turn.now.steady;
-    begin(turn, Asked{to, target, now, now + wait, {}, {}}, wait);
-}
-
-void Members::Impl::relay(const port::Turn& turn, NodeId asker, const wire::Probe& asked) {
-    const Instant now = turn.now.steady;
-    const Duration wait = std::min(asked.wait.us > 0 ? asked.wait : rules.probe_timeout, relay_longest);
-    // Wait for half of the time. The rest is for the way to and from the asking node, which doubts its own health if no
-    // answer comes in time.
-    begin(turn, Asked{asked.target, asked.target, now, now + Duration{wait.us / 2}, asker, asked.ref}, wait);
-}
-
-void Members::Impl::begin(const port::Turn& turn, const Asked& asked, Duration wait) {
-    if (roster.find(asked.to) == nullptr) return;
-    const auto ref = probing.begin(asked);
-    if (!ref) return;
-    counters.probes.add();
-    schedule.tick = std::min(schedule.tick, asked.until);
-    say(turn, asked.to, wire::Probe{*ref, asked.target, wait});
-}
-
 void Members::Impl::say(const port::Turn& turn, NodeId to, const wire::Message& message) {
-    const PeerRecord* known = roster.find(to);
+    const Peer* known = roster.find(to);
     if (known == nullptr) return;
-    turn.effects.send(peer_of(roster.self, known->entry, port::Channel::background), port::Channel::background,
+    turn.effects.send(peer_of(roster.self, known->entry(), port::Channel::background), port::Channel::background,
                       message);
 }
 

@@ -5,7 +5,8 @@
 #include "base/clock_skew.h"
 #include "kit/text.h"
 #include "ledger/ledger.h"
-#include "member/down_verdict.h"
+#include "member/entry_digest.h"
+#include "member/heartbeat_digest.h"
 #include "member/members_impl.h"
 
 namespace ashlar::member {
@@ -25,13 +26,14 @@ bool Members::Impl::hear(const port::Turn& turn, const wire::Sender& from, const
     const Instant now = turn.now.steady;
     roster.self.wall = turn.now.wall;
     notice(now);
+    if (!spreads_all()) news.observe(roster.self);
     if (from.node == NodeId{}) return true;
     if (from.node == roster.self.node) {
         if (delta) hear_duplicate(turn, from, *delta);
         return true;
     }
-    if (PeerRecord* known = roster.find(from.node); known != nullptr && !compatibility.refuses(from.node)) {
-        if (known->is_outdated(from.incarnation)) {
+    if (Peer* known = roster.find(from.node); known != nullptr && !compatibility.refuses(from.node)) {
+        if (known->record->is_outdated(from.incarnation)) {
             if (delta) is_outdated(turn, from, *delta);
             return true;
         }
@@ -48,16 +50,38 @@ bool Members::Impl::hear(const port::Turn& turn, const wire::Sender& from, const
 
 void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, const wire::GossipDigest& digest) {
     if (roster.find(from.node) == nullptr) return;
-    wire::GossipDelta delta = roster.answer(digest, random);
-    if (delta.entries.empty() && delta.wanted.empty()) return;
-    say(turn, from.node, std::move(delta));
+    const auto answer = [&](wire::GossipDelta& delta) {
+        if (delta.entries.empty() && delta.wanted.empty() && delta.heartbeats.empty()) return;
+        say(turn, from.node, std::move(delta));
+    };
+    if (digest.heartbeats.empty()) {
+        wire::GossipDelta delta = answer_entry_digest(roster, digest.marks, random);
+        return answer(delta);
+    }
+    take_marks(from.node, digest.heartbeats, turn.now.steady);
+    HeartbeatAnswer deltas = answer_heartbeat_digest(roster, digest.heartbeats, random);
+    answer(deltas.entries);
+    answer(deltas.heartbeats);
 }
 
 void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, const wire::GossipDelta& delta) {
     for (const wire::RosterEntry& entry : delta.entries) take(turn, from, entry);
-    if (delta.wanted.empty() || compatibility.refuses(from.node)) return;
-    wire::GossipDelta given = roster.give(delta.wanted);
+    if (compatibility.refuses(from.node)) return;
+    if (!delta.heartbeats.empty() && roster.find(from.node) != nullptr)
+        take_marks(from.node, delta.heartbeats, turn.now.steady);
+    if (delta.wanted.empty()) return;
+    wire::GossipDelta given = wanted_entries(roster, delta.wanted);
     if (!given.entries.empty()) say(turn, from.node, std::move(given));
+}
+
+void Members::Impl::take_marks(NodeId from, const std::vector<wire::HeartbeatMark>& marks, Instant now) {
+    const TakenHeartbeats taken = take_heartbeats(roster, marks, now);
+    for (Peer* peer : taken.advanced) {
+        detector.heard(peer->node, Evidence{Channel::gossip, true, from, peer->heartbeat, {}}, now);
+        if (peer->state != PeerState::alive) judge_one(*peer, now);
+        if (peer->accuses) apply_accusations(*peer, {}, now);
+    }
+    if (taken.own) about_self(*taken.own);
 }
 
 /// The process reports an incarnation of its node that is over. It only gets the newer entry, at the address it gives.
@@ -65,7 +89,7 @@ void Members::Impl::is_outdated(const port::Turn& turn, const wire::Sender& from
     for (const wire::RosterEntry& entry : delta.entries) {
         if (entry.node != from.node || !well_formed(entry)) continue;
         turn.effects.send(port::Peer{from.node, entry.background_at}, port::Channel::background,
-                          wire::GossipDelta{{kit::existing(roster.find(from.node), in_roster).entry}, {}});
+                          wire::GossipDelta{{kit::existing(roster.find(from.node), in_roster).entry()}, {}});
         return;
     }
 }
@@ -86,7 +110,7 @@ void Members::Impl::heard(const port::Turn& turn, const wire::Sender& from, cons
         if (answer.alive)
             alive(asked->target, evidence, now);
         else
-            detector.heard(asked->target, evidence, now);
+            failed(asked->target, evidence, now);
         return;
     }
     if (asked->asker != NodeId{}) say(turn, asked->asker, wire::ProbeResponse{asked->asker_ref, asked->target, true});
@@ -97,7 +121,14 @@ void Members::Impl::take(const port::Turn& turn, const wire::Sender& from, const
     const Instant now = turn.now.steady;
     if (entry.node == roster.self.node) return well_formed(entry) ? about_self(turn, from.node, entry) : void();
     const bool own = from.node == entry.node && from.incarnation == entry.incarnation;
-    switch (compatibility.judge(roster.self, entry, own, rules.cluster, now)) {
+    const CompatibilityCheck::Answer answer = compatibility.judge(roster.self, entry, own, rules.cluster, now);
+    std::vector<NodeId> before;
+    if (Peer* known = roster.find(entry.node)) {
+        known->is_refused = compatibility.refuses(entry.node);
+        known->is_stirred = known->is_stirred || own || known->is_refused;
+        if (known->accuses) before = known->entry().accuses;
+    }
+    switch (answer) {
         case CompatibilityCheck::Answer::welcome:
             break;
         case CompatibilityCheck::Answer::refused:
@@ -110,14 +141,12 @@ void Members::Impl::take(const port::Turn& turn, const wire::Sender& from, const
                     port::Channel::background, wire::GossipDelta{{roster.self}, {}});
             return;
     }
-    std::vector<NodeId> before;
-    if (const PeerRecord* known = roster.find(entry.node)) before = known->entry.accuses;
     const Roster::UpdateResult taken = roster.take(entry, own ? Source::own : Source::anothers, now);
     // Only the node's own message shows its clock of now. An entry without wall time only announces a start
     // (node/identity_check.h).
-    if (PeerRecord* known = own && entry.wall.us != 0 ? roster.find(entry.node) : nullptr)
-        known->clock.hear(base::lead_of(entry.wall, turn.now.wall), now,
-                          Duration{rules.gossip_interval.us * clock_rounds});
+    if (Peer* known = own && entry.wall.us != 0 ? roster.find(entry.node) : nullptr)
+        known->record->clock.hear(base::lead_of(entry.wall, turn.now.wall), now,
+                                  Duration{rules.gossip_interval.us * clock_rounds});
     if (taken.what == Roster::UpdateKind::old) return own ? direct(turn, entry) : void();
     if (taken.what == Roster::UpdateKind::unconfirmed) return request_confirmation(turn, entry);
     if (taken.what == Roster::UpdateKind::full) {
@@ -131,7 +160,7 @@ void Members::Impl::take(const port::Turn& turn, const wire::Sender& from, const
 /// The node's heartbeat is lower than the known one, and its address has changed. Send the known entry to the new
 /// address: nobody else writes there, so the node would never learn its heartbeat.
 void Members::Impl::direct(const port::Turn& turn, const wire::RosterEntry& said) {
-    const wire::RosterEntry& known = kit::existing(roster.find(said.node), in_roster).entry;
+    const wire::RosterEntry& known = kit::existing(roster.find(said.node), in_roster).entry();
     if (said.background_at != known.background_at)
         turn.effects.send(port::Peer{said.node, said.background_at}, port::Channel::background,
                           wire::GossipDelta{{known}, {}});
@@ -141,7 +170,7 @@ void Members::Impl::direct(const port::Turn& turn, const wire::RosterEntry& said
 /// known address and at the reported one.
 void Members::Impl::request_confirmation(const port::Turn& turn, const wire::RosterEntry& said) {
     counters.unconfirmed.add();
-    PeerRecord& known = kit::existing(roster.find(said.node), in_roster);
+    PeerRecord& known = *kit::existing(roster.find(said.node), in_roster).record;
     if (known.questioned.us != 0 && turn.now.steady - known.questioned < rules.gossip_interval) return;
     known.questioned = turn.now.steady;
     const wire::Message request_confirmation = wire::GossipDelta{{roster.self}, {wire::RosterMark{said.node, 0, 0}}};
@@ -153,7 +182,7 @@ void Members::Impl::request_confirmation(const port::Turn& turn, const wire::Ros
 
 void Members::Impl::entered(Roster::UpdateResult taken, const wire::Sender& from, const wire::RosterEntry& entry,
                             Instant now) {
-    PeerRecord& known = kit::existing(roster.find(entry.node), in_roster);
+    Peer& known = kit::existing(roster.find(entry.node), in_roster);
     if (taken.gone != NodeId{}) detector.forget(taken.gone);
     if (taken.what == Roster::UpdateKind::corrected) detector.forget(entry.node);
     if (taken.what != Roster::UpdateKind::newer) detector.watch(entry.node, entry.incarnation, now);
@@ -166,30 +195,20 @@ void Members::Impl::entered(Roster::UpdateResult taken, const wire::Sender& from
         tell("life", entry, kit::text("restarted, incarnation ", ledger::incarnation_of(entry.incarnation)), now);
     }
     detector.heard(entry.node, Evidence{Channel::gossip, true, from.node, entry.heartbeat, {}}, now);
-    judge_one(entry.node, known, now);
+    judge_one(known, now);
 }
 
-/// Passes the accusations of an entry to the detector: each again with every new heartbeat of its author, and a
-/// withdrawal when the entry no longer names the node.
-void Members::Impl::apply_accusations(const PeerRecord& accuser, const std::vector<NodeId>& before, Instant now) {
-    const std::vector<NodeId>& accuses = accuser.entry.accuses;
-    const NodeId witness = accuser.entry.node;
-    if (believed(accuser) && !lenient(now))
+/// Passes the accusations of an entry to the detector: each again with every new heartbeat of its author, unless that
+/// has news which this node has yet to fetch, and a withdrawal when the entry no longer names the node.
+void Members::Impl::apply_accusations(const Peer& accuser, const std::vector<NodeId>& before, Instant now) {
+    const std::vector<NodeId>& accuses = accuser.entry().accuses;
+    const NodeId witness = accuser.node;
+    if (accuser.is_believed() && accuser.is_current() && !lenient(now))
         for (NodeId accused : accuses)
             if (accused != witness) detector.heard(accused, Evidence{Channel::word, false, witness, 0, {}}, now);
     std::vector<NodeId> withdrawn;
     std::set_difference(before.begin(), before.end(), accuses.begin(), accuses.end(), std::back_inserter(withdrawn));
     for (NodeId cleared : withdrawn) detector.heard(cleared, Evidence{Channel::word, true, witness, 0, {}}, now);
-}
-
-void Members::Impl::alive(NodeId node, const Evidence& evidence, Instant now) {
-    detector.heard(node, evidence, now);
-    PeerRecord* known = roster.find(node);
-    if (known == nullptr) return;
-    known->heard = now;
-    known->proven = true;
-    if (evidence.channel == Channel::probe) known->unanswered = false;
-    if (known->state != PeerState::alive) judge_one(node, *known, now);
 }
 
 }  // namespace ashlar::member

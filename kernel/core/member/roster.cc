@@ -1,37 +1,11 @@
 #include "member/roster.h"
 
 #include <algorithm>
-#include <iterator>
 #include <tuple>
 #include <utility>
 
 namespace ashlar::member {
 namespace {
-
-/// Compares entries and marks with each other.
-template <class A, class B>
-bool newer(const A& a, const B& b) {
-    return std::pair(a.incarnation, a.heartbeat) > std::pair(b.incarnation, b.heartbeat);
-}
-
-wire::RosterMark mark_of(const wire::RosterEntry& entry) {
-    return wire::RosterMark{entry.node, entry.incarnation, entry.heartbeat};
-}
-
-/// Upper bound of the bytes on the wire: numbers at their longest, each text with two bytes of length.
-std::size_t bytes_of(const wire::RosterEntry& entry) {
-    std::size_t texts = entry.name.size() + entry.datacentre.size() + entry.rack.size() + entry.clients_at.size() +
-                        entry.link_at.size() + entry.background_at.size() + entry.parts.size() +
-                        entry.hot_key.key.size() + entry.settings.size() + entry.http_at.size() +
-                        entry.clients.reads.size() + entry.clients.writes.size() + entry.machine.size() +
-                        entry.admin_at.size();
-    constexpr std::size_t group_bytes = 23;
-    for (const wire::LargeGroup& group : entry.large_groups) texts += group_bytes + group.name.size();
-    constexpr std::size_t kept_bytes = sizeof(NodeId) + 10;
-    constexpr std::size_t format_bytes = 6;
-    return 184 + texts + entry.formats.size() * format_bytes + entry.accuses.size() * sizeof(NodeId) +
-           entry.kept.size() * kept_bytes;
-}
 
 /// An entry that came in an older protocol lacks the later fields: keep the known ones.
 void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
@@ -52,33 +26,44 @@ void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
     newer.disk_free_bytes = known.disk_free_bytes;
 }
 
-/// Adds entries to a message as long as they fit.
-class Filling {
-public:
-    explicit Filling(wire::GossipDelta& delta) : delta_(delta) {}
-    bool full() const { return delta_.entries.size() >= entries_max || bytes_ >= entries_bytes_max; }
-    void add(const wire::RosterEntry& entry) {
-        const std::size_t more = bytes_of(entry);
-        if (full() || bytes_ + more > entries_bytes_max) return;
-        bytes_ += more;
-        delta_.entries.push_back(entry);
+/// Stores an entry that was accepted. If it `continues` the stored one, marks may have brought a higher heartbeat.
+void store_entry(Peer& peer, const wire::RosterEntry& entry, bool continues, Instant now) {
+    wire::RosterEntry copy = entry;
+    keep_unsaid(peer.entry(), copy);
+    peer.record->entry = std::move(copy);
+    peer.record->taken = now;
+    peer.incarnation = entry.incarnation;
+    peer.accuses = !entry.accuses.empty();
+    peer.is_older = entry.protocol_max < wire::protocol_of_heartbeat_marks;
+    if (!continues || entry.heartbeat > peer.heartbeat) {
+        peer.heartbeat = entry.heartbeat;
+        peer.news = version_of(entry);
+        peer.heard = peer.advanced = peer.checked = now;
     }
-
-private:
-    wire::GossipDelta& delta_;
-    std::size_t bytes_ = 0;
-};
+    peer.held = std::min(std::max(continues ? peer.held : 0, version_of(entry)), peer.news);
+}
 
 }  // namespace
 
-PeerRecord* Roster::find(NodeId node) {
-    auto found = peers.find(node);
-    return found == peers.end() ? nullptr : &found->second;
+std::size_t Roster::place_of(NodeId node) const {
+    std::size_t low = 0, high = peers.size();
+    while (low < high) {
+        const std::size_t middle = (low + high) / 2;
+        if (peers[middle].node.value < node.value)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
 }
 
-const PeerRecord* Roster::find(NodeId node) const {
-    auto found = peers.find(node);
-    return found == peers.end() ? nullptr : &found->second;
+const Peer* Roster::find(NodeId node) const {
+    const std::size_t place = place_of(node);
+    return place < peers.size() && peers[place].node == node ? &peers[place] : nullptr;
+}
+
+Peer* Roster::find(NodeId node) {
+    return const_cast<Peer*>(std::as_const(*this).find(node));
 }
 
 bool PeerRecord::is_outdated(std::uint32_t life) const {
@@ -114,11 +99,16 @@ Roster::UpdateKind Roster::weigh(const PeerRecord& known, const wire::RosterEntr
 }
 
 void Roster::forget(NodeId node) {
-    auto known = peers.find(node);
-    if (known == peers.end()) return;
+    const Peer* known = find(node);
+    if (known == nullptr) return;
     if (gone_.size() >= wire::members_max) gone_.erase(gone_.begin());
-    gone_.insert_or_assign(node, mark_of(known->second.entry));
-    peers.erase(known);
+    gone_.insert_or_assign(node, wire::RosterMark{node, known->incarnation, known->heartbeat});
+    remove(*known);
+}
+
+void Roster::remove(const Peer& peer) {
+    peers.erase(peers.begin() + (&peer - peers.data()));
+    ++address_changes_;
 }
 
 bool Roster::is_gone(const wire::RosterMark& mark) const {
@@ -128,28 +118,33 @@ bool Roster::is_gone(const wire::RosterMark& mark) const {
 
 Roster::UpdateResult Roster::take(const wire::RosterEntry& entry, Source by, Instant now) {
     UpdateResult taken;
-    PeerRecord* known = find(entry.node);
+    Peer* known = find(entry.node);
     if (known == nullptr) {
-        if (by == Source::anothers && is_gone(mark_of(entry))) return taken;
+        if (by == Source::anothers && is_gone({entry.node, entry.incarnation, entry.heartbeat})) return taken;
         if (!make_room(by, taken.gone)) {
             taken.what = UpdateKind::full;
             return taken;
         }
         taken.what = UpdateKind::joined;
-        known = &peers[entry.node];
+        known = &*peers.emplace(peers.begin() + static_cast<std::ptrdiff_t>(place_of(entry.node)));
+        known->node = entry.node;
+        known->record = std::make_unique<PeerRecord>();
     } else {
-        taken.what = weigh(*known, entry, by, now);
-        const bool first_word = taken.what == UpdateKind::old && entry.incarnation == known->entry.incarnation;
-        if (by == Source::own && first_word && !known->spoken) known->speaks(entry.heartbeat, now);
+        PeerRecord& record = *known->record;
+        taken.what = weigh(record, entry, by, now);
+        if (taken.what == UpdateKind::old && entry.incarnation == known->incarnation) {
+            if (by == Source::own && !record.spoken) record.speaks(entry.heartbeat, now);
+            // The stored entry is the later one, so it has this one's news.
+            known->held = std::min(std::max(known->held, version_of(entry)), known->news);
+        }
         if (taken.what == UpdateKind::old || taken.what == UpdateKind::unconfirmed) return taken;
-        taken.moved = entry.link_at != known->entry.link_at || entry.background_at != known->entry.background_at ||
-                      entry.protocol_max != known->entry.protocol_max;
-        known->proven = true;
+        taken.moved = entry.link_at != record.entry.link_at || entry.background_at != record.entry.background_at ||
+                      entry.protocol_max != record.entry.protocol_max;
+        if (taken.what != UpdateKind::newer || entry.heartbeat > known->heartbeat) known->proven = true;
     }
-    if (by == Source::own) known->speaks(entry.heartbeat, now);
-    wire::RosterEntry before = std::exchange(known->entry, entry);
-    keep_unsaid(before, known->entry);
-    known->heard = known->advanced = now;
+    if (by == Source::own) known->record->speaks(entry.heartbeat, now);
+    if (taken.moved || taken.what == UpdateKind::joined) ++address_changes_;
+    store_entry(*known, entry, taken.what == UpdateKind::newer, now);
     return taken;
 }
 
@@ -161,84 +156,22 @@ bool Roster::make_room(Source by, NodeId& gone) {
     if (by == Source::own && !full) return true;
     if (by == Source::anothers && !full) {
         if (peers.size() < spoken_of_max) return true;
-        const auto spoken_of = std::ranges::count_if(peers, [](const auto& p) { return !p.second.spoken; });
+        const auto spoken_of = std::ranges::count_if(peers, [](const Peer& peer) { return !peer.record->spoken; });
         if (static_cast<std::size_t>(spoken_of) < spoken_of_max) return true;
     }
-    auto worst = peers.end();
-    for (auto at = peers.begin(); at != peers.end(); ++at) {
-        const PeerRecord& known = at->second;
-        const bool is_down = known.state == PeerState::down;
-        if (!is_down && (known.spoken || by == Source::anothers)) continue;
-        if (by == Source::anothers && !full && known.spoken) continue;
-        const auto worth = [](const PeerRecord& k) {
-            return std::tuple(k.state != PeerState::down, k.spoken, k.heard);
-        };
-        if (worst == peers.end() || worth(known) < worth(worst->second)) worst = at;
-    }
-    if (worst == peers.end()) return false;
-    gone = worst->first;
-    peers.erase(worst);
-    return true;
-}
-
-Roster::Place Roster::random_place(Random& random) const {
-    if (peers.empty()) return peers.begin();
-    return std::next(peers.begin(), static_cast<std::ptrdiff_t>(random.next() % peers.size()));
-}
-
-wire::GossipDigest Roster::digest(Random& random) const {
-    wire::GossipDigest out;
-    out.marks.reserve(std::min(peers.size() + 1, marks_max));
-    out.marks.push_back(mark_of(self));
-    Place at = peers.size() < marks_max ? peers.begin() : random_place(random);
-    for (std::size_t i = 0; i < peers.size() && out.marks.size() < marks_max; ++i) {
-        out.marks.push_back(mark_of(at->second.entry));
-        if (++at == peers.end()) at = peers.begin();
-    }
-    return out;
-}
-
-wire::GossipDelta Roster::answer(const wire::GossipDigest& digest, Random& random) const {
-    std::map<NodeId, const wire::RosterMark*> told;
-    for (const wire::RosterMark& mark : digest.marks) told.emplace(mark.node, &mark);
-    // A full digest may have left nodes out, so a missing node proves nothing.
-    const bool whole = digest.marks.size() < marks_max;
-    const auto lacks = [&](const wire::RosterEntry& entry) {
-        auto found = told.find(entry.node);
-        return found == told.end() ? whole : newer(entry, *found->second);
+    const auto worth = [](const Peer& peer) {
+        return std::tuple(peer.state != PeerState::down, peer.record->spoken, peer.heard);
     };
-    wire::GossipDelta out;
-    Filling filling(out);
-    if (lacks(self)) filling.add(self);
-    Place at = random_place(random);
-    for (std::size_t i = 0; i < peers.size() && !filling.full(); ++i) {
-        if (lacks(at->second.entry)) filling.add(at->second.entry);
-        if (++at == peers.end()) at = peers.begin();
+    const Peer* worst = nullptr;
+    for (const Peer& peer : peers) {
+        if (peer.state != PeerState::down && (by == Source::anothers || peer.record->spoken)) continue;
+        if (by == Source::anothers && !full && peer.record->spoken) continue;
+        if (worst == nullptr || worth(peer) < worth(*worst)) worst = &peer;
     }
-    if (digest.marks.empty()) return out;
-    const std::size_t first = random.next() % digest.marks.size();
-    for (std::size_t i = 0; i < digest.marks.size() && out.wanted.size() < wanted_max; ++i) {
-        const wire::RosterMark& mark = digest.marks[(first + i) % digest.marks.size()];
-        if (mark.node == self.node || mark.node == NodeId{}) continue;
-        const PeerRecord* known = find(mark.node);
-        if (known == nullptr && !is_gone(mark))
-            out.wanted.push_back(wire::RosterMark{mark.node, 0, 0});
-        else if (known != nullptr && newer(mark, known->entry))
-            out.wanted.push_back(mark_of(known->entry));
-    }
-    return out;
-}
-
-wire::GossipDelta Roster::give(const std::vector<wire::RosterMark>& wanted) const {
-    wire::GossipDelta out;
-    Filling filling(out);
-    for (const wire::RosterMark& mark : wanted) {
-        if (filling.full()) break;
-        const PeerRecord* known = find(mark.node);
-        const wire::RosterEntry* entry = mark.node == self.node ? &self : known == nullptr ? nullptr : &known->entry;
-        if (entry != nullptr && newer(*entry, mark)) filling.add(*entry);
-    }
-    return out;
+    if (worst == nullptr) return false;
+    gone = worst->node;
+    remove(*worst);
+    return true;
 }
 
 }  // namespace ashlar::member

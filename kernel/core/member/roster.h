@@ -7,21 +7,17 @@
 //
 // At most wire::members_max nodes are known, half of them only through others. When there is no room, a node that is
 // down or known only through others is dropped. Relayed entries do not bring a forgotten node back unless they are
-// newer. Messages made here stay below 64 KiB. What does not fit goes with a later round, since each message begins at
-// a random place. Knows no detector and sends nothing. Loop only.
-// Paper: van Renesse et al., "Efficient reconciliation and flow control for anti-entropy protocols", 2008 (digest,
-// delta).
+// newer. Knows no detector and sends nothing. Loop only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
-#include <string_view>
+#include <utility>
 #include <vector>
 
-#include "ashlar/failure_detector.h"
-#include "ashlar/host.h"
 #include "kit/invariant.h"
-#include "member/clock_lead.h"
+#include "member/peer.h"
 #include "wire/codec.h"
 #include "wire/message.h"
 
@@ -30,12 +26,6 @@ namespace ashlar::member {
 /// Names the invariant behind lookups of a node that the caller has just found or added.
 inline constexpr const char* in_roster = "the node is in the roster";
 
-/// Limits of one message. A mark takes 23 bytes at most: 2048 of them, or entries_bytes_max and wanted_max together,
-/// are less than 64 KiB.
-inline constexpr std::size_t entries_max = 64;
-inline constexpr std::size_t entries_bytes_max = 48 * 1024;
-inline constexpr std::size_t wanted_max = 512;
-inline constexpr std::size_t marks_max = 2048;
 /// Nodes that one entry may accuse; a node that accuses more names them in turns.
 inline constexpr std::size_t accuses_max = 512;
 
@@ -51,27 +41,16 @@ inline constexpr std::uint32_t life_leap_max = std::uint32_t{1} << 24;
 /// Which node sent an entry: the one it describes, or another that relays it.
 enum class Source : std::uint8_t { own, anothers };
 
-/// A node other than this one.
-struct PeerRecord {
-    wire::RosterEntry entry;
-    PeerState state = PeerState::alive;  ///< decided from all sources
-    Opinion own;                         ///< of this node's detector alone
-    std::vector<NodeId> accusers;        ///< believed nodes that report it, sorted
-    Instant heard;                       ///< the last message or newer heartbeat
-    Instant advanced;                    ///< when its entry last became newer
-    bool unanswered = false;             ///< the last direct probe failed: probe again
-    bool proven = false;                 ///< has shown life since it is known, and was not only mentioned by others
-    bool spoken = false;                 ///< has sent its own entry in this incarnation (`spoken_at`, `spoken_beat`)
-    Instant spoken_at;
-    std::uint64_t spoken_beat = 0;
-    ClockLead clock;
-    bool clock_is_off = false;  ///< the log has said so
-    Instant questioned;         ///< when this node last asked it to confirm what others report
+/// Compares entries and marks with each other.
+template <class A, class B>
+bool newer(const A& a, const B& b) {
+    return std::pair(a.incarnation, a.heartbeat) > std::pair(b.incarnation, b.heartbeat);
+}
 
-    /// Whether a process that reports this incarnation is outdated: the node has started again since.
-    bool is_outdated(std::uint32_t life) const;
-    void speaks(std::uint64_t heartbeat, Instant now);
-};
+/// The heartbeat at which the entry last had news.
+inline std::uint64_t version_of(const wire::RosterEntry& entry) {
+    return entry.heartbeat - std::min<std::uint64_t>(entry.news_age, entry.heartbeat);
+}
 
 class Roster {
 public:
@@ -97,29 +76,27 @@ public:
     /// does.
     void forget(NodeId node);
 
-    PeerRecord* find(NodeId node);
-    const PeerRecord* find(NodeId node) const;
-
-    wire::GossipDigest digest(Random& random) const;
-    /// What the sender of the digest lacks, and requests for what is newer there.
-    wire::GossipDelta answer(const wire::GossipDigest& digest, Random& random) const;
-    /// The requested entries that are newer than the marks in the request.
-    wire::GossipDelta give(const std::vector<wire::RosterMark>& wanted) const;
+    /// The result is valid until a node is added or removed.
+    Peer* find(NodeId node);
+    const Peer* find(NodeId node) const;
+    /// The index in `peers` of the first node that is not below this one.
+    std::size_t place_of(NodeId node) const;
+    /// Whether the node was forgotten, and the mark is no newer than what was known of it then.
+    bool is_gone(const wire::RosterMark& mark) const;
+    /// Rises whenever a node is added or removed, or its address changes.
+    std::uint64_t address_changes() const { return address_changes_; }
 
     wire::RosterEntry self;
-    std::map<NodeId, PeerRecord> peers;
+    std::vector<Peer> peers;  ///< sorted by node
 
 private:
-    using Place = std::map<NodeId, PeerRecord>::const_iterator;
-    Place random_place(Random& random) const;
     UpdateKind weigh(const PeerRecord& known, const wire::RosterEntry& entry, Source by, Instant now) const;
+    void remove(const Peer& peer);
     /// Whether there is room for one more; `gone`: the node dropped for it.
     bool make_room(Source by, NodeId& gone);
 
-    /// Whether the mark is no newer than the entry that the node had when it was forgotten.
-    bool is_gone(const wire::RosterMark& mark) const;
-
     Duration round_;
+    std::uint64_t address_changes_ = 0;
     std::map<NodeId, wire::RosterMark> gone_;  ///< at most wire::members_max
 };
 

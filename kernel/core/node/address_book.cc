@@ -1,6 +1,7 @@
 #include "node/address_book.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "node/remembered_identity.h"
 
@@ -16,8 +17,14 @@ std::vector<std::string> AddressBook::seeds(std::vector<std::string> configured,
 bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const {
     const wire::RosterEntry* asker = asks_for_its_past(from, message);
     if (asker == nullptr || from.node == changes_.state().node) return false;
+    // The asker detects another process with its identity by a heartbeat that keeps rising.
+    std::optional<wire::RosterEntry> known;
+    if (const wire::RosterEntry* entry = members_.entry(from.node)) {
+        known = *entry;
+        known->heartbeat = members_.heartbeat(from.node);
+    }
     turn.effects.send(port::Peer{from.node, asker->background_at}, port::Channel::background,
-                      remembered(changes_.state(), members_.entry(from.node), *asker, members_.self()));
+                      remembered(changes_.state(), known ? &*known : nullptr, *asker, members_.self()));
     return true;
 }
 

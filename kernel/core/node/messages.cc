@@ -118,6 +118,8 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::GroupRequest& m) { round(m); },
                    [&](const wire::GroupResult& m) { round(m); },
                    [&](const wire::GroupResponse&) { round_answer(); },
+                   [&](const wire::ClearRequest& m) { round(m); },
+                   [&](const wire::ClearResponse&) { round_answer(); },
                    // `ashlar key explain`.
                    [&](const wire::ExplainRequest&) { pass_on(); },
                    [&](const wire::ExplainResponse&) { pass_on(); },

@@ -19,12 +19,15 @@ bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Mes
     if (digest == nullptr || from.node == self) return false;
     const bool is_told = digest->marks.size() == 1 && digest->marks.front().node == self;
     if (known_ == 0 || gap_ != Gap::none || ring.member(from.node) == nullptr) return is_told;
-    for (const wire::RosterMark& mark : digest->marks) {
-        if (mark.node != self || mark.incarnation <= known_ || mark.incarnation == life_) continue;
+    const auto consider = [&](const auto& mark) {
+        if (mark.node != self || mark.incarnation <= known_ || mark.incarnation == life_) return;
         // If a running member reports a later incarnation than the present one, member/duplicate_node.cc handles it.
         const bool may_be = mark.incarnation < life_ || (!is_confirmed_ && mark.heartbeat == 0);
         if (may_be && mark.incarnation - known_ <= member::life_leap_max) lost_ = std::max(lost_, mark.incarnation);
-    }
+    };
+    for (const wire::RosterMark& mark : digest->marks) consider(mark);
+    const auto own = std::ranges::lower_bound(digest->heartbeats, self, {}, &wire::HeartbeatMark::node);
+    if (own != digest->heartbeats.end()) consider(*own);
     return is_told;
 }
 

@@ -34,6 +34,7 @@ struct Limits {
     Duration write_interval = milliseconds(10);  ///< how long interval and never may stay in process memory
     Duration tombstone_grace = seconds(600);     ///< no tombstone is purged sooner; also the window of request ids
     Duration convergence_target = seconds(60);   ///< how old the last proof that replicas are equal may become
+    std::uint32_t survey_from = 16;              ///< members from which purges share a survey of them; not a setting
     DayWindow repair_window;                     ///< when routine comparisons may begin
     Duration verify_interval = seconds(3600);    ///< one pass of rereading all data takes at least this long
     std::uint64_t verify_bytes_per_second = 1 << 20;

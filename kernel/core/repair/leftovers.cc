@@ -13,30 +13,11 @@ namespace {
 constexpr Duration settle_pause = seconds(2);
 constexpr Duration hints_pause = seconds(1);
 
-/// Whether there is any entry in a range.
-bool has_entry(const Snapshot& snapshot, TableId table, const TokenRange& tokens) {
-    ScanRange range;
-    range.tokens = tokens;
-    range.table = table;
-    auto cursor = snapshot.scan(range);
-    if (!cursor) return false;
-    // A damaged block that is not readable holds something.
-    auto next = (*cursor)->next();
-    return !next || *next;
-}
-
 }  // namespace
 
 std::vector<Leftovers::Run> Leftovers::foreign() const {
-    std::vector<Run> out;
-    const Ring& ring = *catalogue_.ring();
-    if (ring.members.size() < 2) return out;
-    const tables::OwnedTokens owned = catalogue_.owned();
-    for (const port::Table& table : catalogue_.tables())
-        if (engine_.may_hold(table.id))
-            for (const TokenRange& tokens : base::without({TokenRange{}}, *owned.at(table.id)))
-                out.emplace_back(table.id, tokens);
-    return out;
+    if (catalogue_.ring()->members.size() < 2) return {};
+    return foreign_ranges(catalogue_.owned(), engine_);
 }
 
 void Leftovers::pump(const port::Turn& turn) {
@@ -56,7 +37,7 @@ void Leftovers::pump(const port::Turn& turn) {
     working_ = true;
     const auto found = std::make_shared<bool>(false);
     auto work = base::work_of([found, run, snapshot = engine_.snapshot()]() -> Result<void> {
-        *found = has_entry(*snapshot, run.first, run.second);
+        *found = holds_entry(*snapshot, run);
         return {};
     });
     works_.start(turn, port::WorkQueue::read, std::move(work),
@@ -70,14 +51,9 @@ void Leftovers::pump(const port::Turn& turn) {
 }
 
 void Leftovers::drop(const Run& run) {
-    Retirement all;
-    all.table = run.first;
-    all.tokens = run.second;
-    all.whole = true;
-    if (auto retired = engine_.retire(all); !retired)
+    if (auto retired = drop_range(engine_, forest_, run); !retired)
         return log_.write(LogLevel::warn,
                           "cannot yet clean up data that has moved to other nodes: " + retired.error().detail);
-    forest_.mark_range(run.first, run.second);
     ++dropped_;
 }
 

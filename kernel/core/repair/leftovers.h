@@ -11,6 +11,7 @@
 
 #include "ashlar/host.h"
 #include "port/works.h"
+#include "repair/foreign_ranges.h"
 #include "repair/hash_tree/forest.h"
 #include "tables/catalogue.h"
 #include "tables/missed_writes.h"
@@ -27,7 +28,7 @@ public:
     Instant due() const { return working_ || (foreign_.empty() && epoch_ == ring_epoch()) ? port::never : look_at_; }
 
 private:
-    using Run = std::pair<TableId, TokenRange>;
+    using Run = ForeignRange;
     Epoch ring_epoch() const { return catalogue_.ring()->epoch; }
     std::vector<Run> foreign() const;
     bool holds_hints() const { return !missed_.all_delivered() || !missed_.missed().empty(); }

@@ -80,7 +80,8 @@ const char* name_of(const Message& message) {
         "group_response",   "group_result",    "hints_request",     "hints_response",
         "rights_request",   "rights_response", "serial_request",    "serial_response",
         "serial_read",      "serial_write",    "serial_vote",       "decided",
-        "usage_report",     "usage_totals",    "condition_request", "condition_response"};
+        "usage_report",     "usage_totals",    "condition_request", "condition_response",
+        "clear_request",    "clear_response"};
     return names[message.index()];
 }
 

@@ -15,6 +15,7 @@
 
 #include "ashlar/types.h"
 #include "kit/bytes.h"
+#include "wire/heartbeat_list.h"
 
 namespace ashlar::wire {
 
@@ -44,6 +45,7 @@ public:
         out_.u8(static_cast<std::uint8_t>(v));
     }
     void moment(const WallTime& v) { out_.i64(v.us); }
+    void heartbeats(const std::vector<HeartbeatMark>& v) { write_heartbeats(v, out_); }
     template <class T, class Each>
     void list(const std::vector<T>& v, std::size_t, std::size_t, Each each) {
         out_.varint(v.size());
@@ -82,6 +84,7 @@ public:
         ++size_;
     }
     void moment(const WallTime&) { size_ += sizeof(std::int64_t); }
+    void heartbeats(const std::vector<HeartbeatMark>& v) { size_ += heartbeats_bytes(v); }
     template <class T, class Each>
     void list(const std::vector<T>& v, std::size_t, std::size_t, Each each) {
         number(v.size());
@@ -149,6 +152,7 @@ public:
         v = static_cast<Choice>(byte);
     }
     void moment(WallTime& v) { v.us = in_.i64(); }
+    void heartbeats(std::vector<HeartbeatMark>& v) { read_heartbeats(in_, v); }
     template <class T, class Each>
     void list(std::vector<T>& v, std::size_t least, std::size_t most, Each each) {
         v.clear();

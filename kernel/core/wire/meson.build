@@ -1,1 +1,1 @@
-kernel_sources += files('codec.cc', 'frame.cc')
+kernel_sources += files('codec.cc', 'frame.cc', 'heartbeat_list.cc')

@@ -162,10 +162,12 @@ struct RelayRequest {
 
 struct GossipDigest {
     std::vector<RosterMark> marks;
+    std::vector<HeartbeatMark> heartbeats{};  ///< in large clusters, instead of `marks`; sorted by node
 };
 struct GossipDelta {
     std::vector<RosterEntry> entries;  ///< newer than the digest said
     std::vector<RosterMark> wanted;    ///< the digest knew newer: send these
+    std::vector<HeartbeatMark> heartbeats{};  ///< higher than those of the digest; sorted by node
 };
 struct Probe {
     Ref ref;
@@ -382,7 +384,7 @@ using Message =
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
                  GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
                  SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals, ConditionRequest,
-                 ConditionResponse>;
+                 ConditionResponse, ClearRequest, ClearResponse>;
 
 /// Whose words a frame carries.
 struct Sender {

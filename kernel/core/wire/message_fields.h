@@ -184,9 +184,17 @@ void fields(Io& io, M& m, const ForwardStart*) {
     io.number(m.ref.value);
     io.number(m.there.value);
 }
+template <class Io, class H>
+void heartbeat_fields(Io& io, H& heartbeats) {
+    if (io.speaks(protocol_of_heartbeat_marks))
+        io.heartbeats(heartbeats);
+    else
+        io.lacks(heartbeats);
+}
 template <class Io, class M>
 void fields(Io& io, M& m, const GossipDigest*) {
     io.list(m.marks, mark_least, members_max, [](Io& one, auto& mark) { mark_fields(one, mark); });
+    heartbeat_fields(io, m.heartbeats);
 }
 template <class Io, class E>
 void roster_fields(Io& io, E& e) {
@@ -275,15 +283,18 @@ void roster_fields(Io& io, E& e) {
     } else {
         io.lacks(e.large_groups, e.machine, e.machine_nodes, e.disk_device);
     }
-    if (io.speaks(13))
+    if (io.speaks(13)) {
         io.text(e.admin_at);
-    else
-        io.lacks(e.admin_at);
+        io.u32(e.news_age);
+    } else {
+        io.lacks(e.admin_at, e.news_age);
+    }
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const GossipDelta*) {
     io.list(m.entries, entry_least, members_max, [](Io& one, auto& entry) { roster_fields(one, entry); });
     io.list(m.wanted, mark_least, members_max, [](Io& one, auto& mark) { mark_fields(one, mark); });
+    heartbeat_fields(io, m.heartbeats);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const Probe*) {

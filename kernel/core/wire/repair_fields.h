@@ -157,5 +157,19 @@ void fields(Io& io, M& m, const GroupResult*) {
     io.flag(m.proven);
     cells_fields(io, m.left_out);
 }
+template <class Io, class M>
+void fields(Io& io, M& m, const ClearRequest*) {
+    io.number(m.ref.value);
+    io.number(m.epoch.value);
+    io.moment(m.as_of);
+    io.flag(m.of_all);
+}
+template <class Io, class M>
+void fields(Io& io, M& m, const ClearResponse*) {
+    io.number(m.ref.value);
+    fault_fields(io, m.fault);
+    io.moment(m.wall);
+    io.list(m.withheld_by, sizeof(NodeId), members_max, [](Io& one, auto& node) { one.word(node.value); });
+}
 
 }  // namespace ashlar::wire

@@ -149,4 +149,19 @@ struct GroupResult {
     std::vector<GroupCells> left_out;
 };
 
+inline constexpr std::uint8_t protocol_of_clear_surveys = 13;
+/// Asks whether a member is clear: it has no hints, and holds nothing outside its own partitions.
+struct ClearRequest {
+    Ref ref;
+    Epoch epoch;          ///< of the ring
+    WallTime as_of{0};    ///< the sender's clock
+    bool of_all = false;  ///< asks the surveyor to put the question to all members
+};
+struct ClearResponse {
+    Ref ref;
+    Fault fault;
+    WallTime wall{0};                 ///< the lowest clock of the members that were asked
+    std::vector<NodeId> withheld_by;  ///< those of them that are not clear, or did not respond
+};
+
 }  // namespace ashlar::wire

@@ -75,6 +75,17 @@ struct RosterMark {
     std::uint32_t incarnation = 0;
     std::uint64_t heartbeat = 0;
 };
+/// From this protocol on, heartbeats can travel without their entries.
+inline constexpr std::uint8_t protocol_of_heartbeat_marks = 13;
+/// The highest heartbeat of a node that the sender has heard, and which version of the node's entry it holds. The
+/// version of an entry is the heartbeat at which it last had news (member/own_news.h).
+struct HeartbeatMark {
+    NodeId node;
+    std::uint64_t heartbeat = 0;
+    std::uint32_t incarnation = 0;
+    std::uint16_t news_age = 0;  ///< the newest version is this many heartbeats older than `heartbeat`
+    std::uint16_t lag = 0;       ///< the version that the sender holds is this many heartbeats older still
+};
 /// All a node says of itself; written by that node only, passed on by all.
 struct RosterEntry {
     NodeId node;
@@ -130,6 +141,7 @@ struct RosterEntry {
     std::uint32_t disk_device = 0;         ///< equal for nodes of a machine that share a disk
     // Since protocol 13.
     std::string admin_at;  ///< The host:port of its admin API, or empty if it does not say.
+    std::uint32_t news_age = 0;  ///< the entry last had news this many heartbeats ago
 };
 
 }  // namespace ashlar::wire

@@ -15,9 +15,10 @@
 // Loop only. Unknown peers are ignored and thought alive.
 #pragma once
 
-#include <map>
+#include <vector>
 
 #include "ashlar/failure_detector.h"
+#include "kit/peer_table.h"
 #include "kit/watched.h"
 
 namespace ashlar::heartbeat {
@@ -46,7 +47,7 @@ private:
     Instant suspect_from(const kit::Watched& peer, Instant now) const;
 
     Patience patience_;
-    std::map<NodeId, kit::Watched> peers_;
+    kit::PeerTable<kit::Watched> peers_;
     Instant next_probes_;
 };
 

@@ -1,23 +1,18 @@
 #include "arrivals.h"
 
 #include <algorithm>
+#include <bit>
 
 namespace ashlar::phi_accrual {
 
 namespace {
 
-/// The whole part of the square root.
+/// The whole part of the square root, by Newton's method from a power of two above it.
 std::int64_t root(std::int64_t of) {
     if (of <= 0) return 0;
-    std::int64_t low = 0, high = interval_max.us;  // no deviation is longer than the longest interval
-    while (low < high) {
-        const std::int64_t middle = (low + high + 1) / 2;
-        if (middle <= of / middle)
-            low = middle;
-        else
-            high = middle - 1;
-    }
-    return low;
+    std::int64_t guess = std::int64_t{1} << ((std::bit_width(static_cast<std::uint64_t>(of)) + 1) / 2);
+    for (std::int64_t next = (guess + of / guess) / 2; next < guess; next = (guess + of / guess) / 2) guess = next;
+    return guess;
 }
 
 }  // namespace

@@ -32,8 +32,15 @@ PhiAccrual::Limits PhiAccrual::limits(const Arrivals& arrivals) const {
     return out;
 }
 
+Duration PhiAccrual::suspect_after(const Peer& peer) const {
+    constexpr std::int64_t few = 16, many = 48;
+    const std::int64_t beyond_few = std::clamp(static_cast<std::int64_t>(peers_.size()), few, many) - few;
+    const std::int64_t longest = std::min(thresholds_.first_interval.us * 5, thresholds_.acceptable_pause.us) / 2;
+    return peer.limits.suspect + Duration{longest * beyond_few / (many - few)};
+}
+
 Instant PhiAccrual::suspect_from(const Peer& peer, Instant now) const {
-    const Instant silent = peer.said.heard() + peer.limits.suspect;
+    const Instant silent = peer.said.heard() + suspect_after(peer);
     return std::min(silent, peer.said.shut(thresholds_.acceptable_pause, now).value_or(silent));
 }
 
@@ -66,7 +73,7 @@ Opinion PhiAccrual::suspicion(NodeId peer_id, Instant now) const noexcept {
     Opinion opinion = peer.opinion(suspect_from(peer, now), peer.said.heard() + peer.limits.down, now);
     opinion.level_milli = static_cast<std::uint32_t>(
         phi_milli((peer.silence(now) - peer.limits.mean).us * 1000 / peer.limits.deviation.us));
-    opinion.against = peer.said.against(peer.limits.suspect, thresholds_.down_at_most, now);
+    opinion.against = peer.said.against(suspect_after(peer), thresholds_.down_at_most, now);
     return opinion;
 }
 
@@ -74,7 +81,7 @@ std::vector<Probe> PhiAccrual::due(Instant now) noexcept {
     if (now < next_probes_) return {};
     next_probes_ = now + thresholds_.probe_every;
     return kit::probe_unwell(peers_, thresholds_.probe_every, now,
-                               [&](const auto& peer, Instant at) { return suspect_from(peer, at); });
+                             [&](const auto& peer, Instant at) { return suspect_from(peer, at); });
 }
 
 void PhiAccrual::paused(Duration away, Instant now) noexcept {

@@ -5,6 +5,10 @@
 // less the acceptable pause, has reached `down_phi`: a peer that stops for a garbage collection or a log rotation is
 // avoided, not condemned. However irregular its heartbeats were, a silence of `down_at_most` is enough.
 //
+// In a large cluster heartbeats come through many nodes, and long gaps are far more common than a normal distribution
+// predicts. So from 16 peers on, suspicion begins later, by up to 2.5 x `first_interval` from 48 peers on, and by at
+// most half of the acceptable pause. The time until a peer is down does not change.
+//
 // What else makes a peer suspect or slow and what is reported against it is as in the other detectors
 // (kit/testimony.h): a direct way that keeps failing for the acceptable pause makes it suspect though gossip brings
 // its heartbeats; peers in doubt are probed. Slow is who mostly takes `slow_factor` times as long as usual, for
@@ -21,10 +25,11 @@
 // Source: Hayashibara, Defago, Yared and Katayama, "The phi accrual failure detector", SRDS 2004.
 #pragma once
 
-#include <map>
+#include <vector>
 
 #include "arrivals.h"
 #include "ashlar/failure_detector.h"
+#include "kit/peer_table.h"
 #include "kit/watched.h"
 
 namespace ashlar::phi_accrual {
@@ -64,12 +69,13 @@ private:
         Limits limits;  ///< of the arrivals so far
     };
     Limits limits(const Arrivals& arrivals) const;
+    Duration suspect_after(const Peer& peer) const;
     Instant suspect_from(const Peer& peer, Instant now) const;
     void learn(Peer& peer, Instant last_advance, Instant now);
 
     Thresholds thresholds_;
     std::int64_t suspect_y_milli_, down_y_milli_;  ///< the deviations at which phi reaches the thresholds
-    std::map<NodeId, Peer> peers_;
+    kit::PeerTable<Peer> peers_;
     kit::MeanRoundTrip fleet_;
     Instant next_probes_;
     Instant teaches_from_;  ///< heartbeats that gathered while this node slept come in a burst and teach nothing

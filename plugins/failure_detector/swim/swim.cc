@@ -13,7 +13,7 @@ void Swim::watch(NodeId id, std::uint32_t incarnation, Instant now) noexcept {
 }
 
 void Swim::forget(NodeId id) noexcept {
-    if (peers_.erase(id) == 0) return;
+    if (!peers_.erase(id)) return;
     rounds_.erase(id);
     turns_.remove(id);
 }

@@ -31,6 +31,7 @@
 #include <vector>
 
 #include "ashlar/failure_detector.h"
+#include "kit/peer_table.h"
 #include "kit/testimony.h"
 #include "patience.h"
 #include "turns.h"
@@ -86,7 +87,7 @@ private:
 
     Rules rules_;
     Random& random_;
-    std::map<NodeId, Peer> peers_;
+    kit::PeerTable<Peer> peers_;
     std::map<NodeId, Round> rounds_;
     Turns turns_;
     Doubt doubt_;

@@ -15,7 +15,7 @@ std::vector<Probe> Swim::due(Instant now) noexcept {
             continue;
         }
         if (!round.asked) {
-            peers_.at(id).said.take(Evidence{Channel::probe, false, {}, 0, {}}, now);
+            peers_.find(id)->second.said.take(Evidence{Channel::probe, false, {}, 0, {}}, now);
             round.asked = true;
             round.until = now + doubt_.stretch(rules_.probe_timeout);
             round.waiting = choose_helpers(id, now);
@@ -38,7 +38,7 @@ void Swim::start_rounds(Instant now, std::vector<Probe>& out) {
     std::vector<NodeId> targets = in_doubt(now);
     if (const NodeId turn = turns_.next(); turn != NodeId{}) targets.push_back(turn);
     for (NodeId id : targets) {
-        Peer& peer = peers_.at(id);
+        Peer& peer = peers_.find(id)->second;
         const Round round{now, now + doubt_.stretch(rules_.probe_timeout), false, 0, {}};
         if (!rounds_.try_emplace(id, round).second) continue;  // one is under way
         peer.probed = now;
@@ -74,7 +74,7 @@ std::vector<NodeId> Swim::choose_helpers(NodeId target, Instant now) {
 }
 
 void Swim::end_unanswered(NodeId id, const Round& round, Instant now) {
-    Peer& peer = peers_.at(id);
+    Peer& peer = peers_.find(id)->second;
     peer.said.take(Evidence{round.helpers > 0 ? Channel::indirect : Channel::probe, false, {}, 0, {}}, now);
     if (peer.suspicion) return;  // that a suspect is silent says nothing about this node
     // Helpers that say they heard nothing vouch for this node's own ears; if most are silent, or there is none, the

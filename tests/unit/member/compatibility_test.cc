@@ -89,11 +89,11 @@ TEST(CompatibilityCheck, ARestartedNodeHasNoFormatsUntilItSaysThem) {
     said.formats.clear();
     ++said.heartbeat;
     roster.take(said, member::Source::own, Instant{200});
-    EXPECT_EQ(roster.find(NodeId{2})->entry.formats.size(), 1u) << "the same process";
+    EXPECT_EQ(roster.find(NodeId{2})->entry().formats.size(), 1u) << "the same process";
     ++said.incarnation;
     roster.take(said, member::Source::own, Instant{300});
-    EXPECT_TRUE(roster.find(NodeId{2})->entry.formats.empty());
-    EXPECT_FALSE(member::lacks_resolver(roster.find(NodeId{2})->entry, "new"));
+    EXPECT_TRUE(roster.find(NodeId{2})->entry().formats.empty());
+    EXPECT_FALSE(member::lacks_resolver(roster.find(NodeId{2})->entry(), "new"));
 }
 
 TEST(CompatibilityCheck, AnotherFormatOfTheReplicatorKeepsOutMembersToo) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "wire/codec.h"
+#include "wire/frame.h"
 
 namespace ashlar::test {
 
@@ -65,9 +66,12 @@ TestNode& GossipCluster::add_node(const wire::RosterEntry& self) {
     rules.cluster = "town";
     rules.seeds = seeds;
     rules.is_confirmed = is_confirmed;
+    rules.large_from = large_from;
     addresses_[self.background_at] = self.node.value;
     auto& place = residents_[self.node.value];
+    if (place) wakers_.erase({place->queued_for, self.node.value});
     place = std::make_unique<TestNode>(seed_ * 1000 + self.node.value * 10 + self.incarnation, make, rules, self);
+    queue(*place);
     return *place;
 }
 
@@ -79,12 +83,17 @@ void GossipCluster::inject(std::uint64_t from, std::uint32_t incarnation, std::u
 void GossipCluster::send(const wire::Sender& from, const std::string& address, const wire::Message& message,
                          std::uint8_t protocol) {
     Mail letter{from, 0, protocol, {}};
+    letter.bytes.reserve(wire::encoded_bytes(message, protocol));
     wire::encode(message, letter.bytes, protocol);
+    if (const auto sender = residents_.find(from.node.value); sender != residents_.end()) {
+        sender->second->bytes_sent += wire::head_bytes + wire::stamp_bytes + 3 + letter.bytes.size();
+        ++sender->second->messages_sent;
+    }
     largest_ = std::max(largest_, letter.bytes.size());
     auto found = addresses_.find(address);
     if (found == addresses_.end()) return;
     letter.to = found->second;
-    ++said_[{from.node.value, letter.to}][wire::name_of(message)];
+    if (counts_by_name) ++said_[{from.node.value, letter.to}][wire::name_of(message)];
     if (chance_.next() % 100 < loss_percent || cuts_.contains({from.node.value, letter.to})) return;
     const auto spread = static_cast<std::uint64_t>((delay_max - delay_min).us) + 1;
     const Instant when = now_ + delay_min + Duration{static_cast<std::int64_t>(chance_.next() % spread)};
@@ -104,11 +113,11 @@ void GossipCluster::deliver(const Mail& letter) {
         letters_[{resident.asleep_until, ++sent_}] = letter;
         return;
     }
-    wire::Message message;
-    ASSERT_TRUE(wire::decode(letter.bytes, message, letter.protocol));
+    ASSERT_TRUE(wire::decode(letter.bytes, decoded_, letter.protocol));
     TestEffects door(*this, sender_of(resident));
     const Now shown = now(letter.to);
-    resident.members.hear(port::Turn{shown, door}, letter.from, message);
+    resident.members.hear(port::Turn{shown, door}, letter.from, decoded_);
+    queue(resident);
 }
 
 void GossipCluster::announce_stop(std::uint64_t node) {
@@ -117,16 +126,29 @@ void GossipCluster::announce_stop(std::uint64_t node) {
     at(node).members.announce_stop(port::Turn{shown, door});
 }
 
+void GossipCluster::queue(TestNode& resident) {
+    const std::uint64_t node = resident.members.self().node.value;
+    wakers_.erase({resident.queued_for, node});
+    resident.queued_for = resident.dead ? port::never : std::max(resident.members.due(), resident.asleep_until);
+    wakers_.insert({resident.queued_for, node});
+}
+
+TestNode* GossipCluster::next_to_wake() {
+    while (!wakers_.empty() && wakers_.begin()->first != port::never) {
+        TestNode& first = at(wakers_.begin()->second);
+        if (!first.dead && first.asleep_until <= first.queued_for) return &first;
+        queue(first);
+    }
+    return nullptr;
+}
+
 bool GossipCluster::step(Instant limit) {
     Instant next = letters_.empty() ? port::never : letters_.begin()->first.first;
-    TestNode* waker = nullptr;
-    for (auto& [node, resident] : residents_) {
-        if (resident->dead) continue;
-        const Instant wakes = std::max(resident->members.due(), resident->asleep_until);
-        if (wakes >= next) continue;
-        next = wakes;
-        waker = resident.get();
-    }
+    TestNode* waker = next_to_wake();
+    if (waker != nullptr && waker->queued_for < next)
+        next = waker->queued_for;
+    else
+        waker = nullptr;
     if (next > limit) return false;
     now_ = std::max(now_, next);
     if (waker != nullptr) {
@@ -134,6 +156,7 @@ bool GossipCluster::step(Instant limit) {
         const Now shown = now(waker->members.self().node.value);
         waker->members.pump(port::Turn{shown, door});
         EXPECT_GT(waker->members.due(), now_);
+        queue(*waker);
     } else {
         const Mail letter = std::move(letters_.begin()->second);
         letters_.erase(letters_.begin());

@@ -35,6 +35,9 @@ struct TestNode {
     member::Members members;
     Instant asleep_until{0};
     bool dead = false;
+    std::uint64_t bytes_sent = 0;  ///< as if each message had a frame of its own
+    std::uint64_t messages_sent = 0;
+    Instant queued_for{0};
 };
 
 class GossipCluster {
@@ -44,6 +47,7 @@ public:
     // The settings of nodes that are added later.
     std::vector<std::string> seeds{"n1:7"};
     bool is_confirmed = true;
+    std::uint32_t large_from = member::Rules{}.large_from;
     DetectorMaker make = [](Random&) { return std::make_unique<heartbeat::Heartbeat>(heartbeat::Patience{}); };
     Duration delay_min = milliseconds(1), delay_max = milliseconds(20);
     std::uint64_t loss_percent = 0;
@@ -85,6 +89,7 @@ public:
     /// Every running node finds every running node alive.
     bool all_well();
     std::size_t largest() const { return largest_; }
+    bool counts_by_name = true;
     /// Message counts by name, from one node to another.
     std::map<std::string, int> said(std::uint64_t from, std::uint64_t to) const;
 
@@ -98,6 +103,8 @@ private:
     };
     void send(const wire::Sender& from, const std::string& address, const wire::Message& message,
               std::uint8_t protocol = wire::protocol_max);
+    void queue(TestNode& resident);
+    TestNode* next_to_wake();
     bool step(Instant limit);
     void deliver(const Mail& letter);
 
@@ -105,7 +112,9 @@ private:
     std::uint64_t seed_;
     Instant now_{begins.us};
     std::map<std::uint64_t, std::unique_ptr<TestNode>> residents_;
+    std::set<std::pair<Instant, std::uint64_t>> wakers_;  ///< by TestNode::queued_for, which a pause leaves too early
     std::map<std::string, std::uint64_t> addresses_;
+    wire::Message decoded_;
     std::set<std::pair<std::uint64_t, std::uint64_t>> cuts_;
     std::map<std::pair<Instant, std::uint64_t>, Mail> letters_;
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::map<std::string, int>> said_;

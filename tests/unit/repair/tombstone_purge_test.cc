@@ -226,5 +226,126 @@ TEST(SafeDeletes, AClockThatIsSetBackALittleDatesNoWriteBeforeAProof) {
     EXPECT_GE(read.item.versions.front().wall, permit);
 }
 
+/// Nodes 1 to 3 own everything, and the rounds leave nodes 4 and 5 to the survey.
+ClusterOptions surveyed() {
+    ClusterOptions options = prompt(5);
+    options.limits.survey_from = 2;
+    return options;
+}
+
+/// Returns the time of the tombstone.
+WallTime put_and_remove(TestCluster& cluster) {
+    cluster.put(1, "key", "value", all);
+    EXPECT_TRUE(remove(cluster, 1, "key").ok());
+    return cluster.at(1).now.wall;
+}
+
+TEST(SurveyedDeletes, ArePurgedWithFewerRequestsThanIfEachRoundAskedAllMembers) {
+    std::uint64_t requests[2] = {};
+    for (const bool surveys : {false, true}) {
+        TestCluster cluster(surveys ? surveyed() : prompt(5));
+        for (int i = 0; i < 20; ++i) ASSERT_TRUE(remove(cluster, 1, "key " + std::to_string(i)).ok());
+        const WallTime written = put_and_remove(cluster);
+        cluster.run(seconds(3));
+        requests[surveys] = cluster.said("hash_request") + cluster.said("clear_request");
+        EXPECT_EQ(cluster.said("clear_request") != 0, surveys);
+        EXPECT_FALSE(may_forget(cluster, 1, "key", written));
+        cluster.run(seconds(10));
+        for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
+    }
+    EXPECT_LT(requests[true], requests[false]);
+}
+
+TEST(SurveyedDeletes, NoSurveyRunsWithoutTombstones) {
+    TestCluster cluster(surveyed());
+    cluster.put(1, "key", "value", all);
+    cluster.run(seconds(10));
+    EXPECT_EQ(cluster.said("clear_request"), 0u);
+}
+
+/// Its clock is ahead, so the time at which it was last found clear looks later than the tombstone.
+TEST(SurveyedDeletes, AMemberThatIsDownHoldsThemBackWhateverItsClockShowed) {
+    TestCluster cluster(surveyed());
+    cluster.at(5).now.wall = cluster.at(5).now.wall + seconds(50);
+    ASSERT_TRUE(remove(cluster, 1, "earlier key").ok());
+    cluster.run(seconds(3));
+    cluster.lose({5});
+    const WallTime written = put_and_remove(cluster);
+    cluster.run(seconds(20));
+    for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_FALSE(may_forget(cluster, node, "key", written)) << node;
+    EXPECT_EQ(cluster.at(1).node->facts().convergence.waiting_for, std::vector<NodeId>{NodeId{5}});
+    cluster.bring_back(5);
+    cluster.run(seconds(12));
+    for (std::uint32_t node : {1u, 2u, 3u}) EXPECT_TRUE(may_forget(cluster, node, "key", written)) << node;
+}
+
+TEST(SurveyedDeletes, AMemberWithHintsHoldsThemBack) {
+    TestCluster cluster(surveyed());
+    cluster.lose({3});
+    cluster.put(1, "other key", "value");
+    cluster.hold_back("push_hint");
+    cluster.bring_back(3);
+    ASSERT_NE(owed(cluster, 4, 3), 0u);
+    const WallTime written = put_and_remove(cluster);
+    cluster.run(seconds(15));
+    EXPECT_FALSE(may_forget(cluster, 1, "key", written));
+    EXPECT_EQ(cluster.at(1).node->facts().convergence.waiting_for, std::vector<NodeId>{NodeId{4}});
+    cluster.let_go();
+    cluster.run(seconds(20));
+    EXPECT_TRUE(may_forget(cluster, 1, "key", written));
+}
+
+TEST(SurveyedDeletes, ALeftoverCopyIsDroppedBeforeThePurge) {
+    TestCluster cluster(surveyed());
+    cluster.run(seconds(5));
+    cluster.put(1, "key", "value", all);
+    const EntryKey key{kit::hash64("key"), first_table, "key"};
+    const Bytes entry(cluster.at(1).engine->get(key)->entry());
+    ASSERT_TRUE(cluster.at(5).engine->apply(std::vector{Write{key, entry}}));
+    bool was_withheld = false;
+    cluster.change([&](std::uint32_t from, wire::Message& message) {
+        if (const auto* response = std::get_if<wire::ClearResponse>(&message); response != nullptr && from == 5)
+            was_withheld = was_withheld || !response->withheld_by.empty();
+    });
+    ASSERT_TRUE(remove(cluster, 1, "key").ok());
+    const WallTime written = cluster.at(1).now.wall;
+    cluster.run(seconds(14));
+    EXPECT_TRUE(was_withheld);
+    EXPECT_FALSE(holds_anything(cluster, 5, "key"));
+    EXPECT_TRUE(may_forget(cluster, 1, "key", written));
+}
+
+TEST(SurveyedDeletes, TheSlowestClockLimitsThePermit) {
+    TestCluster cluster(surveyed());
+    cluster.at(5).now.wall = cluster.at(5).now.wall + seconds(-20);
+    const WallTime written = put_and_remove(cluster);
+    cluster.run(seconds(18));
+    EXPECT_FALSE(may_forget(cluster, 1, "key", written));
+    cluster.at(5).now.wall = cluster.at(1).now.wall;
+    cluster.run(seconds(10));
+    EXPECT_TRUE(may_forget(cluster, 1, "key", written));
+}
+
+TEST(SurveyedDeletes, AMemberAtAnotherEpochIsNotClear) {
+    TestCluster cluster(surveyed());
+    cluster.change([](std::uint32_t, wire::Message& message) {
+        if (auto* request = std::get_if<wire::ClearRequest>(&message)) --request->epoch.value;
+    });
+    const WallTime written = put_and_remove(cluster);
+    cluster.run(seconds(14));
+    EXPECT_NE(cluster.said("clear_response"), 0u);
+    EXPECT_FALSE(may_forget(cluster, 1, "key", written));
+}
+
+TEST(SurveyedDeletes, WithAnOlderMemberEachRoundAsksAllMembers) {
+    ClusterOptions options = surveyed();
+    options.older = {5};
+    TestCluster cluster(options);
+    const WallTime written = put_and_remove(cluster);
+    cluster.run(seconds(10));
+    EXPECT_EQ(cluster.said("clear_request"), 0u);
+    EXPECT_TRUE(may_forget(cluster, 1, "key", written));
+}
+
 }  // namespace
 }  // namespace ashlar::test

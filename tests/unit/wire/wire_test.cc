@@ -75,8 +75,8 @@ std::vector<Message> one_of_each() {
                         Epoch{7},
                         true,
                         Landed::maybe},
-        GossipDigest{{RosterMark{NodeId{1}, 2, 3}, RosterMark{NodeId{4}, 5, 6}}},
-        GossipDelta{{entry}, {RosterMark{NodeId{4}, 5, 6}}},
+        GossipDigest{{RosterMark{NodeId{1}, 2, 3}, RosterMark{NodeId{4}, 5, 6}}, {{NodeId{1}, 300, 2, 3, 4}}},
+        GossipDelta{{entry}, {RosterMark{NodeId{4}, 5, 6}}, {{NodeId{1}, 300, 2, 3, 4}, {NodeId{4}, 6, 5}}},
         Probe{Ref{5}, NodeId{3}},
         ProbeResponse{Ref{5}, NodeId{3}, false},
         Prepare{Epoch{5}, ballot, 77, ballot, {NodeId{3}, NodeId{4}}},
@@ -131,6 +131,8 @@ std::vector<Message> one_of_each() {
         ConditionRequest{Ref{18}},
         ConditionResponse{
             Ref{18}, Epoch{2}, 3, true, false, true, false, true, false, {NodeId{4}}, {NodeId{5}, NodeId{6}}},
+        ClearRequest{Ref{5}, Epoch{2}, WallTime{9}, true},
+        ClearResponse{Ref{5}, fault, WallTime{8}, {NodeId{3}, NodeId{4}}},
     };
 }
 
@@ -273,10 +275,37 @@ TEST(WireFrame, OfAProtocolBeforeTheOldestIsReadIfItHasOnlyGreetingsAndGossip) {
 TEST(WireCodec, ACountThatTheBytesCannotHoldCostsNothing) {
     Bytes bytes;
     encode(GossipDigest{}, bytes);
-    bytes.pop_back();
-    kit::Writer(bytes).varint(std::uint64_t{1} << 60);
-    Message back;
-    EXPECT_FALSE(decode(bytes, back));
+    for (int list = 0; list < 2; ++list) {
+        bytes.pop_back();
+        Bytes claiming = bytes;
+        kit::Writer(claiming).varint(std::uint64_t{1} << 60);
+        Message back;
+        EXPECT_FALSE(decode(claiming, back));
+    }
+}
+
+TEST(WireCodec, HeartbeatMarksMustBeSortedAndImplyNoNegativeVersion) {
+    const auto is_read = [](std::vector<HeartbeatMark> marks) {
+        const Message message = GossipDigest{{}, std::move(marks)};
+        Bytes bytes, again;
+        encode(message, bytes);
+        EXPECT_EQ(bytes.size(), encoded_bytes(message));
+        Message back;
+        if (!decode(bytes, back)) return false;
+        encode(back, again);
+        return again == bytes;
+    };
+    std::vector<HeartbeatMark> many;
+    for (std::uint64_t node = 1; node <= members_max; ++node)
+        many.push_back({NodeId{node}, (std::uint64_t{1} << (node % 63)) + 131'070, UINT32_MAX, UINT16_MAX, UINT16_MAX});
+    EXPECT_TRUE(is_read(many));
+    many.push_back({NodeId{members_max + 1}});
+    EXPECT_FALSE(is_read(many));
+    EXPECT_FALSE(is_read({{NodeId{2}}, {NodeId{1}}}));
+    EXPECT_FALSE(is_read({{NodeId{2}}, {NodeId{2}}}));
+    EXPECT_FALSE(is_read({{NodeId{0}}}));
+    EXPECT_FALSE(is_read({{NodeId{1}, 4, 1, 3, 2}}));
+    EXPECT_FALSE(is_read({{NodeId{1}, UINT64_MAX}}));
 }
 
 TEST(WireCodec, MoreMembersThanAClusterMayHaveAreRefused) {

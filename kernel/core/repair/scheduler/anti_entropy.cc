@@ -128,7 +128,10 @@ void AntiEntropy::update_schedule(const port::Turn& turn) {
         }
     }
     // A proof about other owners says nothing about these. A table that comes or goes changes no owner.
-    if (moved) proofs_.clear();
+    if (moved) {
+        proofs_.clear();
+        awaited_.clear();
+    }
     compared_ = tools_.catalogue.ring();
     std::ranges::sort(tables);
     std::erase_if(proofs_, [&](const auto& proofs) { return !std::ranges::binary_search(tables, proofs.first); });
@@ -212,11 +215,12 @@ void AntiEntropy::pump(const port::Turn& turn) {
     group_watch_.pump(turn, interval(), tools_.limits.repair_window);
     verifier_.pump(turn);
     begin_rounds(turn);
+    survey_.pump(turn);
 }
 
 Instant AntiEntropy::due() const {
     if (stopped_) return port::never;
-    Instant due = std::min({requests_.due(), look_at_, group_watch_.due(), verifier_.due()});
+    Instant due = std::min({requests_.due(), look_at_, group_watch_.due(), verifier_.due(), survey_.due()});
     if (running() < most_rounds()) due = std::min(due, check_at_);
     return due;
 }
@@ -401,6 +405,7 @@ void AntiEntropy::tell_owners(const port::Turn& turn, const Comparison& age, con
 
 void AntiEntropy::stop(const port::Turn& turn) {
     stopped_ = true;
+    survey_.stop();
     responder_.close();
     for (auto& [name, running] : running_groups_) running.exchange->stop();
     for (auto& [name, running] : running_) running.round->stop();

@@ -23,6 +23,7 @@
 #include "repair/scheduler/partition_schedule.h"
 #include "repair/scheduler/repair_jobs.h"
 #include "repair/scheduler/tree_verifier.h"
+#include "repair/session/awaited_proofs.h"
 #include "repair/session/group_exchange.h"
 #include "repair/session/sync_round.h"
 #include "repair/tombstones/purge_permits.h"
@@ -66,6 +67,7 @@ public:
     void clock_fell_back(WallTime now) {
         tools_.told = WallTime{0};
         proofs_.clear();
+        awaited_.clear();
         permits_.forget_beyond(now);
     }
 
@@ -76,6 +78,7 @@ public:
     void hear(const port::Turn& turn, NodeId from, const wire::SyncResult& end);
     void hear(const port::Turn& turn, NodeId from, const wire::GroupRequest& ask);
     void hear(const port::Turn& turn, NodeId from, const wire::GroupResult& end);
+    void hear(const port::Turn& turn, NodeId from, const wire::ClearRequest& ask) { survey_.hear(turn, from, ask); }
     /// A response to a request of this node's own rounds.
     void hear_answer(const port::Turn& turn, NodeId from, const wire::Message& answer) {
         requests_.hear(turn, from, answer);
@@ -95,12 +98,15 @@ private:
         TableId table;
         std::vector<TokenRange> partitions;  ///< or, for a repair job, a part of one
         Instant began;
-        Epoch term;                      ///< of its tokens when it began
-        std::vector<NodeId> owners;      ///< the same
-        std::optional<Job> job;          ///< of a repair job
-        std::uint32_t times_marked = 0;  ///< MissingRanges::times_marked() when it began
-        bool whole = false;              ///< covers a whole partition and all its owners, and repairs
-        bool asks_all = false;           ///< RoundRequest::asks_all
+        Epoch term;                              ///< of its tokens when it began
+        std::vector<NodeId> owners;              ///< the same
+        std::optional<Job> job;                  ///< of a repair job
+        std::uint32_t times_marked = 0;          ///< MissingRanges::times_marked() when it began
+        bool whole = false;                      ///< covers a whole partition and all its owners, and repairs
+        bool asks_all = false;                   ///< RoundRequest::asks_all
+        bool needs_survey = false;               ///< RoundRequest::needs_survey
+        std::optional<WallTime> surveyed_clock;  ///< AwaitedProofs::clock() when it began
+        std::uint64_t survey_generation = 0;     ///< AwaitedProofs::generation() when it began
     };
     /// A comparison of a group in progress.
     struct RunningGroup {
@@ -158,6 +164,9 @@ private:
     void ended(const port::Turn& turn, std::uint64_t name, const RoundResult& outcome);
     void ended(const port::Turn& turn, const Running& running, std::size_t partition, const RoundResult& outcome);
     void conclude(const port::Turn& turn, const Running& running, PartitionState& age, const RoundResult& outcome);
+    void await_survey(const port::Turn& turn, const Running& running, PartitionState& age, const RoundResult& outcome);
+    PurgeProofs& proofs_of(TableId table);
+    void prove(const port::Turn& turn, const AwaitedProofs::Proof& proof);
     /// Postpones the partition after a round that proved nothing.
     void put_off(Instant now, PartitionState& age, const RoundResult& outcome);
     void count(const RoundResult& outcome, std::size_t partitions);
@@ -170,6 +179,9 @@ private:
     RepairJobs jobs_;
     GroupWatch group_watch_{tools_};
     TreeVerifier verifier_;
+    ClearSurvey survey_{tools_};
+    AwaitedProofs awaited_{survey_, tools_.limits.convergence_target,
+                           [this](const port::Turn& turn, const AwaitedProofs::Proof& proof) { prove(turn, proof); }};
     std::map<TableId, PurgeProofs> proofs_;
     std::map<std::uint64_t, Running> running_;
     std::map<std::uint64_t, RunningGroup> running_groups_;

@@ -28,6 +28,8 @@ RoundRequest AntiEntropy::round_request(const port::Turn& turn, TableId table, s
     request.asks_all = std::ranges::any_of(request.partitions, [this, table](const TokenRange& tokens) {
         return tools_.past.wants_proof({table, tokens.first});
     });
+    request.needs_survey = !request.asks_all && survey_.is_in_use();
+    if (request.needs_survey) return request;
     for (const Member& member : ring.members)
         if (std::find(age.owners.begin(), age.owners.end(), member.node) == age.owners.end())
             request.non_owners.push_back(member.node);
@@ -73,6 +75,9 @@ void AntiEntropy::begin(const port::Turn& turn, const PartitionSchedule::Place& 
     running.began = turn.now.steady;
     running.times_marked = tools_.missing.times_marked();
     running.asks_all = request.asks_all;
+    running.needs_survey = request.needs_survey;
+    running.surveyed_clock = awaited_.clock(turn.now.steady);
+    running.survey_generation = awaited_.generation();
     if (job != nullptr) running.job = *job;
     running.whole = (job == nullptr || job->tokens.size() > 1 || job->tokens.front() == age->tokens) &&
                     request.others.size() + 1 == age->owners.size() && !request.dry_run;
@@ -150,15 +155,11 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     age.failures = 0;
     age.differs = false;
     age.not_before = turn.now.steady + std::min(PartitionSchedule::priority_pause, interval());
-    PurgeProofs& proofs = proofs_.try_emplace(table, tools_.limits.tombstone_grace).first->second;
-    for (const auto& [piece, clock] : outcome.proven) {
-        // The clock may have been corrected during the round.
-        if (clock > turn.now.wall + tools_.limits.tombstone_grace + tools_.limits.clock_skew) continue;
-        const WallTime floor{clock.us - tools_.limits.tombstone_grace.us};
-        proofs.prove(piece, floor, turn.now.steady);
-        tools_.catalogue.note_purge_proof(floor);
-    }
-    const WallTime permit = proofs.permit(tokens, turn.now.steady);
+    if (running.needs_survey)
+        await_survey(turn, running, age, outcome);
+    else
+        for (const auto& [piece, clock] : outcome.proven) prove(turn, {table, piece, clock});
+    const WallTime permit = proofs_of(table).permit(tokens, turn.now.steady);
     if (age.waiting_tombstones != 0) tools_.catalogue.want_purge(table, permit);
     if (permit.us > 0) permits_.adopt(turn, table, tokens, permit);
     end.age = turn.now.steady - running.began;
@@ -169,6 +170,30 @@ void AntiEntropy::conclude(const port::Turn& turn, const Running& running, Parti
     // All owners have what any owner had, and no other member has anything.
     if (running.asks_all && outcome.withheld_by.empty() && !tools_.catalogue.topology().moves())
         tools_.past.note_proof({table, tokens.first}, running.began);
+}
+
+void AntiEntropy::await_survey(const port::Turn& turn, const Running& running, PartitionState& age,
+                               const RoundResult& outcome) {
+    if (age.waiting_tombstones == 0) return;
+    for (NodeId node : awaited_.withheld_by(turn.now.steady)) age.waiting_for.push_back(node);
+    std::vector<AwaitedProofs::Proof> proofs;
+    if (running.surveyed_clock && running.survey_generation == awaited_.generation())
+        for (const auto& [piece, clock] : outcome.proven)
+            if (age.tokens.holds(piece.first))
+                proofs.push_back({running.table, piece, std::min(clock, *running.surveyed_clock)});
+    awaited_.await(turn, proofs);
+}
+
+PurgeProofs& AntiEntropy::proofs_of(TableId table) {
+    return proofs_.try_emplace(table, tools_.limits.tombstone_grace).first->second;
+}
+
+void AntiEntropy::prove(const port::Turn& turn, const AwaitedProofs::Proof& proof) {
+    // The clock may have been corrected during the round.
+    if (proof.clock > turn.now.wall + tools_.limits.tombstone_grace + tools_.limits.clock_skew) return;
+    const WallTime floor{proof.clock.us - tools_.limits.tombstone_grace.us};
+    proofs_of(proof.table).prove(proof.tokens, floor, turn.now.steady);
+    tools_.catalogue.note_purge_proof(floor);
 }
 
 void AntiEntropy::put_off(Instant now, PartitionState& age, const RoundResult& outcome) {

@@ -18,6 +18,7 @@ const wire::Fault* fault_of(const wire::Message& message, wire::Ref& ref) {
     if (const auto* page = std::get_if<wire::FetchResponse>(&message)) return ref = page->ref, &page->fault;
     if (const auto* taken = std::get_if<wire::EntriesAck>(&message)) return ref = taken->ref, &taken->fault;
     if (const auto* group = std::get_if<wire::GroupResponse>(&message)) return ref = group->ref, &group->fault;
+    if (const auto* clear = std::get_if<wire::ClearResponse>(&message)) return ref = clear->ref, &clear->fault;
     return nullptr;
 }
 

@@ -66,6 +66,8 @@ private:
     /// The peer may have to scan all it has.
     static Duration timeout_of(const wire::HashRequest&) { return seconds(10); }
     static Duration timeout_of(const wire::GroupRequest&) { return seconds(10); }
+    /// The surveyor may have to wait for its next survey, and then for a silent member.
+    static Duration timeout_of(const wire::ClearRequest& ask) { return seconds(ask.of_all ? 15 : 3); }
     template <class Ask>
     static Duration timeout_of(const Ask&) {
         return seconds(3);

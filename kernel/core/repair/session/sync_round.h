@@ -25,6 +25,7 @@ struct RoundRequest {
     std::vector<NodeId> others;      ///< the other owners
     std::vector<NodeId> non_owners;  ///< all other members, if tombstones can be purged
     bool asks_all = false;           ///< these are asked even if there is no tombstone
+    bool needs_survey = false;       ///< they are not asked: the caller must complete the proof (awaited_proofs.h)
     bool dry_run = false;
 };
 

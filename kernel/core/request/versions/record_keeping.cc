@@ -51,7 +51,7 @@ void RecordKeeping::look(Instant now) {
         const wire::RosterEntry* entry = members_.entry(member.node);
         if (entry == nullptr || !members_.healthy(member.node) || entry->hints != 0 || entry->refilling_milli != 0)
             return;
-        oldest = std::max(oldest, entry->convergence_age);
+        oldest = std::max(oldest, entry->convergence_age + members_.entry_age(member.node, now));
     }
     // No comparison is older than this node's clock can say.
     if (oldest.us > now.us) return;

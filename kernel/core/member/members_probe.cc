@@ -1,0 +1,116 @@
+// Decides which peers are probed, and sends the probes.
+#include <algorithm>
+#include <utility>
+
+#include "member/members_impl.h"
+
+namespace ashlar::member {
+namespace {
+
+/// An answer that arrives so long after the timeout still counts as a sign of life.
+constexpr Duration late_answers = seconds(2);
+/// The longest that a helper waits, whatever the request says.
+constexpr Duration relay_longest = seconds(10);
+/// Peers probed per round for one reason: they are in doubt, they are overdue, or the detector suspects them.
+constexpr std::size_t looks_max = 16;
+/// Among a thousand nodes, about one gap between heartbeats in 100,000 lasts so many rounds.
+constexpr std::int64_t overdue_rounds = 4;
+
+}  // namespace
+
+void Members::Impl::expire_probes(const port::Turn& turn) {
+    for (const Asked& asked : probing.overdue(turn.now.steady, late_answers)) {
+        if (asked.asker != NodeId{}) {
+            say(turn, asked.asker, wire::ProbeResponse{asked.asker_ref, asked.target, false});
+        } else if (asked.direct()) {
+            counters.probes_failed.add();
+            failed(asked.target, Evidence{Channel::probe, false, roster.self.node, 0, {}}, turn.now.steady);
+        }
+    }
+}
+
+/// In a large cluster a node that is down is probed only by its accusers. The others hear of its return by gossip.
+bool Members::Impl::is_probed_by_others(const Peer& peer) const {
+    return peer.state == PeerState::down && is_large() && !std::ranges::binary_search(roster.self.accuses, peer.node);
+}
+
+/// A detector counts a probe that is never sent as failed. So only probes of peers that it already suspects are
+/// rationed.
+void Members::Impl::probe_for_detector(const port::Turn& turn) {
+    const auto send = [&](const Probe& wanted) {
+        const Duration wait = wanted.wait.us > 0 ? wanted.wait : rules.probe_timeout;
+        if (wanted.helpers.empty()) probe(turn, wanted.target, wanted.target, wait);
+        for (NodeId helper : wanted.helpers) probe(turn, helper, wanted.target, wait);
+    };
+    const std::vector<Probe> due = detector.due(turn.now.steady);
+    std::vector<const Probe*> rationed;
+    for (const Probe& wanted : due) {
+        Peer* target = roster.find(wanted.target);
+        if (target != nullptr) target->is_stirred = true;
+        if (!is_large() || target == nullptr || target->is_believed())
+            send(wanted);
+        else if (!is_probed_by_others(*target))
+            rationed.push_back(&wanted);
+    }
+    for (std::size_t i = 0; i < rationed.size() && schedule.suspect_probes < looks_max; ++i) {
+        std::swap(rationed[i], rationed[i + random.next() % (rationed.size() - i)]);
+        ++schedule.suspect_probes;
+        send(*rationed[i]);
+    }
+}
+
+/// Gossip has no upper bound on its delay, and a large cluster has so many pairs of nodes that the rarest gaps occur. A
+/// peer whose heartbeat is overdue gets a chance to answer before a detector suspects it.
+void Members::Impl::probe_overdue(const port::Turn& turn) {
+    const Instant now = turn.now.steady;
+    if (lenient(now)) return;
+    const std::int64_t since_us = now.us - rounds(overdue_rounds).us;
+    std::vector<NodeId> overdue;
+    for (const Peer& peer : roster.peers)
+        if (peer.checked.us <= since_us && peer.state <= PeerState::slow) overdue.push_back(peer.node);
+    for (NodeId node : choose(std::move(overdue), looks_max - schedule.overdue_probes, random)) {
+        ++schedule.overdue_probes;
+        kit::existing(roster.find(node), in_roster).checked = now;
+        probe(turn, node, node, rules.probe_timeout);
+    }
+}
+
+/// Probes the peers that are in doubt, so that detectors that use gossip alone get a second channel. Probes those known
+/// only through others. Probes again those that did not answer, so that one lost message does not count against them
+/// for ever.
+void Members::Impl::probe_doubtful(const port::Turn& turn) {
+    const bool awaits_marks = is_large();
+    const Instant recently{turn.now.steady.us - rounds(overdue_rounds).us};
+    std::vector<NodeId> doubtful;
+    for (const Peer& peer : roster.peers) {
+        // Heartbeat marks prove a live node within a few rounds, without a connection to it.
+        const bool is_unproven = !peer.proven && (!awaits_marks || peer.is_accused || peer.advanced <= recently);
+        if (peer.is_believed() && !is_unproven && !peer.unanswered) continue;
+        if (!is_probed_by_others(peer) && !probing.waits_for(peer.node)) doubtful.push_back(peer.node);
+    }
+    for (NodeId node : choose(std::move(doubtful), looks_max, random)) probe(turn, node, node, rules.probe_timeout);
+}
+
+void Members::Impl::probe(const port::Turn& turn, NodeId to, NodeId target, Duration wait) {
+    const Instant now = turn.now.steady;
+    begin(turn, Asked{to, target, now, now + wait, {}, {}}, wait);
+}
+
+void Members::Impl::relay(const port::Turn& turn, NodeId asker, const wire::Probe& asked) {
+    const Instant now = turn.now.steady;
+    const Duration wait = std::min(asked.wait.us > 0 ? asked.wait : rules.probe_timeout, relay_longest);
+    // Wait for half of the time. The rest is for the way to and from the asking node, which doubts its own health if no
+    // answer comes in time.
+    begin(turn, Asked{asked.target, asked.target, now, now + Duration{wait.us / 2}, asker, asked.ref}, wait);
+}
+
+void Members::Impl::begin(const port::Turn& turn, const Asked& asked, Duration wait) {
+    if (roster.find(asked.to) == nullptr) return;
+    const auto ref = probing.begin(asked);
+    if (!ref) return;
+    counters.probes.add();
+    schedule.tick = std::min(schedule.tick, asked.until);
+    say(turn, asked.to, wire::Probe{*ref, asked.target, wait});
+}
+
+}  // namespace ashlar::member

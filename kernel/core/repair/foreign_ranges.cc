@@ -1,0 +1,33 @@
+#include "repair/foreign_ranges.h"
+
+namespace ashlar::repair {
+
+std::vector<ForeignRange> foreign_ranges(const tables::OwnedTokens& owned, StorageEngine& engine) {
+    std::vector<ForeignRange> out;
+    for (const auto& [table, own_tokens] : owned)
+        if (engine.may_hold(table))
+            for (const TokenRange& tokens : base::without({TokenRange{}}, *own_tokens)) out.emplace_back(table, tokens);
+    return out;
+}
+
+bool holds_entry(const Snapshot& snapshot, const ForeignRange& range) {
+    ScanRange scanned;
+    scanned.table = range.first;
+    scanned.tokens = range.second;
+    auto cursor = snapshot.scan(scanned);
+    if (!cursor) return true;
+    auto next = (*cursor)->next();
+    return !next || *next;
+}
+
+Result<void> drop_range(StorageEngine& engine, HashTrees& forest, const ForeignRange& range) {
+    Retirement all;
+    all.table = range.first;
+    all.tokens = range.second;
+    all.whole = true;
+    if (auto retired = engine.retire(all); !retired) return retired.error();
+    forest.mark_range(range.first, range.second);
+    return {};
+}
+
+}  // namespace ashlar::repair

@@ -1,0 +1,62 @@
+// Finds out for the whole cluster at once whether any member could bring deleted data back.
+//
+// A member is *clear* if it has no hints and holds no entry outside its own partitions. The first member of the ring is
+// the *surveyor*: on request it asks all members, and one survey answers all requests that arrived before it began. So
+// every member is checked after the request was made, which no clock has to attest. The surveyor needs no substitute,
+// because a member that is down holds all purges back anyway.
+//
+// A member that responds also promises, as in a round, to create no version older than its clock minus the grace
+// period. It responds only at the epoch of the request. Loop only; bounded by one waiting request for each node.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "repair/session/round_state.h"
+
+namespace ashlar::repair {
+
+struct Clearance {
+    WallTime wall{0};                 ///< the lowest clock of the members; valid only if none withholds
+    std::vector<NodeId> withheld_by;  ///< members that are not clear, or did not respond
+};
+
+class ClearSurvey {
+public:
+    using Then = std::function<void(const port::Turn&, const Clearance&)>;
+
+    explicit ClearSurvey(RoundTools& tools) : tools_(tools) {}
+
+    /// Whether the cluster is large enough for surveys, and all members take part in them.
+    bool is_in_use() const;
+    /// Calls `then` with the result of a survey that begins after this call. Only one call may be open at a time.
+    void request(const port::Turn& turn, Then then);
+    void hear(const port::Turn& turn, NodeId from, const wire::ClearRequest& ask);
+    void pump(const port::Turn& turn);
+    Instant due() const { return is_surveying_ || waiting_.empty() ? port::never : survey_at_; }
+    void stop() { is_stopped_ = true; }
+
+private:
+    struct Waiting {
+        Epoch epoch;
+        Then then;
+    };
+    NodeId self() const { return tools_.members.self().node; }
+    Epoch epoch() const { return tools_.catalogue.ring()->epoch; }
+    bool takes_part(NodeId node) const;
+    void ask(const port::Turn& turn, NodeId node, bool of_all, Then then);
+    void check_self(const port::Turn& turn, WallTime as_of, Then then);
+
+    RoundTools& tools_;
+    std::map<NodeId, Waiting> waiting_;  ///< for the next survey, by requesting node
+    Instant survey_at_{0};
+    bool is_surveying_ = false;
+    bool is_stopped_ = false;
+    std::size_t checks_ = 0;  ///< of this node, in progress
+    tables::OwnedTokens owned_;
+    Epoch owned_in_;
+};
+
+}  // namespace ashlar::repair

@@ -1,0 +1,41 @@
+#include "gossip_audit.h"
+
+#include <algorithm>
+
+#include "kit/text.h"
+
+namespace ashlar::sim {
+
+void GossipAudit::record(const wire::RosterEntry& self) {
+    Life& life = lives_[{self.node, self.incarnation}];
+    life.is_reused = life.is_reused || self.heartbeat < life.last;
+    life.last = self.heartbeat;
+    life.highest = std::max(life.highest, self.heartbeat);
+    for (NodeId accused : self.accuses) life.accusations.insert({self.heartbeat, accused});
+}
+
+std::optional<std::string> GossipAudit::check(const member::Members& members, Instant now) {
+    Observer& observer = observers_[members.self().node];
+    if (now < observer.next) return std::nullopt;
+    observer.next = now + milliseconds(500);
+    auto before = std::exchange(observer.times_withdrawn, {});
+    for (const member::MemberStatus& seen : members.standings()) {
+        const wire::RosterEntry& entry = *seen.entry;
+        const std::uint64_t heartbeat = members.heartbeat(entry.node);
+        if (heartbeat > lives_[{entry.node, entry.incarnation}].highest)
+            return kit::text("it takes heartbeat ", heartbeat, " as a sign of life of ", entry.name,
+                             ", which never sent it");
+        for (NodeId accuser : seen.accusers) {
+            const wire::RosterEntry* author = members.entry(accuser);
+            if (author == nullptr) continue;
+            const Life& life = lives_[{accuser, author->incarnation}];
+            if (life.is_reused || life.accusations.contains({members.heartbeat(accuser), entry.node})) continue;
+            const std::pair accusation{accuser, entry.node};
+            if ((observer.times_withdrawn[accusation] = before[accusation] + 1) == 3)
+                return kit::text("it counts an accusation of ", entry.name, " that ", author->name, " has withdrawn");
+        }
+    }
+    return std::nullopt;
+}
+
+}  // namespace ashlar::sim

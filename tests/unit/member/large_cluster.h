@@ -1,0 +1,47 @@
+// Measures gossip alone in a large cluster, in virtual time. The regular tests run it with a hundred nodes, and
+// gossip_scale.cc with any number.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "gossip_cluster.h"
+
+namespace ashlar::test {
+
+/// Nodes whose entries are as long as those of a cluster that has served clients for a month.
+class LargeCluster {
+public:
+    /// `detector` is a plugin's name. Of every hundred nodes, `older_percent` speak protocol 12.
+    LargeCluster(std::uint64_t nodes, const std::string& detector, std::uint64_t older_percent, std::uint64_t seed);
+
+    /// The time until every running node finds all running nodes alive.
+    std::optional<Duration> settle();
+
+    struct Idle {
+        std::uint64_t state_changes = 0;  ///< in all nodes' views; each suspicion is at least one
+        std::uint64_t mean_bytes = 0;     ///< sent by a node in a second
+        std::uint64_t most_bytes = 0;     ///< the same for the node that sent most
+        std::uint64_t mean_messages = 0;
+    };
+    Idle idle(Duration time);
+
+    /// Kills this many running nodes at random, and returns the time until all others have marked them down.
+    std::optional<Duration> kill(std::uint64_t count);
+    /// How often a running node has marked another running node down.
+    std::int64_t live_marked_down();
+    /// Starts the killed nodes again, each in a later incarnation.
+    void restart_killed();
+
+    GossipCluster nodes;
+
+private:
+    std::optional<Duration> poll(const std::function<bool()>& is_done);
+
+    std::uint64_t older_percent_;
+    sim::SeededRandom random_;
+    std::vector<std::uint64_t> running_, killed_;
+};
+
+}  // namespace ashlar::test
