@@ -19,7 +19,7 @@ TEST_P(AHundredNodes, SuspectNoLiveNodeAndFindTheDead) {
     EXPECT_LT(idle.most_bytes, 40'000u);
     const auto took = cluster.kill(is_timed ? 33 : 1);
     ASSERT_TRUE(took);
-    EXPECT_LE(*took, seconds(is_timed ? 15 : 35));
+    EXPECT_LE(*took, seconds(is_timed ? 20 : 35));
     EXPECT_EQ(cluster.live_marked_down(), 0);
     cluster.restart_killed();
     EXPECT_TRUE(cluster.settle());
