@@ -103,6 +103,8 @@ Result<void> Kernel::make_node(const Options& options, std::uint32_t port, Log& 
     parts.partitioner_capabilities = capabilities_of(PluginKind::partitioner, partitioner_name);
     parts.replicator = replicator_.get();
     parts.replicators[options.replicator] = {replicator_.get(), "1", {}};
+    static const auto shared_cache = std::make_shared<ring::RingCache>();
+    if (options.shares_lists) parts.ring_cache = shared_cache;
     parts.detector = detector_.get();
     parts.resolvers = {{resolver_name, resolver_.get()}};
     parts.resolver_capabilities[resolver_name] = capabilities_of(PluginKind::conflict_resolver, resolver_name);

@@ -25,6 +25,7 @@ constexpr const char* usage =
     "  --detector NAME        selects the failure detector plugin\n"
     "  --seed N               selects the node IDs, all random choices and the nodes that are killed\n"
     "  --charge-cpu           lets each node's CPU time pass in virtual time too, so that runs differ\n"
+    "  --own-lists            lets each node compute its preference lists, instead of sharing them\n"
     "  --verbose              prints the first node's log, and the traffic by type of message\n"
     "  --without PHASE        leaves out idle, table, join, kill, proposer or third; may be repeated\n";
 
@@ -60,6 +61,8 @@ std::optional<Options> parse(const std::vector<View>& words) {
     for (std::size_t at = 0; at < words.size(); ++at) {
         if (words[at] == "--charge-cpu")
             out.charges_cpu = true;
+        else if (words[at] == "--own-lists")
+            out.shares_lists = false;
         else if (words[at] == "--verbose")
             out.verbose = true;
         else if (at + 1 < words.size() && read_option(words[at], words[at + 1], out))

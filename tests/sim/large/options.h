@@ -21,6 +21,8 @@ struct Options {
     std::set<std::string> without;  ///< The phases that are left out.
     /// Steps and blocking work last as long in virtual time as they took in CPU time. Such a run cannot be repeated.
     bool charges_cpu = false;
+    /// The nodes share their preference lists, which are equal, so that one process has the time and memory for them.
+    bool shares_lists = true;
     bool verbose = false;
 };
 
