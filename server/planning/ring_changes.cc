@@ -200,7 +200,7 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
         return port::refuse(turn, request.ticket, able.error());
     change(
         turn, request,
-        [this, find, plan, may_overtake = agreement_.may_overtake(known->edit)](ledger::Agreed& state) {
+        [this, find, may_overtake = agreement_.may_overtake(known->edit)](ledger::Agreed& state) {
             const auto planned = find();
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
