@@ -416,7 +416,8 @@ struct ChangeRingRequest {
   7: list<NodeSetting> rack
   /**
    * Risks to accept: "few-nodes", "few-machines", "one-rack", "fewer-racks", "full-disk", "empty-datacentre",
-   * "data-loss", "lost-writes" and "no-majority".
+   * "data-loss", "lost-writes" and "no-majority". If fewer than half of the nodes remain, "no-majority"
+   * also accepts the loss of data and of failure domains, which the plan reports as warnings.
    */
   8: list<string> allow
   /** For "commit": the ID that "plan" returned. */

@@ -108,6 +108,8 @@ Result<void> check_disks(const port::RingReport& report) {
     return {};
 }
 
+}  // namespace
+
 std::string shares_text(const std::vector<LostKeys>& lost) {
     std::string keys;
     for (const LostKeys& one : lost) {
@@ -116,8 +118,6 @@ std::string shares_text(const std::vector<LostKeys>& lost) {
     }
     return keys;
 }
-
-}  // namespace
 
 Result<void> check_risks(const port::RingReport& report, const PlacedTables& now, const PlacedTables& then,
                          const std::vector<std::string>& allowed) {

@@ -22,5 +22,7 @@ Result<void> check_loss(const std::vector<LostKeys>& lost, const std::string& de
 /// And for "lost-writes": they are a majority of the owners of these keys of serial tables.
 Result<void> check_last_writes(const std::vector<LostKeys>& lost, const std::string& dead,
                                const std::vector<std::string>& allowed);
+/// "10.0% of table 'a', 25.0% of table 'b'"
+std::string shares_text(const std::vector<LostKeys>& lost);
 
 }  // namespace ashlar::balance

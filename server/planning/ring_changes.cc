@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "base/work_of.h"
+#include "consensus/recovery.h"
 #include "kit/text.h"
 #include "server/planning/imagined_nodes.h"
+#include "server/planning/lost_majority.h"
 #include "server/planning/plan_risks.h"
 
 namespace ashlar::balance {
@@ -62,7 +64,7 @@ std::map<NodeId, NodeSnapshot> RingChanges::snapshots(const RingEdit& edit) cons
     return out;
 }
 
-void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked,
+void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
                        const std::vector<MeasuredNode>& measured) {
     if (drafting_ >= drafts_max)
         return port::refuse(
@@ -70,6 +72,7 @@ void RingChanges::plan(const port::Turn& turn, const port::AdminRequest& request
             fail(Code::overloaded, kit::text("this node is already computing ", drafting_, " plans: try again later")));
     auto inputs = inputs_of(asked, measured);
     if (!inputs) return port::refuse(turn, request.ticket, inputs.error());
+    inputs->asked.allow = asked.allow = accepted_risks(agreed(), inputs->edit.dead, asked.allow);
     const auto draft = std::make_shared<PlanDraft>();
     auto work = base::work_of([inputs = std::move(*inputs), &partitioner = parts_.partitioner,
                                replicators = parts_.replicators, draft]() -> Result<void> {
@@ -128,28 +131,34 @@ std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
     return out;
 }
 
-Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
-                                const std::vector<std::string>& allow) const {
-    if (auto able = agreement_.enough_are_up(edit.dead, allow); !able) return able;
+std::vector<LostKeys> RingChanges::lost(const RingEdit& edit, const DataSpread& spread, AtStake what) const {
     std::vector<NodeId> incomplete;
     for (const Member& member : agreed().members()) {
         const wire::RosterEntry* entry = parts_.members.entry(member.node);
         if (entry != nullptr && entry->refilling_milli != 0) incomplete.push_back(member.node);
     }
+    return lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete, what);
+}
+
+Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
+                                const std::vector<std::string>& allow) const {
+    if (auto able = agreement_.enough_are_up(edit.dead, allow); !able) return able;
     for (const NodeId node : edit.dead)
         if (parts_.members.state(node) != PeerState::down)
             return fail(Code::conflict, names_.name_of(node) + " is up again: run `ashlar cluster plan` without it");
-    const auto lost = [&](AtStake what) {
-        return lost_with(agreed(), parts_.replicators, spread, edit.dead, incomplete, what);
-    };
     const std::string dead = names_.list_of(edit.dead);
-    if (auto kept = check_loss(lost(AtStake::keys), dead, allow); !kept) return kept;
-    return check_last_writes(lost(AtStake::last_writes), dead, allow);
+    if (auto kept = check_loss(lost(edit, spread, AtStake::keys), dead, allow); !kept) return kept;
+    return check_last_writes(lost(edit, spread, AtStake::last_writes), dead, allow);
 }
 
 /// What cannot be undone.
 std::vector<std::string> RingChanges::warnings_of(const PlanDraft& draft) const {
     std::vector<std::string> out;
+    if (consensus::leaves_no_majority(agreed().voters(), draft.edit.dead)) {
+        out = lost_data_warnings(lost(draft.edit, draft.spread, AtStake::keys),
+                                 lost(draft.edit, draft.spread, AtStake::last_writes));
+        out.push_back(lost_changes_warning(agreed(), parts_.members, draft.edit.dead));
+    }
     if (!draft.edit.dead.empty())
         out.push_back(kit::text(names_.list_of(draft.edit.dead),
                                 " cannot rejoin after a force-removal, not even with `ashlar cluster cancel`: never "
@@ -204,7 +213,12 @@ void RingChanges::commit(const port::Turn& turn, const port::AdminRequest& reque
             const auto planned = find();
             const Error outdated = fail(
                 Code::conflict, "the cluster has changed since this plan was made: run `ashlar cluster plan` again");
-            if (planned == planned_.end() || !is_up_to_date(state, planned->edit, *planned->wanted))
+            if (planned == planned_.end()) return Result<void>(outdated);
+            // A recovery builds on a change that a survivor has accepted but never seen decided, which no plan can
+            // have known. The planned ring still applies unless that change was another plan.
+            const bool is_undecided = state.epoch() > agreed().epoch() && state.ring.members == agreed().ring.members &&
+                                      state.replicator == agreed().replicator;
+            if (!is_up_to_date(is_undecided ? agreed() : state, planned->edit, *planned->wanted))
                 return Result<void>(outdated);
             return begin_move(state, *planned->wanted, may_overtake);
         },

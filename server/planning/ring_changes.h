@@ -21,6 +21,7 @@
 #include "node/module.h"
 #include "port/ring_request.h"
 #include "server/planning/capacity_watch.h"
+#include "server/planning/only_copies.h"
 #include "server/planning/plan_draft.h"
 
 namespace ashlar::balance {
@@ -47,7 +48,7 @@ private:
     };
     const ledger::Agreed& agreed() const { return parts_.changes.state().agreed; }
     void handle(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked);
-    void plan(const port::Turn& turn, const port::AdminRequest& request, const port::RingRequest& asked,
+    void plan(const port::Turn& turn, const port::AdminRequest& request, port::RingRequest asked,
               const std::vector<MeasuredNode>& measured);
     Result<PlanInputs> inputs_of(const port::RingRequest& asked, const std::vector<MeasuredNode>& measured) const;
     std::map<NodeId, NodeSnapshot> snapshots(const RingEdit& edit) const;
@@ -55,6 +56,7 @@ private:
     Result<void> offer(PlanDraft& draft, const port::RingRequest& asked);
     NamedMachines machines() const { return {parts_.changes, parts_.members}; }
     std::vector<port::HotKeyReport> hot_keys() const;
+    std::vector<LostKeys> lost(const RingEdit& edit, const DataSpread& spread, AtStake what) const;
     /// Whether this edit can still be agreed, and loses no data that its operator has not allowed it to.
     Result<void> check(const RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
     void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);

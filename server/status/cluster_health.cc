@@ -86,8 +86,7 @@ void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Verdict& verdic
                   " restarted with an empty data directory and cannot rejoin, because that requires a majority of the ",
                   members, " members and only ", up, up == 1 ? " is" : " are",
                   " up. Start the other nodes with their data. If their data is lost, ",
-                  2 * up == members ? "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"
-                                    : "run `ashlar backup create --allow-missing` and restore it into a new cluster"),
+                  "force-remove them with `ashlar cluster plan --dead NAME --allow no-majority`"),
         emptied.front());
 }
 

@@ -238,7 +238,7 @@ class Majority(Losses):
             shutil.rmtree(cluster.daemons[number].data)
         left = command_for(cluster)
         cluster.daemons[1].start()
-        wait_until("the advice", lambda: re.search(r"n2 restarted with an empty data directory.*majority of the 3 members.*--allow-missing",
+        wait_until("the advice", lambda: re.search(r"n2 restarted with an empty data directory.*majority of the 3 members.*--allow no-majority",
                                                    " ".join(left.json("status")[1]["warnings"])))
         wait_until("the reason", lambda: "majority" in Cli(cluster.daemons[1]).json("status")[1]["problem"])
 

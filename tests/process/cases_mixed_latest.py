@@ -4,6 +4,7 @@ import json
 
 import seats
 from cases_groups import DAYS, create, fill, left_s, listed
+from cases_lost_majority import KEYS, Recovering
 from cases_mixed import LATEST, NEW, OLD, SMALL, Mixed, load_tests  # noqa: F401
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
 from harness import Cli, Workspace, plugin_directory, wait_until
@@ -216,3 +217,37 @@ class Permissions(UnderLoad, BesideTheLastRelease):
         for number, build in (0, NEW), (1, LATEST):
             self.switch(cluster, number, build)
             check(number)
+
+
+class LostMajorityOfOlderNodes(Recovering, BesideTheLastRelease):
+    def test_survivors_upgrade_first_and_older_nodes_that_return_are_ignored(self):
+        cluster = self.cluster(NEW, OLD, OLD, OLD, OLD)
+        self.ok(cluster, "table", "create", "wide", "--replicas", "5")
+        cluster.wait_table("wide")
+        self.fill_table(cluster, "wide")
+        plan = self.lose(cluster, 2) + ["--allow", "no-majority"]
+        self.assertRegex(self.refusal(cluster, *plan), "requires version 0.10.0 or later.*: n2")
+        self.assertEqual(cluster.terminate(1), 0)
+        cluster.daemons[1].run_by(NEW)
+        cluster.restart(1)
+        wait_until("a plan", lambda: Cli(cluster.daemons[0])(*plan).returncode == 0)
+        self.apply(cluster, *plan)
+
+        for number in 2, 3, 4:
+            cluster.restart(number)
+        wait_until("the warning", lambda: "Stop these nodes" in cluster.status(0).problem)
+        wait_until("a write among the removed nodes", lambda: Cli(cluster.daemons[2])(
+            "put", KEYS[0].decode(), "theirs", "--table", "wide", "--overwrite").returncode == 0)
+        self.ok(cluster, "table", "create", "theirs", node=2)
+        self.assertEqual(cluster.terminate(2), 0)
+        cluster.daemons[2].run_by(NEW)
+        cluster.restart(2)
+        wait_until("the upgraded node stands aside", lambda: "force-removed when" in cluster.status(2).problem)
+        self.nothing_lost(cluster, KEYS, "wide")
+        self.assertFalse(cluster.knows(0, "theirs"))
+
+    def test_half_of_the_nodes_go_on_beside_an_older_survivor(self):
+        cluster = self.cluster(NEW, OLD, OLD, OLD)
+        self.fill_table(cluster, "default")
+        self.apply(cluster, *self.lose(cluster, 2), "--allow", "no-majority", "--allow", "few-nodes")
+        self.nothing_lost(cluster, KEYS, node=1)

@@ -232,6 +232,8 @@ public:
     bool makes_unrecorded() const { return up() && !ledger_->state().keeps_request_records; }
     const port::RingMove& move() const { return ledger_->state().agreed.move; }
     const ledger::Agreed& agreed() const { return ledger_->state().agreed; }
+    /// Whether it has accepted a value for the next epoch.
+    bool has_voted() const { return ledger_->state().vote.accepted.round != 0; }
     /// Whether some keys of the table have no other owner than this node.
     bool owns_alone(NodeId node, const port::Table& table) const;
     /// Complains if the node serves a partition with other owners than the replicator gives it.
@@ -291,6 +293,9 @@ private:
     WallTime wall_for_node();
     void forget_at_start();
     void keep_id();
+    // machine_consensus.cc: planted bugs of consensus
+    void bend_consensus(wire::Message& message);
+    bool pretends_survivor(const port::Peer& to, const wire::Message& message);
     // machine_groups.cc: planted bugs of lists and touches
     void bend_groups(OwnedOrder& order, Answered& answered);
     void bend_groups(wire::Message& message) const;

@@ -71,6 +71,7 @@ void Machine::describe_self(node::Parts& parts) const {
         parts.consensus.compact_from = 0;
         parts.consensus.bytes_per_window = 1;
     }
+    if (recipe_.sabotage == Sabotage::recover_without_leap) parts.consensus.leap = 1;
     parts.self = described();
 }
 
@@ -118,6 +119,7 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
     if (address.empty()) return false;
     if (channel == port::Channel::background) {
         if (seat_.network->loses_hints() && std::holds_alternative<wire::PushHint>(message)) return true;
+        if (pretends_survivor(to, message)) return true;
         // As releases up to 0.6.0 speak to a node that they do not know yet.
         const bool begins = seat_.protocol < wire::protocol_max && to.node == NodeId{};
         wire::FrameWriter writer(self_, cluster(), begins ? std::uint8_t{1} : to.protocol);
@@ -182,6 +184,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         bend_gossip(message);
         bend(message);
         bend_groups(message);
+        bend_consensus(message);
         if (bend_serial(reader->sender().node, message)) continue;
         audit_heard(reader->sender().node, message);
         step(port::Heard{reader->sender(), channel, &message});

@@ -100,6 +100,11 @@ enum class Sabotage : std::uint8_t {
     keep_withdrawn_accusation,  ///< an accusation counts after its author has withdrawn it
     leave_out_member,           ///< a survey goes on without a member that is not clear
     clear_in_other_ring,        ///< a member that is clear in another ring counts as clear in the survey's
+    // Of consensus, and of the recovery from a lost majority (lost_majority_test.cc).
+    decide_other_ballot = 114,  ///< a decision is taken for the value of whichever ballot the node has accepted
+    skip_survivor,              ///< a recovery does not ask one of the survivors
+    recover_without_leap,       ///< a recovery skips a single epoch
+    take_removed_state,         ///< the state of a force-removed node is taken if its epoch is higher
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -17,6 +17,8 @@ constexpr std::uint8_t protocol_of_overtaking = 5;
 constexpr std::uint8_t protocol_of_replicators = 6;
 /// Its nodes make balanced plans for a ring whose partitions were doubled.
 constexpr std::uint8_t protocol_of_doubling = 13;
+/// Its nodes read one that records a recovery from a lost majority.
+constexpr std::uint8_t protocol_of_recoveries = 13;
 
 }  // namespace
 
@@ -41,18 +43,25 @@ Result<void> AgreementCheck::enough_are_up(const std::vector<NodeId>& dead,
                                         up, up == 1 ? " is up: " : " are up: ", who,
                                         down.size() == 1 ? " is down. Start it" : " are down. Start them",
                                         " with the original data directory. If the data is permanently lost, ");
-    const bool is_half = up * 2 == voters.size();
-    if (!is_half)
-        return fail(Code::unavailable,
-                    found + "back up the remaining nodes and restore the backup into a new cluster (`ashlar backup`)");
-    if (!std::ranges::all_of(down, [&dead](NodeId node) { return std::ranges::count(dead, node) != 0; }))
-        return fail(Code::unavailable, kit::text(found, "force-remove the node first: `ashlar cluster plan --dead ",
-                                                 names_.name_of(down.front()), "`"));
-    if (std::ranges::count(allowed, "no-majority") != 0) return {};
-    return fail(Code::invalid_request,
-                kit::text(found, "and ", who,
-                          " can never start again, add --allow no-majority to force-remove that half of the cluster. "
-                          "If that half is still running, this splits the cluster in two"));
+    if (!std::ranges::all_of(down, [&dead](NodeId node) { return std::ranges::count(dead, node) != 0; })) {
+        std::string options = " --dead " + names_.name_of(down.front());
+        for (std::size_t i = 1; i < down.size(); ++i) options += " --dead " + names_.name_of(down[i]);
+        return fail(Code::unavailable, kit::text(found, "force-remove the ", down.size() == 1 ? "node" : "nodes",
+                                                 " first: `ashlar cluster plan", options, " --allow no-majority`"));
+    }
+    if (std::ranges::count(allowed, "no-majority") == 0)
+        return fail(Code::invalid_request,
+                    kit::text(found, "add --allow no-majority to go on without ", who,
+                              ". Do that only for nodes that are stopped: if they are merely cut off, the cluster "
+                              "splits in two"));
+    RingEdit removal;
+    removal.dead = dead;
+    const std::vector<NodeId> older = below(protocol_of_recoveries, removal);
+    if (older.empty() || up * 2 == voters.size()) return {};
+    return fail(Code::unsupported,
+                kit::text("going on with fewer than half of the nodes requires version 0.10.0 or later, but these "
+                          "nodes run an older version or have not been reachable since this node started: ",
+                          names_.list_of(older), ". Upgrade them, which needs no majority, or force-remove them too"));
 }
 
 std::uint8_t AgreementCheck::protocol_of(NodeId node) const {

@@ -11,8 +11,8 @@ public:
     AgreementCheck(const ledger::Changes& changes, member::Members& members)
         : changes_(changes), members_(members), names_(changes, members) {}
 
-    /// Fails with unavailable, and names who is down, if too few voters are up. Half of them are enough to give up the
-    /// others for `dead`, if "no-majority" is allowed.
+    /// Fails with unavailable, and names who is down, if too few voters are up. Any number of them is enough to
+    /// force-remove all the others as `dead`, if "no-majority" is allowed.
     Result<void> enough_are_up(const std::vector<NodeId>& dead, const std::vector<std::string>& allowed) const;
     /// Fails with unsupported, and names them, if members or newcomers are too old to read partitions that move. Who is
     /// given up for dead is not asked.

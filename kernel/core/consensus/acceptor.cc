@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "consensus/recovery.h"
 #include "kit/bytes.h"
 #include "kit/hash.h"
 #include "kit/text.h"
@@ -109,7 +110,8 @@ Result<void> require_granted(const Result<VoteResult>& said, VoteResult& keep) {
 Result<ledger::Agreed> proper_value(const ledger::Agreed& before, View value, std::uint64_t mark) {
     auto agreed = ledger::decode_agreed(value);
     if (!agreed) return agreed;
-    if (agreed->epoch().value != before.epoch().value + 1) {
+    const std::uint64_t skipped = agreed->epoch().value - before.epoch().value - 1;
+    if (skipped != 0 && (skipped > recovery_leap || !recovery_in(before, value))) {
         return fail(Code::corrupt, kit::text("the proposed cluster metadata has epoch ", agreed->epoch().value,
                                              ", which does not follow epoch ", before.epoch().value));
     }

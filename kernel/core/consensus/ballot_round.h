@@ -4,8 +4,8 @@
 // promise binds it to the list. Once any founder has accepted a value, all of them are bound, so a majority is enough
 // to finish. Pure.
 //
-// If exactly half of the voters are given up for dead, the others decide, all of them: every majority that there ever
-// was had one of them, and there is none without them.
+// If half of the voters or more are force-removed, all the others must promise and vote. With exactly half, every
+// earlier majority included one of them. With more, only a recovery may be decided this way (recovery.h).
 #pragma once
 
 #include <cstdint>
@@ -45,7 +45,7 @@ private:
     static constexpr std::uint8_t promise_bit = 1;
     static constexpr std::uint8_t vote_bit = 2;
     std::size_t majority() const {
-        return living_ != 0 && living_ * 2 == voters_.size() ? living_ : voters_.size() / 2 + 1;
+        return living_ != 0 && living_ * 2 <= voters_.size() ? living_ : voters_.size() / 2 + 1;
     }
     bool has(NodeId voter, std::uint8_t bit) const;
     bool mark(NodeId voter, std::uint8_t bit);

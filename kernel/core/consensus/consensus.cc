@@ -23,6 +23,7 @@ Consensus::Consensus(Parts parts)
     : parts_(std::move(parts)),
       budget_(parts_.rules.bytes_per_window),
       proposer_({parts_.changes, parts_.cluster_view, parts_.random, parts_.log, budget_, parts_.rules.compact_from,
+                 parts_.rules.leap,
                  [this](const port::Turn& turn, ledger::Agreed decided, Decision decision, Then then) {
                      learn(turn, std::move(decided), std::move(decision), std::move(then));
                  }}),
@@ -62,15 +63,34 @@ bool Consensus::timely(const port::Turn& turn, NodeId from, Epoch epoch) {
     Epoch held = state().agreed.epoch();
     if (epoch <= held) give(turn, from);
     if (epoch.value > held.value + 1) catch_up(turn, from);
-    if (epoch.value != held.value + 1) return false;
+    if (epoch.value != held.value + 1 || is_removing(from)) return false;
     if (held.value == 0 || is_voter(state().agreed, from)) return true;
     // Refused here, so that it does not wait for the ledger.
     refuse(turn, from, fail(Code::not_authorized, "vote request from a node that is not a voter"));
     return false;
 }
 
+bool Consensus::is_removing(NodeId node) const {
+    const auto accepted = recovery_in(state().agreed, state().vote.value);
+    return accepted && std::ranges::binary_search(accepted->lost, node);
+}
+
+bool Consensus::confirms_loss(const port::Turn& turn, NodeId from, const std::vector<NodeId>& lost) {
+    std::vector<NodeId> running;
+    for (const PeerView& seen : parts_.cluster_view.all())
+        if (seen.state != PeerState::down && std::ranges::binary_search(lost, seen.entry->node))
+            running.push_back(seen.entry->node);
+    if (running.empty()) return true;
+    write(turn, LogLevel::warn, "recovery",
+          kit::text("refusing the recovery that ", parts_.cluster_view.name(from),
+                    " proposes, because it would remove nodes that this node can still reach: ",
+                    parts_.cluster_view.names(running)));
+    return false;
+}
+
 void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Prepare& asked) {
     if (asked.ballot.node != from || !timely(turn, from, asked.epoch)) return;
+    if (!asked.lost.empty() && !confirms_loss(turn, from, asked.lost)) return;
     const ledger::Vote& vote = state().vote;
     rival_at_ = turn.now.steady;
     if (vote.epoch == asked.epoch && vote.promised == asked.ballot && vote.voters == asked.voters) {
@@ -176,6 +196,11 @@ void Consensus::store(const port::Turn& turn, const std::shared_ptr<const ledger
                 parts_.cluster_view.self().expect = 0;
                 parts_.log.write(LogLevel::info, kit::text("epoch ", now->epoch().value, ": ", now->ring.members.size(),
                                                            " members, ", now->tables.size(), " tables"));
+                if (before->epoch().value != 0 && now->recoveries.size() > before->recoveries.size())
+                    parts_.log.write(LogLevel::warn,
+                                     kit::text("the cluster has recovered from the loss of its majority after epoch ",
+                                               now->recoveries.back().after.value, " by force-removing ",
+                                               parts_.cluster_view.names(now->recoveries.back().lost)));
                 parts_.decided(later, *before, *now);
                 if (decision) tell_all(later, *before, *now, *decision);
                 proposer_.learned(later, *now);

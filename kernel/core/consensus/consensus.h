@@ -3,8 +3,8 @@
 // The founders decide epoch 1 (founders.h), and the members of each epoch decide the next one, each by single-decree
 // consensus (acceptor.h, ballot_round.h, proposer.h). A decided state is durable here before it is served or passed on.
 // A node that was away learns the newest state from any member. It accepts a state that it has not seen decided if that
-// is newer and of the same origin. Two different states under one epoch violate the consensus invariant: the node logs,
-// counts and refuses the second one.
+// is newer and of the same origin, unless the cluster has split (recovery.h). Two different states under one epoch
+// violate the consensus invariant: the node logs, counts and refuses the second one.
 //
 // Gossip decides nothing here: the roster only tells which nodes to ask. A message counts only for what its sender may
 // say: votes and ballots of voters, states from nodes in the ring, numbers within a bound of those held. Loop only.
@@ -27,6 +27,7 @@
 #include "consensus/founders.h"
 #include "consensus/node_replacement.h"
 #include "consensus/proposer.h"
+#include "consensus/recovery.h"
 #include "tables/epoch_fence.h"
 #include "tables/list_preparation.h"
 #include "tables/ownership_change.h"
@@ -44,6 +45,7 @@ struct Rules {
     /// Members times partitions from which the state is compact: the older formats would send 16 MiB for each epoch.
     std::uint64_t compact_from = 1 << 20;
     std::size_t bytes_per_window = 4 << 20;  ///< of the SendBudget; a little less than 1 Gbit/s
+    std::uint32_t leap = recovery_leap;      ///< only the simulator's planted bug lowers it
 };
 
 struct Parts {
@@ -81,7 +83,7 @@ public:
     /// Proposes an edit of the agreed state; the epoch is raised here. The edit may be called again on newer states.
     /// `then` gets success once the change is decided and durable here. Else it gets unavailable (nothing was put to
     /// the vote; names the silent nodes), timed_out (may still be decided), or the error of the edit.
-    /// `dead`: members that an operator gives up with it (BallotRound).
+    /// `dead`: members that an operator force-removes with it. If they leave no majority, the change is a recovery.
     void propose(const port::Turn& turn, Edit edit, Instant deadline, Then then, std::vector<NodeId> dead = {});
     /// Whether this node should now propose a change that any member might propose, and that it has wanted since
     /// `since`. The k-th living member waits 2 s times log2(k), and all of them wait while another one proposes.
@@ -108,12 +110,16 @@ public:
 private:
     /// Whether a request is about the next epoch. If not, its sender or this node is behind and gets the newer state.
     bool timely(const port::Turn& turn, NodeId from, Epoch epoch);
+    /// Whether this node has accepted a recovery that removes `node`. It then no longer listens to that node.
+    bool is_removing(NodeId node) const;
+    /// Whether this node, too, finds all the nodes down that a recovery would remove.
+    bool confirms_loss(const port::Turn& turn, NodeId from, const std::vector<NodeId>& lost);
     /// `decision` is given if this node's proposer has decided the state, and so must tell the others.
     void learn(const port::Turn& turn, ledger::Agreed decided, std::optional<Decision> decision, Then then);
     void store(const port::Turn& turn, const std::shared_ptr<const ledger::Agreed>& now,
                std::optional<Decision> decision, Then then);
     // state_exchange.cc
-    void take_state(const port::Turn& turn, NodeId from, Epoch epoch, View bytes);
+    void take_state(const port::Turn& turn, NodeId from, View bytes);
     void tell_all(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now,
                   const Decision& decision);
     void send_states(const port::Turn& turn);
@@ -121,6 +127,7 @@ private:
     // roster_watch.cc
     void look_around(const port::Turn& turn);
     void find_newer_state(const port::Turn& turn, const std::vector<PeerView>& seen);
+    void warn_of_removal(const port::Turn& turn, const std::vector<PeerView>& seen);
     void found(const port::Turn& turn, const Founders& seen);
     void await_ring(const port::Turn& turn, const std::vector<PeerView>& seen);
     void propose_replacement(const port::Turn& turn, const std::vector<PeerView>& seen);
@@ -160,6 +167,7 @@ private:
     Epoch encoded_epoch_;
     Bytes encoded_;                    ///< the state of encoded_epoch_
     std::size_t living_before_ = 0;    ///< members that are up and have a lower ID than this node
+    std::size_t next_stranger_ = 0;    ///< running non-members are asked for their state in turn
     Instant rival_at_{INT64_MIN / 2};  ///< when another node last asked for a vote on the next epoch
     Instant look_at_;
     Instant asked_at_{INT64_MIN / 2};

@@ -47,7 +47,7 @@ std::optional<NodeReplacement> find_replacement(const ledger::Agreed& held, cons
             if (member == nullptr || other.state != PeerState::down) continue;
             found = place_of(*member, empty);
         }
-        if (bearers == 1 && found) return found;
+        if (bearers == 1 && found && !held.has_lost(found->was)) return found;
     }
     return std::nullopt;
 }
@@ -56,12 +56,14 @@ std::string prospects(const ledger::Agreed& held, const std::vector<PeerView>& s
                       Duration after) {
     std::vector<const PeerView*> bearers;
     for (const PeerView& seen : sightings) {
-        const bool is_another = seen.entry->node != self.node && seen.entry->name == self.name;
+        const bool is_another =
+            seen.entry->node != self.node && seen.entry->name == self.name && !held.has_lost(seen.entry->node);
         const bool is_member = held.member(seen.entry->node) != nullptr;
         if (is_another && (is_member || seen.state != PeerState::down)) bearers.push_back(&seen);
     }
     const std::vector<Member> members = held.members();
-    const bool knows_all = std::ranges::all_of(members, [&](const Member& m) { return is_sighted(sightings, m.node); });
+    const bool knows_all = std::ranges::all_of(
+        members, [&](const Member& m) { return is_sighted(sightings, m.node) || held.has_lost(m.node); });
     const std::string takes_in = kit::text("add it with `ashlar cluster plan --join ", self.name, "`");
     if (bearers.empty() && knows_all) return "it is waiting to join; " + takes_in;
     if (after.us == 0)
@@ -113,7 +115,7 @@ void replace_in(Ring& ring, const NodeReplacement& who) {
 }  // namespace
 
 Result<void> replace_member(ledger::Agreed& state, const NodeReplacement& who) {
-    if (state.member(who.was) == nullptr || state.member(who.now.node) != nullptr) {
+    if (state.member(who.was) == nullptr || state.member(who.now.node) != nullptr || state.has_lost(who.was)) {
         return fail(Code::conflict, kit::text("node ", kit::hex16(who.was.value), " has already been replaced"));
     }
     replace_in(state.ring, who);

@@ -7,6 +7,7 @@
 
 #include "consensus/acceptor.h"
 #include "consensus/compact_state.h"
+#include "consensus/recovery.h"
 #include "kit/invariant.h"
 #include "kit/text.h"
 
@@ -27,7 +28,14 @@ void Proposer::propose(const port::Turn& turn, Proposal proposal) {
             turn,
             fail(Code::overloaded, kit::text(waiting_.size(), " cluster changes are already queued; try again later")));
     }
-    waiting_.push_back(std::move(proposal));
+    if (!proposal.dead.empty() && leaves_no_majority(parts_.changes.state().agreed.voters(), proposal.dead)) {
+        // The other proposals would only wait for a majority until their deadlines.
+        waiting_.push_front(std::move(proposal));
+        const bool is_stuck = step_ == Step::preparing || step_ == Step::voting || step_ == Step::pausing;
+        if (is_stuck && at_.proposal.dead.empty()) return end(turn, too_late());
+    } else {
+        waiting_.push_back(std::move(proposal));
+    }
     if (step_ == Step::idle) next(turn);
 }
 
@@ -68,6 +76,7 @@ Result<bool> Proposer::set_out() {
     if (epoch != at_.epoch) {
         at_.epoch = epoch;
         at_.own.clear();
+        at_.pending.clear();
         at_.exposed = false;
         at_.heard_round = 0;
     }
@@ -89,22 +98,66 @@ Result<bool> Proposer::set_out() {
                                      : "this node is not a cluster member: send the request to a member");
     }
     at_.mark = voters_hash(epoch.value == 1 ? 0 : state.agreed.origin, at_.voters);
-    if (auto made = make_value(); !made) return made.error();
+    if (voted && recovery_in(state.agreed, state.vote.value)) at_.pending = state.vote.value;
+    // The edit is called once for each epoch: a value that may have votes must stay the same over all ballots.
+    if (kind == Proposal::Kind::finish || !at_.own.empty()) return true;
+    const auto recovers = needs_recovery();
+    if (!recovers) return recovers.error();
+    at_.recovers = *recovers;
+    at_.stamp = parts_.random.next();
+    if (auto made = make_value(state.agreed); !made) return made.error();
     return true;
 }
 
-/// Calls the edit once for each epoch: a value that may have votes must stay the same over all ballots.
-Result<void> Proposer::make_value() {
-    if (at_.proposal.kind == Proposal::Kind::finish || !at_.own.empty()) return {};
-    ledger::Agreed next = parts_.changes.state().agreed;
+/// Exactly half of the voters can also go on without recording a recovery, which nodes before 0.10.0 cannot read.
+Result<bool> Proposer::needs_recovery() const {
+    const ledger::State& state = parts_.changes.state();
+    const std::vector<NodeId>& dead = at_.proposal.dead;
+    if (!leaves_no_majority(at_.voters, dead)) return false;
+    std::vector<NodeId> older;
+    for (const Member& member : state.agreed.members())
+        if (!std::ranges::binary_search(state.agreed.move.dead, member.node) &&
+            !reads_newest_format(state, parts_.cluster_view, member.node))
+            older.push_back(member.node);
+    older = survivors_of(std::move(older), dead);
+    if (older.empty()) return true;
+    if (survivors_of(at_.voters, dead).size() * 2 == at_.voters.size()) return false;
+    return fail(Code::unsupported,
+                "recovery from a lost majority requires version 0.10.0 or later; upgrade these "
+                "nodes first: " +
+                    parts_.cluster_view.names(older));
+}
+
+/// Applies the edit to `base`, which is the held state or, in a recovery, a value that a survivor has accepted.
+Result<void> Proposer::make_value(const ledger::Agreed& base) {
+    const ledger::State& state = parts_.changes.state();
+    ledger::Agreed next = base;
     if (auto done = at_.proposal.edit(next); !done) return done;
-    next.is_compact = should_be_compact(parts_.changes.state(), next, parts_.cluster_view, parts_.compact_from);
-    ledger::follow(parts_.changes.state().agreed, at_.epoch, next);
-    next.stamp = at_.stamp = parts_.random.next();
+    Epoch epoch = at_.epoch;
+    if (at_.recovers) {
+        epoch = record_recovery(state.agreed, at_.proposal.dead, parts_.leap, next);
+        for (const Member& member : next.ring.members)
+            if (state.agreed.member(member.node) == nullptr &&
+                !reads_newest_format(state, parts_.cluster_view, member.node))
+                return fail(Code::unsupported, parts_.cluster_view.name(member.node) +
+                                                   " must run version 0.10.0 or later to join a recovered cluster");
+    }
+    next.is_compact = should_be_compact(state, next, parts_.cluster_view, parts_.compact_from);
+    ledger::follow(base, epoch, next);
+    next.stamp = at_.stamp;
     Bytes value = ledger::encode_agreed(next);
-    if (auto proper = proper_value(parts_.changes.state().agreed, value, at_.mark); !proper) return proper.error();
+    if (auto proper = proper_value(state.agreed, value, at_.mark); !proper) return proper.error();
     at_.own = std::move(value);
     return {};
+}
+
+/// The nodes that a ballot does not ask.
+std::vector<NodeId> Proposer::left_out() const {
+    const auto pending = recovery_in(parts_.changes.state().agreed, at_.pending);
+    if (!pending) return at_.proposal.dead;
+    std::vector<NodeId> out = pending->lost;
+    if (at_.recovers) out.insert(out.end(), at_.proposal.dead.begin(), at_.proposal.dead.end());
+    return out;
 }
 
 void Proposer::decide_alone(const port::Turn& turn) {
@@ -135,7 +188,7 @@ void Proposer::open_ballot(const port::Turn& turn) {
     std::uint64_t known = vote.epoch == at_.epoch ? vote.promised.round : 0;
     // Neither the other voters nor this node promise a ballot that is too far ahead.
     wire::Ballot ballot{std::min(std::max(known, at_.heard_round) + 1, known + round_leap_max), self()};
-    at_.round = BallotRound(at_.epoch, ballot, at_.voters, at_.proposal.dead);
+    at_.round = BallotRound(at_.epoch, ballot, at_.voters, left_out());
     auto verdict = std::make_shared<VoteResult>();
     wire::Prepare prepare{at_.epoch, ballot, at_.mark};
     parts_.changes.ask(
@@ -162,7 +215,10 @@ void Proposer::open_ballot(const port::Turn& turn) {
 
 void Proposer::say_prepare(const port::Turn& turn) {
     at_.again = turn.now.steady + say_again;
-    const wire::Message prepare = wire::Prepare{at_.epoch, at_.round.ballot(), at_.mark, at_.round.earlier_ballot()};
+    wire::Prepare asked{at_.epoch, at_.round.ballot(), at_.mark, at_.round.earlier_ballot()};
+    if (at_.recovers) asked.lost = at_.proposal.dead;
+    std::ranges::sort(asked.lost);
+    const wire::Message prepare = std::move(asked);
     for (NodeId voter : at_.voters)
         if (voter != self() && !at_.round.has_promise(voter)) parts_.cluster_view.say(turn, voter, prepare);
 }
@@ -180,6 +236,11 @@ Result<void> Proposer::promised(const port::Turn& turn, NodeId from, const wire:
     if (promise.accepted.round != 0 && promise.accepted > at_.round.earlier_ballot()) {
         auto proper = proper_value(parts_.changes.state().agreed, promise.value, at_.mark);
         if (!proper) return fail(Code::corrupt, "invalid promise: " + proper.error().detail);
+        if (!at_.recovers && at_.pending.empty() && proper->epoch() != at_.epoch) {
+            at_.pending = promise.value;
+            open_ballot(turn);
+            return {};
+        }
     }
     at_.round.promised(from, promise.accepted, promise.value);
     if (at_.round.open()) put_to_vote(turn);
@@ -197,11 +258,31 @@ Result<void> Proposer::refused(const port::Turn& turn, const wire::Ballot& by) {
                                          " was rejected in favour of ballot ", by.round, ", which is impossible"));
 }
 
+/// A minority must not decide an ordinary value, because the removed nodes may have decided another for that epoch. A
+/// recovery therefore builds on an accepted value instead of completing it.
+Result<void> Proposer::choose_value() {
+    const ledger::Agreed& held = parts_.changes.state().agreed;
+    const Bytes& earlier = at_.round.earlier();
+    const bool is_ordinary_round = !at_.recovers && at_.pending.empty();
+    if (at_.round.has_earlier() && (is_ordinary_round || recovery_in(held, earlier))) {
+        at_.value = earlier;
+        return {};
+    }
+    if (at_.round.has_earlier() && at_.pending.empty()) {
+        const auto accepted = ledger::decode_agreed(earlier);
+        // If the edit does not fit that value, the value is among the changes that the recovery loses.
+        if (!accepted || !make_value(*accepted))
+            if (auto made = make_value(held); !made) return made;
+    }
+    at_.value = at_.pending.empty() ? at_.own : at_.pending;
+    return {};
+}
+
 void Proposer::put_to_vote(const port::Turn& turn) {
     kit::invariant(at_.round.open(), "a value is put to the vote only after a quorum of promises");
     // The promises may have waited in the sockets while this node was paused.
     if (turn.now.steady >= at_.proposal.deadline) return end(turn, too_late());
-    at_.value = at_.round.has_earlier() ? at_.round.earlier() : at_.own;
+    if (auto chosen = choose_value(); !chosen) return end(turn, chosen);
     if (at_.value.empty()) return end(turn, {});
     if (at_.value == at_.own) at_.exposed = true;
     step_ = Step::voting;
@@ -290,7 +371,7 @@ void Proposer::collide(const port::Turn& turn, const wire::Ballot& with) {
 void Proposer::learned(const port::Turn& turn, const ledger::Agreed& now) {
     if (step_ == Step::idle || now.epoch() < at_.epoch) return;
     if (at_.proposal.kind != Proposal::Kind::edit) return end(turn, {});
-    bool own = now.epoch() == at_.epoch && !at_.own.empty() && now.stamp == at_.stamp;
+    bool own = (now.epoch() == at_.epoch || at_.recovers) && !at_.own.empty() && now.stamp == at_.stamp;
     if (own) return end(turn, {});
     if (now.epoch() > at_.epoch && at_.exposed) {
         return end(turn, fail(Code::timed_out,
@@ -340,6 +421,11 @@ Error Proposer::too_late() const {
         return fail(Code::timed_out, kit::text(epoch, " was not committed in time; the change may still take effect",
                                                silent.empty() ? "" : "; no response from ", silent));
     }
+    if (at_.recovers)
+        return fail(Code::unavailable,
+                    kit::text("the recovery was not started: every remaining node must respond, and must itself find "
+                              "the removed nodes down",
+                              silent.empty() ? "" : "; no agreement from ", silent));
     return fail(Code::unavailable,
                 kit::text("the change was not started in ", epoch, ": a majority of the ", at_.voters.size(),
                           " voters must respond", silent.empty() ? "" : "; no response from ", silent));

@@ -52,6 +52,7 @@ public:
         Log& log;
         SendBudget& budget;
         std::uint64_t compact_from;  ///< as in Rules
+        std::uint32_t leap;          ///< as in Rules
         Learn learn;
     };
     explicit Proposer(Parts parts) : parts_(std::move(parts)) {}
@@ -85,6 +86,9 @@ private:
         Bytes own;  ///< the state that the edit makes for this epoch; empty: not made yet
         std::uint64_t stamp = 0;
         bool exposed = false;  ///< `own` may have votes
+        bool recovers = false;  ///< `own` is a recovery
+        /// A recovery that a survivor has accepted earlier. It goes before `own`, and only its survivors decide it.
+        Bytes pending;
         BallotRound round;
         Bytes value;                    ///< put to the vote
         std::uint64_t heard_round = 0;  ///< the highest that other proposers use
@@ -100,7 +104,10 @@ private:
     void give_up_late(const port::Turn& turn);
     void attempt(const port::Turn& turn);
     Result<bool> set_out();
-    Result<void> make_value();
+    Result<bool> needs_recovery() const;
+    Result<void> make_value(const ledger::Agreed& base);
+    std::vector<NodeId> left_out() const;
+    Result<void> choose_value();
     void decide_alone(const port::Turn& turn);
     void open_ballot(const port::Turn& turn);
     void say_prepare(const port::Turn& turn);

@@ -43,29 +43,51 @@ bool Consensus::has_turn(Instant now, Instant since) const {
 /// Requests a newer state, if gossip shows one, and finds this node's place among the living members.
 void Consensus::find_newer_state(const port::Turn& turn, const std::vector<PeerView>& seen) {
     const ledger::Agreed& held = state().agreed;
-    std::vector<NodeId> newer, newer_outside;
-    NodeId stranger;
+    std::vector<NodeId> newer, newer_outside, strangers;
     living_before_ = 0;
     auto in_ring = held.ring.members.begin();
     for (const PeerView& peer : seen) {
         const NodeId node = peer.entry->node;
         if (peer.state == PeerState::down || node == state().node) continue;
         while (in_ring != held.ring.members.end() && in_ring->node < node) ++in_ring;
-        const bool member =
-            (in_ring != held.ring.members.end() && in_ring->node == node) || held.member(node) != nullptr;
+        const bool member = (in_ring != held.ring.members.end() && in_ring->node == node) ||
+                            (held.member(node) != nullptr && !held.has_lost(node));
         if (node < state().node && (member || held.epoch().value == 0)) ++living_before_;
-        if (!member && peer.entry->epoch.value != 0) stranger = node;
+        if (!member && peer.entry->epoch.value != 0) strangers.push_back(node);
         if (peer.entry->epoch > held.epoch()) (member ? newer : newer_outside).push_back(node);
     }
     // Members are preferred, because another node may belong to another ring.
     if (newer.empty()) newer = std::move(newer_outside);
     if (!newer.empty()) {
         catch_up(turn, newer[parts_.random.next() % newer.size()]);
-    } else if (stranger.value != 0 && turn.now.steady - challenged_at_ >= challenge_pause) {
+    } else if (!strangers.empty() && turn.now.steady - challenged_at_ >= challenge_pause) {
         // The node has left this ring, or never belonged to it: its state tells which.
         challenged_at_ = turn.now.steady;
-        say_to(turn, stranger, wire::StateRequest{Epoch{0}});
+        say_to(turn, strangers[next_stranger_++ % strangers.size()], wire::StateRequest{Epoch{0}});
     }
+}
+
+void Consensus::warn_of_removal(const port::Turn& turn, const std::vector<PeerView>& seen) {
+    const ledger::Agreed& held = state().agreed;
+    const Duration looks = parts_.rules.tick + parts_.rules.tick;
+    if (held.has_lost(state().node)) return say(turn, looks, std::string(lost_node_words));
+    if (held.epoch().value != 0 && held.member(state().node) == nullptr)
+        return say(turn, looks,
+                   kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
+                             held.epoch().value,
+                             "). It owns no partitions, its data is unused, and it only forwards requests. To rejoin, "
+                             "restart it with an empty data directory"));
+    if (held.recoveries.empty()) return;
+    std::vector<NodeId> unaware;
+    for (const PeerView& peer : seen)
+        if (peer.state != PeerState::down && peer.entry->protocol_max < wire::protocol_of_decisions &&
+            held.has_lost(peer.entry->node))
+            unaware.push_back(peer.entry->node);
+    if (!unaware.empty())
+        say(turn, looks,
+            "force-removed nodes are running a version that cannot learn of their removal, so they may serve outdated "
+            "data to clients that connect to them. Stop these nodes: " +
+                parts_.cluster_view.names(unaware));
 }
 
 void Consensus::look_around(const port::Turn& turn) {
@@ -73,19 +95,14 @@ void Consensus::look_around(const port::Turn& turn) {
     if (parts_.cluster_view.self().epoch != held.epoch()) parts_.cluster_view.self().epoch = held.epoch();
     const std::vector<PeerView> seen = parts_.cluster_view.all();
     find_newer_state(turn, seen);
-    if (held.epoch().value != 0 && held.member(state().node) == nullptr) {
-        say(turn, parts_.rules.tick + parts_.rules.tick,
-            kit::text("this node has been removed from the cluster, or was replaced while it was down (epoch ",
-                      held.epoch().value,
-                      "). It owns no partitions, its data is unused, and it only forwards requests. To rejoin, restart "
-                      "it with an empty data directory"));
-    }
+    warn_of_removal(turn, seen);
     founders_.clear();
     if (held.epoch().value == 0 && parts_.rules.joins)
         await_ring(turn, seen);
     else if (held.epoch().value == 0)
         found(turn, find_founders(seen, parts_.rules.expect));
-    if (parts_.rules.replace_dead_node_after.us != 0 && held.member(state().node) != nullptr)
+    if (parts_.rules.replace_dead_node_after.us != 0 && held.member(state().node) != nullptr &&
+        !held.has_lost(state().node))
         propose_replacement(turn, seen);
 }
 
@@ -183,6 +200,10 @@ void Consensus::found(const port::Turn& turn, const Founders& seen) {
 void Consensus::finish_old_votes(const port::Turn& turn) {
     const ledger::Vote& vote = state().vote;
     bool open = vote.epoch.value == state().agreed.epoch().value + 1 && vote.accepted.round != 0;
+    if (const auto accepted = recovery_in(state().agreed, vote.value))
+        say(turn, parts_.rules.tick + parts_.rules.tick,
+            "a recovery from a lost majority has begun, and completes once all of these nodes are up: " +
+                parts_.cluster_view.names(accepted->survivors));
     if (!open || !proposer_.idle() || vote.promised != old_vote_.what) {
         old_vote_.what = open ? vote.promised : wire::Ballot{};
         old_vote_.since = turn.now.steady;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "consensus/acceptor.h"
+#include "consensus/compact_state.h"
 #include "consensus/consensus.h"
 #include "kit/text.h"
 #include "wire/codec.h"
@@ -30,8 +31,8 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::Decided& s
     if (said.epoch <= std::max(state().agreed.epoch(), learning_)) return;
     const ledger::Vote& vote = state().vote;
     if (offer_.value != nullptr && offer_.epoch == said.epoch && offer_.ballot == said.ballot)
-        return take_state(turn, from, said.epoch, *offer_.value);
-    if (vote.epoch == said.epoch && vote.accepted == said.ballot) return take_state(turn, from, said.epoch, vote.value);
+        return take_state(turn, from, *offer_.value);
+    if (vote.epoch == said.epoch && vote.accepted == said.ballot) return take_state(turn, from, vote.value);
     catch_up(turn, from);
 }
 
@@ -39,15 +40,17 @@ void Consensus::hear(const port::Turn& turn, NodeId from, const wire::PushState&
     // Several nodes often send the same state, which need not be decoded again.
     if (given.epoch == learning_ && learning_.value != 0) return;
     if (given.epoch == state().agreed.epoch() && given.epoch.value != 0 && given.state == encoded_state()) return;
-    take_state(turn, from, given.epoch, given.state);
+    if (ledger::epoch_in(given.state) != given.epoch || given.epoch.value == 0)
+        return refuse(turn, from, fail(Code::corrupt, "the cluster metadata does not have the announced epoch"));
+    take_state(turn, from, given.state);
 }
 
-void Consensus::take_state(const port::Turn& turn, NodeId from, Epoch epoch, View bytes) {
+void Consensus::take_state(const port::Turn& turn, NodeId from, View bytes) {
     const ledger::Agreed& held = state().agreed;
     auto agreed = ledger::decode_agreed(bytes);
     if (!agreed) return refuse(turn, from, fail(Code::corrupt, agreed.error().detail));
-    if (agreed->epoch() != epoch || epoch.value == 0)
-        return refuse(turn, from, fail(Code::corrupt, "the cluster metadata does not have the announced epoch"));
+    const Epoch epoch = agreed->epoch();
+    if (epoch.value == 0) return;
     if (held.epoch().value != 0 && agreed->origin != held.origin) {
         counters_.refused.add();
         return say(turn, other_ring_lasts,
@@ -55,7 +58,16 @@ void Consensus::take_state(const port::Turn& turn, NodeId from, Epoch epoch, Vie
                              " belongs to a different cluster with the same cluster.name: rename one of the two "
                              "clusters, or start that node with an empty data directory"));
     }
-    if (agreed->epoch() < held.epoch()) return;
+    // A removed node that has only gone on as part of the old majority gives way by itself once it hears this state.
+    const bool gives_way = epoch < held.epoch() && !has_split(*agreed, held);
+    if (has_split(held, *agreed) && !gives_way) {
+        counters_.refused.add();
+        return say(turn, other_ring_lasts,
+                   kit::text("the cluster has split in two: ", parts_.cluster_view.name(from),
+                             " belongs to the other part, and each part has removed nodes of the other. They exchange "
+                             "no data. Stop the nodes of one part, and add them again with empty data directories"));
+    }
+    if (epoch < held.epoch() || (is_removing(from) && !agreed->has_lost(from))) return;
     // The sender must be in one of the two rings. A node that has left knows what its last ring decided.
     if (held.member(from) == nullptr && agreed->member(from) == nullptr)
         return refuse(turn, from,
@@ -123,6 +135,7 @@ void Consensus::send_states(const port::Turn& turn) {
         const NodeId node = owed_.front();
         owed_.pop_front();
         is_owed_.erase(node);
+        if (state().agreed.has_lost(node) && !reads_newest_format(state(), parts_.cluster_view, node)) continue;
         say_to(turn, node, wire::PushState{state().agreed.epoch(), encoded_state()});
     }
 }

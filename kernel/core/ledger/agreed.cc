@@ -267,6 +267,12 @@ Result<Agreed> decode_agreed(View bytes) {
     return out;
 }
 
+Epoch epoch_in(View bytes) {
+    kit::Reader in(bytes);
+    if (in.varint() >= 300) in.u8();
+    return Epoch{in.varint()};
+}
+
 std::uint8_t protocol_of(const Agreed& agreed) {
     return std::ranges::lower_bound(formats, format_of(agreed), {}, &Format::number)->protocol;
 }
@@ -336,11 +342,6 @@ std::vector<NodeId> Agreed::voters() const {
     if (!move.any() || is_read(move.former.size())) add(ring);
     out.erase(std::unique(out.begin(), out.end()), out.end());
     return out;
-}
-
-bool Agreed::has_lost(NodeId node) const {
-    return std::ranges::any_of(recoveries,
-                               [node](const Recovery& one) { return std::ranges::binary_search(one.lost, node); });
 }
 
 std::vector<port::Table> gone(const Agreed& before, const Agreed& now) {

@@ -5,6 +5,7 @@
 // is not canonical or too large is refused. Plain values, any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -79,7 +80,11 @@ struct Agreed {
     /// without the nodes given up for dead. So nodes that only join take no majority with them when they fail.
     std::vector<NodeId> voters() const;
     /// Whether a recovery has removed the node.
-    bool has_lost(NodeId node) const;
+    bool has_lost(NodeId node) const {
+        for (const Recovery& recovery : recoveries)
+            if (std::ranges::binary_search(recovery.lost, node)) return true;
+        return false;
+    }
     bool operator==(const Agreed&) const = default;
 };
 
@@ -106,6 +111,8 @@ std::uint8_t protocol_of(const Agreed& agreed);
 Bytes encode_agreed(const Agreed& agreed);
 /// Refuses with corrupt: damaged, not canonical, or a ring whose claims are nobody's.
 Result<Agreed> decode_agreed(View bytes);
+/// The epoch of an encoded state, without decoding or checking the rest.
+Epoch epoch_in(View bytes);
 /// Tables of `before` that `now` has not: what they held is to be cleared.
 std::vector<port::Table> gone(const Agreed& before, const Agreed& now);
 

@@ -25,7 +25,7 @@ Node::Components::Components(Parts given)
       proven_names(changes, members, *parts.log, *parts.meter),
       quarantine(*parts.log, parts.past.duplicate_at, self_of(parts)),
       older_copy(parts.past, members.self().incarnation, missing, *parts.log),
-      health(members),
+      health(members, changes.state()),
       cluster_view(members, changes),
       catalogue(replicators, loaded_resolvers(parts), ring::Seat{changes.state().node, members.self().datacentre},
                 &missing),

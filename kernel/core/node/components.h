@@ -130,6 +130,8 @@ struct Node::Components {
         bool is_stirred = true;     ///< since then something else has happened than reads and writes
         bool has_skipped = false;   ///< since then a turn has ended without them
     } rest;
+    /// A recovery has removed this node. It serves no requests and keeps its data, which may be the only copy.
+    bool is_lost() const { return changes.state().agreed.has_lost(changes.state().node); }
 
 private:
     /// A component that acts when time has passed.

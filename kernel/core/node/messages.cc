@@ -26,12 +26,21 @@ bool is_read_or_write(const port::Event& event) {
     return std::holds_alternative<const port::Request*>(event) || std::holds_alternative<port::TurnEnded>(event);
 }
 
+bool is_about_membership(const wire::Message& message) {
+    return is_one_of<wire::Greeting, wire::GossipDigest, wire::GossipDelta, wire::Probe, wire::ProbeResponse,
+                     wire::StateRequest, wire::PushState>(message);
+}
+
 }  // namespace
 
 void Node::Components::handle(const port::Turn& turn, const port::Event& event) {
     const std::uint64_t plain_syncs = commits.plain_syncs();
     std::visit(Overloaded{
-                   [&](const port::Request* request) { coordinator.request(turn, *request); },
+                   [&](const port::Request* request) {
+                       if (!is_lost()) return coordinator.request(turn, *request);
+                       port::refuse(turn, request->ticket,
+                                    fail(Code::unavailable, std::string(consensus::lost_node_words)));
+                   },
                    [&](const port::AdminRequest* request) { administer(turn, *request); },
                    [&](const port::Heard& heard) { hear(turn, heard); },
                    [&](const port::LinkLost& lost) {
@@ -56,6 +65,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const wire::Sender& sender = heard.from;
     const NodeId from = sender.node;
     const wire::Message& message = *heard.message;
+    // A node that a recovery has removed may hold deleted values, or writes that the cluster never saw. It is only told
+    // the present state.
+    if (changes.state().agreed.has_lost(from) && !is_about_membership(message)) return consensus.give(turn, from);
     const auto answer = [&](const auto& m) { coordinator.hear(turn, from, m); };
     const auto ask = [&](const auto& m) { replica_server.hear(turn, from, m); };
     const auto vote = [&](const auto& m) { consensus.hear(turn, from, m); };

@@ -188,7 +188,7 @@ Facts Node::facts() const {
                  components.members.newest_refusal(),
                  std::move(unheard),
                  components.block_repair.needs_new_disk(),
-                 !components.quarantine.stands(),
+                 !components.quarantine.stands() && !components.is_lost(),
                  components.members.refused(),
                  components.members.used()};
 }

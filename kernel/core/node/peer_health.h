@@ -1,7 +1,8 @@
 // What the roster says about the health of other nodes, for the choice of replicas. A node that was never heard of is
-// down. Loop only.
+// down, and so is one that a recovery has removed, whose data must not be read even if it runs again. Loop only.
 #pragma once
 
+#include "ledger/ledger.h"
 #include "member/members.h"
 #include "tables/replica_selection.h"
 
@@ -9,8 +10,10 @@ namespace ashlar::node {
 
 class PeerHealth final : public tables::Health {
 public:
-    explicit PeerHealth(const member::Members& members) : members_(members) {}
-    PeerState state(NodeId node) const override { return members_.state(node); }
+    PeerHealth(const member::Members& members, const ledger::State& state) : members_(members), state_(state) {}
+    PeerState state(NodeId node) const override {
+        return state_.agreed.has_lost(node) ? PeerState::down : members_.state(node);
+    }
     View datacentre(NodeId node) const override {
         const wire::RosterEntry* entry = members_.entry(node);
         return entry == nullptr ? View{} : View(entry->datacentre);
@@ -31,6 +34,7 @@ public:
 
 private:
     const member::Members& members_;
+    const ledger::State& state_;
 };
 
 }  // namespace ashlar::node

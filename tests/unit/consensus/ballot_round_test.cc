@@ -70,9 +70,6 @@ TEST(BallotRound, HalfOfTheVotersDecideAllTogetherIfTheOthersAreDead) {
     EXPECT_FALSE(round.decided());
     round.accepted(NodeId{3});
     EXPECT_TRUE(round.decided());
-    BallotRound few(Epoch{5}, {1, NodeId{1}}, three, {NodeId{2}, NodeId{3}});
-    few.accepted(NodeId{1});
-    EXPECT_FALSE(few.decided()) << "the other two may have decided something";
 }
 
 }  // namespace
