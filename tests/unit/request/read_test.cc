@@ -74,7 +74,9 @@ TEST(Reading, AReplicaThatHangsMakesNoReadWaitLongerThanTheOneBefore) {
         ASSERT_TRUE(cluster.at(1).take(ticket));
     }
     const port::ExplainedReplica asked = cluster.explain(1, "key").replicas.at(1);
-    cluster.silence(1, static_cast<std::uint32_t>(asked.node.value));
+    // If the third node passed on its heartbeats, the replica would count as slow and not as hung.
+    const auto hung = static_cast<std::uint32_t>(asked.node.value);
+    for (const std::uint32_t other : {1u, hung == 2 ? 3u : 2u}) cluster.silence(other, hung);
     for (int i = 0; i < 200; ++i) cluster.get(1, "key");
     const Instant before = cluster.at(1).now.steady;
     EXPECT_EQ(cluster.get(1, "key").value(), "value");
