@@ -12,6 +12,7 @@ operator_modules_library = static_library('ashlar-operator-modules',
   'planning/only_copies.cc', 'planning/plan_draft.cc',
   'planning/plan_figures.cc', 'planning/plan_risks.cc', 'planning/rack_risk.cc', 'planning/ring_changes.cc', 'planning/ring_simulation.cc', 'planning/ring_view.cc',
   'quota/local_usage.cc', 'quota/usage_exchange.cc',
+  'slow_log/slow_groups.cc', 'slow_log/slow_history.cc', 'slow_log/slow_log.cc', 'slow_log/slow_report.cc',
   dependencies: kernel, include_directories: server_folders)
 operator_modules = declare_dependency(link_with: operator_modules_library, dependencies: kernel, include_directories: server_folders)
 
@@ -32,6 +33,7 @@ server_library = static_library('ashlar-server',
   'monitoring/node_pages.cc', 'monitoring/process_figures.cc', 'monitoring/starting_pages.cc', 'offline/backup_reader.cc', 'offline/hand_over.cc',
   'offline/reading_plan.cc', 'offline/ring_simulator.cc', 'offline/setup_json.cc', 'status/cluster_health.cc', 'status/machine_health.cc',
   'status/node_info.cc', 'systemd/service_manager.cc', 'systemd/service_report.cc', 'systemd/start_progress.cc',
+  'admin_api/slow_requests.cc', 'console/slow_json.cc',
   cpp_args: program_args, dependencies: server_needs)
 server = declare_dependency(link_with: server_library, dependencies: server_needs)
 subdir('main')

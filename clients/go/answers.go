@@ -15,6 +15,7 @@ type found struct {
 	versions []version
 	context  []byte
 	epoch    int64
+	timing   *Timing
 	yes      bool     // put_if, settle: stored; remove: there was a value
 	failure  *failure // of an item of a batch
 	items    []found  // of a batch or a page
@@ -33,6 +34,7 @@ type failure struct {
 	safe    bool
 	afterMs int
 	landed  bool
+	timing  *Timing
 }
 
 func (r *reader) version() (v version) {
@@ -56,21 +58,6 @@ func (r *reader) version() (v version) {
 func (r *reader) versions() (all []version) {
 	r.structs(func() { all = append(all, r.version()) })
 	return all
-}
-
-// epoch reads an Achieved.
-func (r *reader) epoch() (epoch int64) {
-	if !r.is(typeStruct) {
-		return 0
-	}
-	for id := r.field(); id != 0; id = r.field() {
-		if id == achievedEpoch {
-			epoch = r.i64()
-		} else {
-			r.skip()
-		}
-	}
-	return epoch
 }
 
 func (r *reader) items(read func() found) (all []found) {
@@ -102,7 +89,7 @@ func (r *reader) response(call string) (f found) {
 		case at.context:
 			f.context = r.bytes()
 		case at.epoch:
-			f.epoch = r.epoch()
+			f.epoch, f.timing = r.achieved()
 		case at.yes:
 			f.yes = r.flag()
 		case at.items:
@@ -113,6 +100,11 @@ func (r *reader) response(call string) (f found) {
 				f.items = r.items(func() found { return r.item(&writtenItem) })
 			default:
 				f.items = r.items(r.entry)
+			}
+			for i := range f.items {
+				if f.items[i].timing != nil {
+					f.timing = f.items[i].timing
+				}
 			}
 		case at.page:
 			f.page = r.bytes()
@@ -152,16 +144,18 @@ func (r *reader) entry() (f found) {
 }
 
 // itemLayout tells the same of a MultiGetItem or MultiPutItem.
-type itemLayout struct{ status, key, versions, context, code, detail, safe, after, landed int }
+type itemLayout struct{ status, key, versions, context, code, detail, safe, after, landed, achieved int }
 
 var (
 	gotItem = itemLayout{status: multiGetItemStatus, key: multiGetItemKey, versions: multiGetItemValues, context: multiGetItemContext,
-		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs}
+		code: multiGetItemErrorCode, detail: multiGetItemDetail, safe: multiGetItemRetrySafe, after: multiGetItemRetryAfterMs,
+		achieved: multiGetItemAchieved}
 	writtenItem = itemLayout{status: multiPutItemStatus, key: multiPutItemKey, context: multiPutItemContext, code: multiPutItemErrorCode,
-		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded}
+		detail: multiPutItemDetail, safe: multiPutItemRetrySafe, after: multiPutItemRetryAfterMs, landed: multiPutItemMayHaveLanded,
+		achieved: multiPutItemAchieved}
 	// The error of a whole call has no status, because it is always a failure.
 	storeError = itemLayout{code: storeErrorErrorCode, detail: storeErrorDetail, safe: storeErrorRetrySafe, after: storeErrorRetryAfterMs,
-		landed: storeErrorMayHaveLanded}
+		landed: storeErrorMayHaveLanded, achieved: storeErrorAchieved}
 )
 
 func (r *reader) item(at *itemLayout) (f found) {
@@ -190,6 +184,9 @@ func (r *reader) item(at *itemLayout) (f found) {
 			bad.safe = r.flag()
 		case at.after:
 			bad.afterMs = r.i32()
+		case at.achieved:
+			_, f.timing = r.achieved()
+			bad.timing = f.timing
 		case at.landed:
 			landed = 0
 			if r.flag() {

@@ -32,7 +32,11 @@ const (
 	levelAny             = 10
 	statusOk             = 1
 
-	achievedEpoch = 7
+	achievedEpoch     = 7
+	achievedServerUs  = 9
+	achievedWaitCause = 10
+	achievedWaitNode  = 11
+	achievedWaitUs    = 12
 
 	consistencyLevel    = 1
 	consistencyReplicas = 2
@@ -81,6 +85,7 @@ const (
 	multiGetItemKey          = 2
 	multiGetItemValues       = 3
 	multiGetItemContext      = 4
+	multiGetItemAchieved     = 5
 	multiGetItemErrorCode    = 6
 	multiGetItemDetail       = 7
 	multiGetItemRetrySafe    = 8
@@ -94,6 +99,7 @@ const (
 	multiPutItemStatus        = 1
 	multiPutItemKey           = 2
 	multiPutItemContext       = 3
+	multiPutItemAchieved      = 4
 	multiPutItemErrorCode     = 5
 	multiPutItemDetail        = 6
 	multiPutItemRetrySafe     = 7
@@ -201,6 +207,7 @@ const (
 	storeErrorDetail        = 2
 	storeErrorRetrySafe     = 3
 	storeErrorRetryAfterMs  = 4
+	storeErrorAchieved      = 5
 	storeErrorMayHaveLanded = 6
 
 	versionValueValue     = 1

@@ -27,7 +27,7 @@ func (c *caller) begin(ctx *context.Context, name, table string) begun {
 	if c.options.Around == nil {
 		return begun{}
 	}
-	inner, done := c.options.Around(*ctx, Call{Name: name, Table: table})
+	inner, done := c.options.Around(context.WithValue(*ctx, timingKey{}, new(slowestTiming)), Call{Name: name, Table: table})
 	*ctx = inner
 	return begun{c, done}
 }

@@ -96,6 +96,11 @@ func (s *sending) ask(out *found) (*node, *setback) {
 			}
 			fault = &lost{why: "the node did not return the ring", busy: true}
 		}
+		if said != nil {
+			noteTiming(s.l.ctx, said.timing)
+		} else if fault == nil {
+			noteTiming(s.l.ctx, out.timing)
+		}
 		bad := s.setback(said, fault)
 		if s.options.OnCall != nil {
 			event := Event{Call: s.q.call, Table: s.q.table, Node: n.address, Try: len(s.tries) + 1, Duration: time.Since(began), Bytes: sent}

@@ -259,6 +259,26 @@ export interface CallEvent {
   bytes: number
 }
 
+/** Where a request spent its time in the cluster. Nodes report this if the request was slow or its trace is sampled. */
+export interface Timing {
+  /** Milliseconds from the request's arrival at the node until the response. */
+  duration: number
+  /** The cause of the longest wait: queue, disk, stall, network, silent, ring or unknown. Empty if no wait exceeded a millisecond. */
+  cause: string
+  /** The name of the node at which, or for which, the request waited. */
+  node: string
+  /** The length of that wait in milliseconds. */
+  waited: number
+}
+
+/** A whole call, as passed to the `around` hook. */
+export interface Call {
+  name: string
+  table: string
+  /** Once `work` has ended, the timing of the slowest request for which a node reported one. */
+  timing?: Timing | undefined
+}
+
 export interface StoreOptions {
   /** Milliseconds for a whole call, including retries: 2,000 by default, 60,000 at most. */
   timeout?: number | undefined
@@ -274,7 +294,7 @@ export interface StoreOptions {
   /** Returns the W3C `traceparent` to send with the next call. */
   trace?: (() => string | undefined) | undefined
   /** Wraps each whole call, for tracing. It must call `work` and await the result. It sees no key or value. */
-  around?: ((call: { name: string, table: string }, work: () => Promise<unknown>) => unknown) | undefined
+  around?: ((call: Call, work: () => Promise<unknown>) => unknown) | undefined
   /** Maps advertised node addresses to reachable ones: `{ '10.0.0.1:7311': 'localhost:17311' }`. */
   addresses?: { [address: string]: string } | undefined
 }

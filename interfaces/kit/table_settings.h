@@ -24,6 +24,7 @@ struct TableSettings {
     std::string group_by;
     ByteCount quota_bytes = 0;
     bool deletion_protection = false;
+    std::uint32_t slow_ms = 10;
     bool operator==(const TableSettings&) const = default;
 };
 
@@ -53,6 +54,8 @@ inline constexpr Setting<TableSettings> table_settings[] = {
     {"quota-bytes", &TableSettings::quota_bytes, 1000,
      "Maximum size of the table's keys and values, such as 20GiB, not counting replicas; 0 means no limit"},
     {"deletion-protection", &TableSettings::deletion_protection, 1000, "Refuse to drop the table"},
+    {"slow-ms", &TableSettings::slow_ms, 1000,
+     "Latency in milliseconds above which `ashlar slow` lists a request; 0 lists none", 3'600'000},
 };
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");

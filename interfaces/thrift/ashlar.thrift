@@ -116,6 +116,21 @@ struct Achieved {
   7: i64 epoch
   /** Whether concurrent versions were merged to produce this response. */
   8: bool merged
+  /**
+   * The time in microseconds from the request's arrival at the node until its response. Nodes from 0.10.0 on set it if
+   * the request was slower than the table's slow-ms, or if its traceparent is sampled. In a multi_get or multi_put, only
+   * the slowest item has it.
+   */
+  9: optional i64 server_us
+  /**
+   * What the request waited for longest: "queue", "disk", "stall", "network", "silent", "ring" or "unknown". Later
+   * releases may add causes. This field and the next two accompany server_us, unless no wait exceeded a millisecond.
+   */
+  10: optional string wait_cause
+  /** The name of the node at which, or for which, the request waited. */
+  11: optional string wait_node
+  /** The length of that wait in microseconds. */
+  12: optional i64 wait_us
 }
 
 /** The exception that every call throws. */
@@ -164,7 +179,10 @@ struct RequestOptions {
    * UTC, big-endian. The next two are the letters "ms", which tell the node to trust that time however old it is.
    */
   4: optional binary request_id
-  /** A W3C traceparent. Reserved: nodes accept it but do not use it. */
+  /**
+   * A W3C traceparent. The node keeps the trace ID with a slow request, and reports its timing in Achieved if the trace
+   * is sampled. A malformed value is ignored.
+   */
   5: optional string traceparent
   /**
    * Set this on a retry if an earlier attempt with the same request_id may have arrived. A serial table then returns
@@ -188,7 +206,7 @@ struct VersionValue {
 }
 
 struct HelloRequest {
-  /** The name and version of the client library, as free text. Reserved: nodes accept it but do not use it. */
+  /** The name and version of the client library, as free text. `ashlar slow` shows its first 64 bytes. */
   1: optional string client
   2: optional i32 api_version
 }

@@ -898,6 +898,73 @@ struct ReadCheckpointResponse {
   3: string checksum
 }
 
+struct SlowRequestsRequest {
+  /** How far to look back, from 1 to 3600 seconds. The default is 600. */
+  1: optional i32 since_s
+  /** Includes only the requests to this table. */
+  2: optional string table
+  /** Includes only the requests with this W3C trace ID, given as 32 hex digits. */
+  3: optional string trace_id
+}
+/**
+ * Slow requests with the same table, call, client and cause, or a single one. The fields from took_us on describe the
+ * slowest request of the group.
+ */
+struct SlowRow {
+  /** Empty if the table has been dropped. */
+  1: string table
+  2: string call
+  /** The client's user name, its address, and the library that it named in hello. Each may be empty. */
+  3: string user
+  4: string address
+  5: string library
+  /** True if there were too many groups to tell the clients apart. */
+  6: bool many_clients
+  /** As Achieved.wait_cause and Achieved.wait_node. */
+  7: string cause
+  8: string node
+  /** For the cause "network", the node at the other end of the link. */
+  9: string from_node
+  /** The three fields above in words, such as "disk of n3". */
+  10: string waited_for
+  11: i64 count
+  12: i64 failed
+  /** The time since the latest request of the group. */
+  13: i64 latest_ago_ms
+  14: i64 took_us
+  15: i64 wait_us
+  16: i64 ago_ms
+  /** The node that the client sent the request to. */
+  17: string coordinator
+  /** The first 128 bytes of the key, or of a scan's prefix. It is empty if the caller may not read the table. */
+  18: binary key
+  19: bool key_cut
+  /** If the key is withheld, a number from 1 that is equal for equal keys within this response. Otherwise 0. */
+  20: i32 hidden_key
+  /** Empty if the request had no traceparent. */
+  21: string trace_id
+}
+struct SlowRequestsResponse {
+  1: i32 status
+  /** How many requests were slow, and what most of them waited for. */
+  2: string summary
+  3: i32 since_s
+  /** The number of client requests to all tables. */
+  4: i64 requests
+  /** The number of slow requests, including those for which `groups` had no room. */
+  5: i64 slow
+  /** At most 100 groups, the largest first. */
+  6: list<SlowRow> groups
+  /** At most 100 single requests, the slowest first. */
+  7: list<SlowRow> slowest
+  /** The members that did not respond, that run a release before 0.10.0, and that started within the period. */
+  8: list<string> silent
+  9: list<string> older
+  10: list<string> restarted
+  /** The three lists above as sentences. */
+  11: list<string> notes
+}
+
 /** Requests a link with which a browser can open the console (docs/operations.md). */
 struct OpenConsoleRequest {
 }
@@ -976,6 +1043,8 @@ service AshlarAdmin {
   ExplainKeyResponse explain_key(1: ExplainKeyRequest request) throws (1: ashlar.StoreError failure)
   /** Asks all members for their condition, and reports whether the given nodes can be stopped. Since 0.10.0. */
   CheckStopResponse check_stop(1: CheckStopRequest request) throws (1: ashlar.StoreError failure)
+  /** Collects the slow requests of all members. Nodes before 0.10.0 do not have this call. */
+  SlowRequestsResponse slow_requests(1: SlowRequestsRequest request) throws (1: ashlar.StoreError failure)
   OpenConsoleResponse open_console(1: OpenConsoleRequest request) throws (1: ashlar.StoreError failure)
   /** Creates, describes or deletes a checkpoint of this node's data. */
   CheckpointResponse checkpoint(1: CheckpointRequest request) throws (1: ashlar.StoreError failure)

@@ -36,8 +36,8 @@ groups:
         annotations:
           summary: "The p99 latency of {{ $labels.call }} requests is {{ $value | humanizeDuration }}"
           action: >-
-            Run `ashlar status`. A slow or suspect node delays the others, so check its disk, CPU and network. If all
-            nodes are busy, add capacity.
+            Run `ashlar slow`, which names the disk, link, queue or stalled node that requests wait for. If all nodes
+            are busy, add capacity.
 
       - alert: AshlarNodeDown
         expr: max by (job) (ashlar_nodes{job="ashlar",state="down"}) > 0

@@ -40,11 +40,11 @@ protected:
 /// Those of one subject.
 using AdminMethods = std::span<const AdminMethod* const>;
 extern const AdminMethods status_methods, table_methods, ring_methods, job_methods, explain_methods, checkpoint_methods,
-    rights_methods;
+    rights_methods, slow_methods;
 
 inline auto admin_methods() {
-    return std::array{status_methods,  table_methods,      ring_methods,  job_methods,
-                      explain_methods, checkpoint_methods, rights_methods};
+    return std::array{status_methods,  table_methods,      ring_methods,   job_methods,
+                      explain_methods, checkpoint_methods, rights_methods, slow_methods};
 }
 
 /// nullptr: there is none.

@@ -16,6 +16,7 @@
 #include "server/console/key_list.h"
 #include "server/console/request_guard.h"
 #include "server/console/rights_json.h"
+#include "server/console/slow_json.h"
 
 namespace ashlar::host {
 namespace {
@@ -153,7 +154,13 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             return answer(later);
         }
         const View route = request.path.substr(api.size());
-        if (route == "unnamed") return ask_unnamed(user, wanted, answer);
+        if (route == "unnamed") return ask_members(port::AskUnnamed{}, user, wanted, answer);
+        if (route == "slow") {
+            auto asked = parse_slow_query(parse_query(request.query));
+            if (!asked) return answer(error_response(400, asked.error().detail));
+            asked->hides_keys = !ticket;
+            return ask_members(std::move(*asked), user, wanted, answer);
+        }
         auto body = made(route, parse_query(request.query), request.host, user);
         if (!body) return answer(error_response(404, "unknown route"));
         if (route == "overview") (*body)["login"] = login_json(user, ticket.has_value());
@@ -166,15 +173,17 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
     answer(out);
 }
 
-/// The one route that asks all members.
-void Console::ask_unnamed(const port::User& user, const std::string& wanted, const HttpServer::Answer& answer) {
+/// Serves the routes that ask all members.
+void Console::ask_members(port::AdminCall call, const port::User& user, const std::string& wanted,
+                          const HttpServer::Answer& answer) {
     if (node_calls_.under_way() >= calls_max)
         return answer(error_response(429, "the node is busy with other console requests: retry in a second"));
-    const port::AdminRequest request{port::AskUnnamed{}, node_.clock.now().steady + call_time, {}, user};
+    const port::AdminRequest request{std::move(call), node_.clock.now().steady + call_time, {}, user};
     node_calls_.ask(request, [this, wanted, answer](const NodeCalls::Told& told) {
         const auto* uses = NodeCalls::answer_in<port::UnnamedUses>(told);
-        if (uses == nullptr) return answer(error_response(*std::get<const port::Failure*>(told)));
-        const HttpResponse out = json_response(200, unnamed_json(*uses));
+        const auto* slow = NodeCalls::answer_in<port::SlowReport>(told);
+        if (uses == nullptr && slow == nullptr) return answer(error_response(*std::get<const port::Failure*>(told)));
+        const HttpResponse out = json_response(200, uses != nullptr ? unnamed_json(*uses) : slow_json(*slow));
         if (made_.size() < made_max) made_[wanted] = {out.body, node_.clock.now().steady + answer_age};
         answer(out);
     });

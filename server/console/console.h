@@ -47,7 +47,8 @@ private:
     std::optional<port::User> ticket_of(const HttpRequest& request) const;
     boost::json::object login_json(const port::User& user, bool has_ticket) const;
     void answer_get(const HttpRequest& request, const HttpServer::Answer& answer);
-    void ask_unnamed(const port::User& user, const std::string& wanted, const HttpServer::Answer& answer);
+    void ask_members(port::AdminCall call, const port::User& user, const std::string& wanted,
+                     const HttpServer::Answer& answer);
     void answer_post(const HttpRequest& request, const HttpServer::Answer& answer);
     /// Nothing: there is no such route.
     std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user);

@@ -207,6 +207,34 @@ interface Item {
 }
 type Kid = Item | string | number | false | null | undefined | '' | Kid[];
 
+/** A group of slow requests, or a single one. */
+interface SlowRow {
+  table: string;
+  call: string;
+  user: string;
+  address: string;
+  library: string;
+  many_clients: boolean;
+  node: string;
+  waited_for: string;
+  count: number;
+  failed: number;
+  latest_ago_ms: number;
+  took_us: number;
+  ago_ms: number;
+  coordinator: string;
+  key: string;
+  key_cut: boolean;
+  hidden_key: number;
+  trace_id: string;
+}
+interface SlowReport {
+  summary: string;
+  groups: SlowRow[];
+  slowest: SlowRow[];
+  notes: string[];
+}
+
 /** What a page has to draw with. */
 interface View {
   name: string;

@@ -6,6 +6,7 @@
 #include "server/inspect/stop_check.h"
 #include "server/planning/ring_changes.h"
 #include "server/quota/usage_exchange.h"
+#include "server/slow_log/slow_log.h"
 
 namespace ashlar::server {
 namespace {
@@ -32,6 +33,8 @@ OperatorModules::OperatorModules(node::Node& node)
     attach<StopCheck>(node, at);
     jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
                                     at.missing, at.changes, at.guard);
+    const auto& slow = attach<slow_log::SlowLog>(node, at);
+    watch.explain_slowness([&slow] { return slow.recent_cause(); });
 }
 
 }  // namespace ashlar::server

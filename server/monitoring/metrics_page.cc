@@ -13,9 +13,8 @@
 namespace ashlar::host {
 namespace {
 
-/// In the order of port::Call.
-constexpr std::array<View, RequestMetrics::calls> call_names{"get",       "put",  "remove", "exists", "multi_get",
-                                                             "multi_put", "scan", "put_if", "settle", "increment"};
+using port::call_names;
+
 /// In the order of RequestResult.
 constexpr std::array<View, RequestMetrics::results> result_names{
     "ok",       "invalid_request", "unavailable", "timed_out",   "overloaded", "not_authorized", "no_space",

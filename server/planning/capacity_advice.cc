@@ -251,9 +251,11 @@ private:
         });
         if (!any_waits) return false;
         // A node's load includes the time that it waits for other replicas, so it does not say which node is slow.
+        const std::string cause = group_.slow_cause ? group_.slow_cause() : "";
         return say(State::slow,
-                   "requests are slow although their coordinators are not busy. The cause may be the network or the "
-                   "disk of any replica, so run `ashlar doctor` on every node. Adding nodes would not help");
+                   kit::text("requests are slow although their coordinators are not busy",
+                             cause.empty() ? "" : ", and on this node most of them waited for " + cause,
+                             ". Run `ashlar slow` to see where the time goes. Adding nodes would not help"));
     }
 
     bool is_ample() {

@@ -5,6 +5,7 @@
 // nothing for growing, and forbids shrinking (docs/internals/decisions/033-capacity-by-load.md).
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct CapacityGroup {
     std::vector<CapacityNode> nodes;   ///< members, also those that leave
     std::vector<std::string> waiting;  ///< new nodes there
     bool moves = false;                ///< partitions move, here or elsewhere
+    /// If set, returns what most of this node's slow requests waited for, or an empty string if it cannot tell.
+    std::function<std::string()> slow_cause{};
 };
 
 /// What has a share of the keys. Where some run several nodes these are machines, and all that the advice counts and

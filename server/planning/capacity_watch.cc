@@ -103,6 +103,7 @@ CapacityGroup CapacityWatch::group(const std::string& datacentre) const {
     CapacityGroup out;
     out.datacentre = datacentre;
     out.moves = agreed().move.any();
+    out.slow_cause = slow_cause_;
     const Replication widest = widest_replication(agreed().tables);
     out.replicas = widest.replicas;
     for (const auto& [name, replicas] : widest.per_datacentre)

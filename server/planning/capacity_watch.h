@@ -3,6 +3,7 @@
 // Every node does so by itself, from gossip: any of them can answer, and nothing is lost when one fails. Loop only.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -31,6 +32,9 @@ public:
     /// The advice by the usual rules, each with what autoscale says there.
     std::vector<port::CapacityAdvice> status() const;
 
+    /// `cause` supplies CapacityGroup::slow_cause.
+    void explain_slowness(std::function<std::string()> cause) { slow_cause_ = std::move(cause); }
+
     /// In place of the last one. Only this node knows it.
     Result<void> keep(port::AutoscaleNote note, Instant now);
     const port::AutoscaleNote& note() const { return note_; }
@@ -52,6 +56,7 @@ private:
     const ring::Replicators& replicators_;
     Log& log_;
     NamedEdits names_;
+    std::function<std::string()> slow_cause_;
     std::map<std::string, Watched> watched_;  ///< by data centre; "": the whole cluster
     Instant look_at_{0};
     port::AutoscaleNote note_;

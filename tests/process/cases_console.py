@@ -14,7 +14,7 @@ from client import PutRequest
 from cluster import WholeCluster
 from harness import PATIENCE_S, WAS_PAUSED, Cli, Workspace, wait_until
 
-PAGES = ["overview", "nodes", "tables", "keys", "changes", "rights", "nodes/n1"]
+PAGES = ["overview", "nodes", "tables", "slow", "keys", "changes", "rights", "nodes/n1"]
 # Where pictures of the pages go, for people to look at; none without it.
 SHOTS = os.environ.get("ASHLAR_SHOTS")
 

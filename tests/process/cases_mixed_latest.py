@@ -7,6 +7,8 @@ from cases_groups import DAYS, create, fill, left_s, listed
 from cases_lost_majority import KEYS, Recovering
 from cases_mixed import LATEST, NEW, OLD, SMALL, Mixed, load_tests  # noqa: F401
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
+from cases_slow import during_pause, to_all
+from client import GetRequest
 from harness import Cli, Workspace, plugin_directory, wait_until
 from rivals import Rivals
 from traffic import ALL, missing
@@ -55,6 +57,19 @@ class Doubling(BesideTheLastRelease):
         with cluster.store(2) as store:
             wait_until("every key from all replicas", lambda: not missing(store, keys, ALL))
         wait_until("equal replicas", lambda: old("verify").returncode == 0)
+
+
+class SlowRequests(BesideTheLastRelease):
+    def test_an_older_replica_is_named_without_a_cause(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        cli = Cli(cluster.daemons[1])
+        with cluster.store(0) as store:
+            found = during_pause(cluster.daemons[2], lambda: store.get(GetRequest(table="default", key=b"k", options=to_all())))
+        self.assertEqual((found.achieved.wait_cause, found.achieved.wait_node), ("unknown", "n3"))
+        report = cli.json("slow")[1]
+        self.assertEqual((report["slowest"][0]["waited_for"], report["older"], report["silent"]), ("n3 (cause unknown)", ["n3"], []))
+        self.assertIn(b"older version that does not support this call", Cli(cluster.daemons[2])("slow").stderr)
+        self.assertIn(b"requires version 0.10.0", cli("table", "alter", "default", "--slow-ms", "50").stderr)
 
 
 class SerialTables(BesideTheLastRelease):

@@ -99,6 +99,7 @@ class EachCall(WithUsers):
             "open_console": (admin.OpenConsoleRequest(), status), "describe_cluster": (admin.DescribeClusterRequest(), status),
             "check_stop": (admin.CheckStopRequest(nodes=[], ignored_tables=[]), status),
             "history": (admin.HistoryRequest(), status), "unnamed_uses": (admin.UnnamedUsesRequest(), status),
+            "slow_requests": (admin.SlowRequestsRequest(), status),
             "explain_key": (admin.ExplainKeyRequest(**key), ["read"]), "change_ring": (admin.ChangeRingRequest(action="pause"), ["operate"]),
             "scrub": (admin.ScrubRequest(), ["operate"]), "repair": (admin.RepairRequest(), ["operate"]),
             "cancel_errand": (admin.CancelErrandRequest(errand=1), ["operate"]),

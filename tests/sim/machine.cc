@@ -102,6 +102,7 @@ void Machine::go_down(Loss loss) {
     when_stopped_ = nullptr;
     gathered_.clear();
     paused_until_ = Instant{0};
+    stalled_since_.reset();
     wall_least_ = WallTime{0};
     // The next life has another clock. Elsewhere the figure matters little, and recorded seeds keep their traces.
     if (reports_.busy) busy_told_ = Instant{0};
@@ -160,6 +161,7 @@ void Machine::later(Duration wait, std::function<void()> act) {
 
 void Machine::step(const port::Event& event) {
     Now now{steady(), wall_for_node()};
+    if (stalled_since_) report_stall(now);
     node_->step(now, event, *this);
     audit_gossip(std::holds_alternative<port::TurnEnded>(event));
     if (node_->ring().epoch != epoch_) {

@@ -100,6 +100,7 @@ struct OwnedAnswer {
     std::optional<port::Table> table;
     std::optional<port::RingReport> ring;
     port::Confirmation confirmation;
+    std::optional<port::SlowReport> slow;
 };
 using Answered = std::function<void(const OwnedAnswer&)>;
 
@@ -197,6 +198,8 @@ public:
     void exhaust_disk();
     /// No sync of the engine begins any more in this life.
     void stall_syncs() { stalled_life_ = life_; }
+    /// Every sync, and every read that needs the disk, takes this much longer.
+    void slow_disk(Duration by) { disk_slower_by_ = by; }
     /// No more faults.
     void heal();
     const node::Node* node() const { return node_.get(); }
@@ -311,6 +314,11 @@ private:
     // machine_gossip.cc: checks and planted bugs of gossip and purges in large clusters
     void audit_gossip(bool ends_turn);
     void bend_gossip(wire::Message& message);
+    // machine_slow.cc: stalls, and planted bugs of the report of slow requests
+    void report_stall(const Now& now);
+    void bend_slow_log();
+    void bend_waits(NodeId from, wire::Message& message);
+    void bend_slow_call(port::AdminRequest& order);
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);
@@ -339,7 +347,7 @@ private:
     void step(const port::Event& event);
     void tell_busy();
     void end_turn_soon();
-    void take(const OwnedOrder& owned, const Answered& answered);
+    void take(const OwnedOrder& owned, const Answered& answered, Instant arrived);
     void expect_answer(port::Ticket ticket, Instant by);
     void start_lane(port::WorkQueue lane);
     void carry_out(port::WorkQueue lane, Waiting waiting);
@@ -376,6 +384,10 @@ private:
     Instant paused_until_{0};
     Instant dozed_off_{0};
     Duration dozed_{0};
+    std::optional<Instant> stalled_since_;  ///< The start of a pause that the node has not been told of yet.
+    Duration disk_slower_by_{0};
+    NodeId last_reader_;                ///< For a planted bug, the replica whose read response came last.
+    std::set<std::string> shown_keys_;  ///< For a planted bug, the users who have asked for slow requests.
     Seat seat_;
     std::size_t place_ = 0;
     wire::Sender self_;

@@ -24,6 +24,7 @@ OwnedAnswer::One own(const port::ReplyItem& item) {
         out.may_have_landed = item.failure->may_have_landed;
     }
     out.achieved = item.achieved;
+    out.achieved.timing = nullptr;
     return out;
 }
 
@@ -35,15 +36,16 @@ constexpr Duration admin_max = seconds(10);
 
 void Machine::send(OwnedOrder owned, Answered answered) {
     bend_groups(owned, answered);
-    agenda_.in(delay(milliseconds(1)),
-               [this, owned = std::move(owned), answered = std::move(answered)] { take(owned, answered); });
+    agenda_.in(delay(milliseconds(1)), [this, owned = std::move(owned), answered = std::move(answered)] {
+        take(owned, answered, agenda_.now());
+    });
 }
 
-void Machine::take(const OwnedOrder& owned, const Answered& answered) {
+void Machine::take(const OwnedOrder& owned, const Answered& answered, Instant arrived) {
     if (agenda_.now() < paused_until_) {
         // Its bytes wait until they are read, or go with the process.
-        agenda_.at(paused_until_, [this, owned, answered, life = life_] {
-            if (life == life_) return take(owned, answered);
+        agenda_.at(paused_until_, [this, owned, answered, arrived, life = life_] {
+            if (life == life_) return take(owned, answered, arrived);
             OwnedAnswer lost;
             lost.kind = OwnedAnswer::Kind::lost;
             answered(lost);
@@ -80,6 +82,7 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered) {
     order.from_key = owned.from_key;
     order.to_key = owned.to_key;
     order.increment = owned.increment;
+    order.unread = agenda_.now() - arrived;
     if (!owned.user.empty())
         order.user = &connections_.try_emplace(owned.user, port::User{{owned.user, {}, {}}}).first->second;
     bend(order);
@@ -104,6 +107,7 @@ void Machine::expect_answer(port::Ticket ticket, Instant by) {
 void Machine::administer(port::AdminRequest order, Answered answered) {
     if (!up()) return;
     bend(order);
+    bend_slow_call(order);
     // As the admin port does: a change of rights asks all members before its vote, and after it.
     if (!std::holds_alternative<port::ChangeRing>(order.call)) order.deadline = steady() + admin_max;
     order.ticket = port::Ticket{++tickets_};
@@ -143,6 +147,7 @@ void Machine::refuse(port::Ticket ticket, const port::Failure& failure) {
     OwnedAnswer out;
     out.kind = OwnedAnswer::Kind::failure;
     out.failure = failure;
+    out.failure.achieved.timing = nullptr;
     answer(ticket, std::move(out));
 }
 
@@ -154,6 +159,7 @@ void Machine::answer(port::Ticket ticket, const port::AdminAnswer& given) {
     }
     if (const auto* changed = std::get_if<port::ClusterChanged>(&given)) out.confirmation = changed->confirmation;
     if (const auto* report = std::get_if<port::RingReport>(&given)) out.ring = *report;
+    if (const auto* report = std::get_if<port::SlowReport>(&given)) out.slow = *report;
     answer(ticket, std::move(out));
 }
 
@@ -174,7 +180,9 @@ void Machine::start_lane(port::WorkQueue lane) {
     Waiting next = state.queue.front();
     state.queue.pop_front();
     state.busy = true;
-    later(lane_delay(), [this, lane, next] { carry_out(lane, next); });
+    const bool serves_requests = lane == port::WorkQueue::sync || lane == port::WorkQueue::read;
+    later(lane_delay() + (serves_requests ? disk_slower_by_ : Duration{0}),
+          [this, lane, next] { carry_out(lane, next); });
 }
 
 void Machine::carry_out(port::WorkQueue lane, Waiting waiting) {

@@ -185,6 +185,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         bend(message);
         bend_groups(message);
         bend_consensus(message);
+        bend_waits(reader->sender().node, message);
         if (bend_serial(reader->sender().node, message)) continue;
         audit_heard(reader->sender().node, message);
         step(port::Heard{reader->sender(), channel, &message});
@@ -206,6 +207,7 @@ void Machine::pause(Duration length) {
     if (!up()) return;
     trace_.note(agenda_.now(), seat_.name, " pauses for ", length.us, " us");
     if (paused_until_ + seconds(1) < agenda_.now()) dozed_off_ = agenda_.now();
+    if (paused_until_ <= agenda_.now()) stalled_since_ = agenda_.now();
     paused_until_ = std::max(paused_until_, agenda_.now() + length);
     dozed_ = paused_until_ - dozed_off_;
 }

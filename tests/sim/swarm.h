@@ -58,12 +58,12 @@ enum class Sabotage : std::uint8_t {
     list_trusts_digest,        ///< a replica's hash of a list counts without being compared
     skip_slices,               ///< of the slices of a group that differ, only some are fetched
     // Of preference lists, overwrites and machines.
-    keep_old_lists = 44,  ///< preference lists are not computed again when a node is replaced
-    overwrite_unread = 45,    ///< an overwrite replaces what its coordinator holds, whatever other replicas have
-    miss_rack,  ///< a walk stops as soon as it has met enough nodes, whatever their racks
-    shift_halves,  ///< after a doubling, the second half of a partition gets the owners of the next one
-    forget_machines = 48,     ///< what nodes say of their machines is not heard
-    leave_one_of_machine,     ///< of a machine that is to leave only one node does
+    keep_old_lists = 44,    ///< preference lists are not computed again when a node is replaced
+    overwrite_unread = 45,  ///< an overwrite replaces what its coordinator holds, whatever other replicas have
+    miss_rack,              ///< a walk stops as soon as it has met enough nodes, whatever their racks
+    shift_halves,           ///< after a doubling, the second half of a partition gets the owners of the next one
+    forget_machines = 48,   ///< what nodes say of their machines is not heard
+    leave_one_of_machine,   ///< of a machine that is to leave only one node does
     // Of serial tables.
     forget_promises = 50,  ///< a promise is given before anything of it is on the disk
     show_unsynced,         ///< a read shows what the owners have not synced yet
@@ -105,6 +105,10 @@ enum class Sabotage : std::uint8_t {
     skip_survivor,              ///< a recovery does not ask one of the survivors
     recover_without_leap,       ///< a recovery skips a single epoch
     take_removed_state,         ///< the state of a force-removed node is taken if its epoch is higher
+    // Of the report of slow requests.
+    disk_counts_as_network = 120,  ///< the coordinator ignores how a replica accounts for its time
+    blame_helper,                  ///< the replica that answered a speculative read is blamed for the wait
+    show_revoked_keys,             ///< a user who was once shown the keys of a table is shown them for ever
 };
 
 /// What keys look like: it matters where their order decides who owns them.
@@ -126,7 +130,7 @@ struct Swarm {
     std::uint64_t get = 0, put_blind = 0, put_context = 0, put_overwrite = 0, remove = 0, put_if = 0, multi = 0,
                   scan = 0,
                   exists = 0;  ///< weights
-    std::uint64_t merge = 0;       ///< weight of operations on values that merge
+    std::uint64_t merge = 0;   ///< weight of operations on values that merge
     std::uint32_t merged_keys = 0;
     std::uint64_t list = 0, touch = 0;  ///< weights
     std::uint32_t groups = 1;           ///< of KeyShape::grouped

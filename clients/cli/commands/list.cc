@@ -12,7 +12,7 @@ AddVerbs add_get, add_put, add_exists, add_scan, add_import, add_export, add_key
     add_cluster, add_rights, add_cluster_autoscale, add_cluster_simulate, add_plugin, add_config, add_doctor,
     add_playground, add_backup_create, add_backup, add_backup_verify, add_backup_get, add_backup_prune,
     add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine,
-    add_restarts;
+    add_restarts, add_slow;
 
 namespace {
 
@@ -27,7 +27,7 @@ void group_commands(Verb& ashlar) {
     group("Data commands", {"get", "put", "update", "remove", "exists", "scan", "settle"});
     group("Table and backup commands", {"table", "import", "export", "backup"});
     group("Cluster commands", {"status", "cluster", "node", "ring", "console"});
-    group("Repair and diagnostic commands", {"repair", "verify", "scrub", "job", "key", "doctor"});
+    group("Repair and diagnostic commands", {"slow", "repair", "verify", "scrub", "job", "key", "doctor"});
     group("Security commands", {"cert", "acl"});
     group("Node configuration commands", {"config", "plugin", "machine"});
     group("Testing commands", {"playground", "bench"});
@@ -73,6 +73,7 @@ void add_data_examples(Verb& ashlar) {
 
 void add_operation_examples(Verb& ashlar) {
     ashlar.verb("status").examples = {"ashlar status", "ashlar status --admin db2 --counters"};
+    ashlar.verb("slow").examples = {"ashlar slow", "ashlar slow -t carts --since 1h --requests"};
     ashlar.verb("repair").examples = {"ashlar repair -t carts"};
     ashlar.verb("key").verb("explain").examples = {"ashlar key explain ann -t carts"};
     ashlar.verb("config").verb("show").examples = {"ashlar config show listen"};
@@ -133,6 +134,7 @@ void add_verbs(Verb& ashlar) {
                           add_keys_revoke,
                           add_keys_status,
                           add_bench,
+                          add_slow,
                           add_console})
         add(ashlar);
     group_commands(ashlar);

@@ -1,4 +1,5 @@
 // See system.js.
+import * as asyncHooks from 'node:async_hooks'
 import * as crypto from 'node:crypto'
 import * as dns from 'node:dns/promises'
 import * as events from 'node:events'
@@ -10,4 +11,4 @@ import * as util from 'node:util'
 import * as zlib from 'node:zlib'
 import system from './system.js'
 
-Object.assign(system.given, { crypto, dns, events, fs, net, path, tls, util, zlib })
+Object.assign(system.given, { asyncHooks, crypto, dns, events, fs, net, path, tls, util, zlib })

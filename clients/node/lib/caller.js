@@ -13,6 +13,7 @@ const { LEAST_TRY_MS, Node } = require('./node.js')
 const { LEVELS } = require('./options.js')
 const { Ring } = require('./ring.js')
 const { Tables } = require('./tables.js')
+const { noteTiming } = require('./timing.js')
 const { refusalOf, Writer } = require('./wire.js')
 
 const BUDGET = 1000 // repeats of the whole store, so that a killed node with as many calls under way costs no error
@@ -214,6 +215,7 @@ class Caller {
           connection.send(writer, tryMs, resolve, reject)
           sent = writer.at
         })
+        if (this.options.around) noteTiming(request, answer)
         if (answer.good) {
           if (this.options.onCall) this.#tell(request, node, tries.length + 1, began, undefined, sent)
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)

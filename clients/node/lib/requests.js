@@ -6,6 +6,7 @@ const { encoded, Entry, inside, removed, written } = require('./entry.js')
 const { expiry, lifetime, SPARE } = require('./expiry.js')
 const { hookFailed } = require('./log.js')
 const { check } = require('./options.js')
+const { observe } = require('./timing.js')
 const { valuesOf } = require('./values.js')
 
 /** @typedef {import('./limit.js').Limit} Limit */
@@ -100,9 +101,10 @@ class Requests {
   async #around(around, name, work) {
     /** @type {Promise<T> | undefined} */
     let done
+    const call = { name, table: this.name }
     try {
-      await around({ name, table: this.name }, () => {
-        done ??= work()
+      await around(call, () => {
+        done ??= observe(call, work)
         return done
       })
     } catch (why) {

@@ -5,6 +5,8 @@ const given = {}
 
 module.exports = {
   given,
+  /** @returns {typeof import('node:async_hooks')} */
+  get asyncHooks() { return given.asyncHooks ?? require('node:async_hooks') },
   /** @returns {typeof import('node:crypto')} */
   get crypto() { return given.crypto ?? require('node:crypto') },
   /** @returns {typeof import('node:dns/promises')} */

@@ -8,7 +8,8 @@ from __future__ import annotations
 import contextlib
 from typing import Any, Awaitable, Callable, ContextManager, Iterator, Optional, Protocol, TypeVar
 
-from ._rules import Call, Core, Steps
+from ._rules import Core, Steps
+from ._timing import OBSERVED, Call
 
 T = TypeVar("T")
 Around = Callable[[Call], ContextManager[Any]]
@@ -35,12 +36,15 @@ def observed(core: Core, around: Around, steps: Steps[T], table: str) -> Iterato
             raise
         core.hook_failed("around")
     failure: Optional[BaseException] = None
+    outer = OBSERVED.get()
+    OBSERVED.set(call)
     try:
         yield
     except BaseException as why:
         failure = why
         raise
     finally:
+        OBSERVED.set(outer)  # reset() would fail if the garbage collector ends an abandoned task in another context.
         try:
             hook.__exit__(type(failure) if failure else None, failure, failure.__traceback__ if failure else None)
         except Exception as why:

@@ -16,6 +16,7 @@ from ._codec import Fields
 from ._contention import Contention, Wait
 from ._nodes import NEVER, PATIENCE, Nodes, log
 from ._ring import Ring, text
+from ._timing import OBSERVED, note_response, note_timing
 from ._version import VERSION
 from .errors import (CLOSED, CORRUPT, IO, NO_SPACE, NOT_AUTHORIZED, NOT_FOUND, OVERLOADED, TIMED_OUT, UNAVAILABLE, AshlarError, NotAuthorized, OutcomeUnknown,
                      Rejected, Unavailable, rejection)
@@ -48,13 +49,6 @@ class Event(NamedTuple):
     code: int         # 0: it worked; -1: no answer; else ERROR_* of the API
     sent: int         # bytes
     received: int
-
-
-class Call(NamedTuple):
-    """A whole call with all its attempts, as passed to the `around` hook. It contains no key or value."""
-
-    name: str   # get, put, update, ...: each page of a scan is a `scan`
-    table: str
 
 
 class Lost(Exception):
@@ -237,6 +231,11 @@ class Core(Nodes):
                         code = UNAVAILABLE
                     if request.kind and landed:
                         request.landed = request.landed or node
+            observed = OBSERVED.get()
+            if observed and good:
+                note_response(observed, request.name, good, ACHIEVED.get(request.name, 0))
+            elif observed and bad:
+                note_timing(observed, bad.get(api.STORE_ERROR_ACHIEVED))
             if self.on_call:
                 try:
                     self.on_call(Event(request.name.decode(), request.table, node, len(tries) + 1, self.clock() - request.began, code,

@@ -109,6 +109,7 @@ struct Node::Components {
 
     ClockWatch clock_watch{parts.limits.clock_skew, *parts.log};
     std::vector<ledger::Gap> newly_missing;  ///< marked with the state that is being stored
+    port::Stall stall;                       ///< The latest one.
     bool begun = false;
     enum class Stop : std::uint8_t { no, draining, storing, done } stopping = Stop::no;
     Epoch no_hints_in;  ///< the latest in which may_leave_hints() found none

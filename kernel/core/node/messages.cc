@@ -52,6 +52,7 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
                    [&](const port::Woken&) { armed = port::never; },
                    [&](const port::StopAsked&) { close(turn); },
                    [](const port::TurnEnded&) {},
+                   [](const port::Stall&) {},  // handled by Node::step
                    [&](const port::BusyMeasured& busy) { tell_busy(turn.now.steady, busy); },
                },
                event);
@@ -138,6 +139,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    // `ashlar node safe-to-stop`.
                    [&](const wire::ConditionRequest&) { pass_on(); },
                    [&](const wire::ConditionResponse&) { pass_on(); },
+                   // `ashlar slow`.
+                   [&](const wire::SlowLogRequest&) { pass_on(); },
+                   [&](const wire::SlowLogResponse&) { pass_on(); },
                    // `ashlar cluster plan balance`.
                    [&](const wire::LoadRequest& m) { load_survey.hear(turn, from, m); },
                    [&](const wire::LoadResponse& m) { load_survey.hear(turn, from, m); },
@@ -154,7 +158,8 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
 void Node::Components::administer(const port::Turn& turn, const port::AdminRequest& request) {
     const port::Ticket ticket = request.ticket;
     if (stopping != Stop::no) return port::refuse(turn, ticket, fail(Code::closed, "this node is stopping"));
-    if (turn.now.steady < away_until && !std::holds_alternative<port::ExplainKey>(request.call))
+    if (turn.now.steady < away_until && !std::holds_alternative<port::ExplainKey>(request.call) &&
+        !std::holds_alternative<port::AskSlow>(request.call))
         return port::refuse(turn, ticket, fail(Code::unavailable, std::string(request::was_away_words)));
     const port::Need need = std::visit([](const auto& call) { return call.need(); }, request.call);
     if (auto allowed = guard.admit(turn.now, request.user, need); !allowed)

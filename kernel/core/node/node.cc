@@ -85,8 +85,12 @@ WallTime Node::Components::read_clock(const Now& now) {
 
 void Node::step(const Now& now, const port::Event& event, port::Effects& effects) {
     Components& components = *components_;
+    if (const auto* stall = std::get_if<port::Stall>(&event)) {
+        components.stall = *stall;
+        return components.coordinator.slow_requests().stalled(*stall);
+    }
     const Now told{now.steady, components.read_clock(now)};
-    port::Turn turn{told, effects};
+    port::Turn turn{told, effects, components.stall};
     if (const std::uint32_t life = components.members.newer_incarnation(); life != 0)
         components.quarantine.stand_as_copy(life);
     if (components.quarantine.stands()) return components.quarantine.step(turn, event);
@@ -121,9 +125,25 @@ void Node::attach(std::unique_ptr<Module> module) {
 
 Services Node::services() {
     Components& c = *components_;
-    return {c.parts,        c.engine,     c.works,       c.changes, c.guard,        c.members,
-            c.health,       c.catalogue,  c.replicators, c.missing, c.maintenance,  c.anti_entropy,
-            c.block_repair, c.ring_mover, c.load_survey, c.forest,  c.range_hashes, c.hints};
+    return {c.parts,
+            c.engine,
+            c.works,
+            c.changes,
+            c.guard,
+            c.members,
+            c.health,
+            c.catalogue,
+            c.replicators,
+            c.missing,
+            c.maintenance,
+            c.anti_entropy,
+            c.block_repair,
+            c.ring_mover,
+            c.load_survey,
+            c.forest,
+            c.range_hashes,
+            c.hints,
+            c.coordinator.slow_requests()};
 }
 
 const Ring& Node::ring() const {

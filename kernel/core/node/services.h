@@ -7,6 +7,7 @@
 #include "repair/bad_block_repair.h"
 #include "repair/engine_maintenance.h"
 #include "repair/scheduler/anti_entropy.h"
+#include "request/coordinator/slow_requests.h"
 
 namespace ashlar::node {
 
@@ -29,6 +30,7 @@ struct Services {
     repair::HashTrees& forest;
     repair::RangeHashes& range_hashes;
     const handoff::Hints& hints;
+    request::SlowRequests& slow_requests;
 };
 
 }  // namespace ashlar::node

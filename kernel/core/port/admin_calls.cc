@@ -99,4 +99,8 @@ Need AskUnnamed::need() const {
     return {kit::right::status, "view ungranted access"};
 }
 
+Need AskSlow::need() const {
+    return {kit::right::status, "view slow requests"};
+}
+
 }  // namespace ashlar::port

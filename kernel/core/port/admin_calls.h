@@ -13,6 +13,7 @@
 #include "port/explanation.h"
 #include "port/request.h"
 #include "port/ring_request.h"
+#include "port/slow_report.h"
 #include "port/user.h"
 
 namespace ashlar::port {
@@ -88,9 +89,17 @@ struct CheckStop {
     std::vector<std::string> ignored_tables{};  ///< their availability and data do not count
     Need need() const;
 };
+/// Asks all members for their slow requests.
+struct AskSlow {
+    Duration since = seconds(600);
+    std::string table{};  ///< If empty, all tables are included.
+    wire::TraceId trace{};
+    bool hides_keys = false;  ///< Keys are withheld even if the user may read them.
+    Need need() const;
+};
 
 using AdminCall = std::variant<CreateTable, DropTable, AlterTable, ExplainKey, Scrub, Repair, CancelJob, ChangeRing,
-                               AskCheckpoint, ReadCheckpoint, AlterCluster, AskUnnamed, CheckStop>;
+                               AskCheckpoint, ReadCheckpoint, AlterCluster, AskUnnamed, CheckStop, AskSlow>;
 
 struct AdminRequest {
     AdminCall call;
@@ -151,6 +160,6 @@ struct StopReport {
 };
 
 using AdminAnswer = std::variant<TableChanged, ClusterChanged, JobStarted, Explanation, RingReport, Checkpoint,
-                                 CheckpointPiece, UnnamedUses, StopReport>;
+                                 CheckpointPiece, UnnamedUses, StopReport, SlowReport>;
 
 }  // namespace ashlar::port

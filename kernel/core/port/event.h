@@ -61,7 +61,17 @@ struct BusyMeasured {
     const wire::ClientTimes* clients = nullptr;
 };
 
+/// The event loop could not take new events for this time, because a turn was long or the process was not running. The
+/// host reports it before the events that had to wait. It serves only to explain latency, and changes no decision.
+struct Stall {
+    Instant began{0};
+    Instant ended{0};
+
+    /// Whether events that waited for this stall may still be arriving, since a backlog takes several turns.
+    bool has_backlog(Instant now) const { return now.us - ended.us < (ended.us - began.us) >> 3; }
+};
+
 using Event = std::variant<const Request*, const AdminRequest*, WorkDone, Woken, TurnEnded, StopAsked, Heard, LinkLost,
-                           BusyMeasured>;
+                           BusyMeasured, Stall>;
 
 }  // namespace ashlar::port

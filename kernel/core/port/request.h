@@ -4,6 +4,7 @@
 // longer the node copies. The server has checked frame and container bounds; the node checks everything else.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -16,6 +17,7 @@
 #include "kit/serial_entry.h"
 #include "kit/table_settings.h"
 #include "wire/increment.h"
+#include "wire/slow_log_messages.h"
 
 namespace ashlar::port {
 
@@ -28,6 +30,9 @@ struct Ticket {
 };
 
 enum class Call : std::uint8_t { get, put, remove, exists, multi_get, multi_put, scan, put_if, settle, increment };
+inline constexpr std::array<View, 10> call_names{"get",       "put",  "remove", "exists", "multi_get",
+                                                 "multi_put", "scan", "put_if", "settle", "increment"};
+static_assert(call_names.size() == static_cast<std::size_t>(Call::increment) + 1);
 
 /// One key of a request: the whole of a get or put, one item of a multi_get or multi_put.
 struct Item {
@@ -73,6 +78,18 @@ struct Request {
     ScanPurpose purpose = ScanPurpose::unstated;
     const User* user = nullptr;  ///< nullptr: the node itself, which may do everything
     wire::Increment increment = {};
+    Duration unread{0};  ///< How long the request waited in its socket because the event loop was stalled.
+    wire::TraceId trace = {};
+    bool is_sampled = false;  ///< The client records this trace, so the reply has a Timing even if it is fast.
+};
+
+/// Where a request's time went, for the client's trace.
+struct Timing {
+    Duration took{0};
+    // The longest wait. The cause is `none` if no wait exceeded a millisecond.
+    wire::WaitCause cause = wire::WaitCause::none;
+    View node;
+    Duration waited{0};
 };
 
 /// What became of a request. In every answer and every failure.
@@ -85,6 +102,7 @@ struct Achieved {
     std::uint32_t replicas = 0;
     Epoch epoch;
     bool merged = false;
+    const Timing* timing = nullptr;  ///< Set for slow and sampled requests, and valid as long as the reply's views.
 };
 
 /// A version as the client gets it.

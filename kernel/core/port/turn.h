@@ -6,9 +6,12 @@
 
 namespace ashlar::port {
 
+inline constexpr Stall no_stall{};
+
 struct Turn {
     const Now& now;
     Effects& effects;
+    const Stall& stall = no_stall;  ///< The latest stall of the event loop.
 };
 
 /// Refuses a call of an operator.

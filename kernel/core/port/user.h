@@ -14,12 +14,15 @@ struct User {
     std::string address{};             ///< from where, for people
     bool is_node = false;              ///< the certificate is a node's, which may do everything
     WallTime expires{0};               ///< when the first certificate of its chain does; 0: never
+    std::string library{};             ///< What the client called itself in `hello`.
 
     const std::string& name() const { return certificate.name; }
 
     // What access::Guard has worked out, so that a request takes one look.
     mutable std::uint64_t known_in = 0;
     mutable const kit::Rights* by_table = nullptr;
+    /// The number that request::ClientNames has given this client. Reset it to 0 after changing a name above.
+    mutable std::uint32_t client_number = 0;
 };
 
 /// The node itself, or whoever has its key.

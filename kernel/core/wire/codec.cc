@@ -6,6 +6,7 @@
 
 #include "wire/repair_fields.h"
 #include "wire/serial_fields.h"
+#include "wire/slow_log_fields.h"
 
 namespace ashlar::wire {
 namespace {
@@ -81,7 +82,7 @@ const char* name_of(const Message& message) {
         "rights_request",   "rights_response", "serial_request",    "serial_response",
         "serial_read",      "serial_write",    "serial_vote",       "decided",
         "usage_report",     "usage_totals",    "condition_request", "condition_response",
-        "clear_request",    "clear_response"};
+        "clear_request",    "clear_response",  "slow_log_request",  "slow_log_response"};
     return names[message.index()];
 }
 

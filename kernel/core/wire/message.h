@@ -18,6 +18,8 @@
 #include "wire/roster_entry.h"
 #include "wire/scan_line.h"
 #include "wire/serial_messages.h"
+#include "wire/slow_log_messages.h"
+#include "wire/wait.h"
 
 namespace ashlar::wire {
 
@@ -46,6 +48,7 @@ struct ReadResponse {
     std::uint64_t digest = 0;  ///< kit::hash64 of the entry; 0 when nothing is held
     bool complete = true;      ///< an owner that holds all of the range: its "nothing" counts
     bool returned = false;     ///< but others may still hold hints for it (handoff/awaited_hints.h)
+    Waited waited = {};
 };
 struct WriteRequest {
     Ref ref;
@@ -60,6 +63,7 @@ struct WriteResponse {
     Ref ref;
     Fault fault;
     bool synced = false;
+    Waited waited = {};
 };
 /// Entries of one partition, in the engine's order.
 struct ScanRequest {
@@ -88,6 +92,7 @@ struct ScanResponse {
     bool returned = false;  ///< as ReadResponse::returned
     // Since protocol 11.
     std::uint64_t digest = 0;  ///< given: in the place of the lines (request/scan/range_read.h)
+    Waited waited = {};
 };
 /// What is known of a write that failed.
 enum class Landed : std::uint8_t {
@@ -144,6 +149,7 @@ struct ForwardResponse {
     Epoch epoch;
     bool merged = false;
     Landed landed = Landed::unsaid;  ///< of a write with a fault
+    Waited waited = {};
 };
 
 /// A write for several nodes of one data centre, sent there once: whoever gets it takes it too and hands it onward.
@@ -165,8 +171,8 @@ struct GossipDigest {
     std::vector<HeartbeatMark> heartbeats{};  ///< in large clusters, instead of `marks`; sorted by node
 };
 struct GossipDelta {
-    std::vector<RosterEntry> entries;  ///< newer than the digest said
-    std::vector<RosterMark> wanted;    ///< the digest knew newer: send these
+    std::vector<RosterEntry> entries;         ///< newer than the digest said
+    std::vector<RosterMark> wanted;           ///< the digest knew newer: send these
     std::vector<HeartbeatMark> heartbeats{};  ///< higher than those of the digest; sorted by node
 };
 struct Probe {
@@ -249,6 +255,7 @@ struct HintAck {
 struct ForwardReady {
     Ref ref;    ///< of the ForwardRequest
     Ref there;  ///< names the order to the one that is ready
+    Waited waited = {};
 };
 /// Said to one node only, once.
 struct ForwardStart {
@@ -384,7 +391,7 @@ using Message =
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
                  GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
                  SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals, ConditionRequest,
-                 ConditionResponse, ClearRequest, ClearResponse>;
+                 ConditionResponse, ClearRequest, ClearResponse, SlowLogRequest, SlowLogResponse>;
 
 /// Whose words a frame carries.
 struct Sender {

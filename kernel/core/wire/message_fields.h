@@ -20,6 +20,16 @@ void fault_fields(Io& io, F& fault) {
     io.u8(fault.code);
     io.bytes(fault.detail);
 }
+template <class Io, class W>
+void waited_fields(Io& io, W& waited) {
+    if (!io.speaks(protocol_of_waits)) return io.lacks(waited);
+    io.choice(waited.longest.cause, WaitCause::unknown);
+    if (waited.longest.cause == WaitCause::none) return io.lacks(waited);
+    io.number(waited.longest.node.value);
+    io.number(waited.longest.from.value);
+    io.span(waited.longest.time);
+    io.span(waited.total);
+}
 template <class Io, class B>
 void ballot_fields(Io& io, B& ballot) {
     io.number(ballot.round);
@@ -62,6 +72,7 @@ void fields(Io& io, M& m, const ReadResponse*) {
     io.word(m.digest);
     io.flag(m.complete);
     io.flag(m.returned);
+    waited_fields(io, m.waited);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const WriteRequest*) {
@@ -78,6 +89,7 @@ void fields(Io& io, M& m, const WriteResponse*) {
     io.number(m.ref.value);
     fault_fields(io, m.fault);
     io.flag(m.synced);
+    waited_fields(io, m.waited);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ScanRequest*) {
@@ -121,6 +133,7 @@ void fields(Io& io, M& m, const ScanResponse*) {
         io.number(m.digest);
     else
         io.lacks(m.digest);
+    waited_fields(io, m.waited);
 }
 template <class Io, class C>
 void consistency_fields(Io& io, C& consistency) {
@@ -173,11 +186,13 @@ void fields(Io& io, M& m, const ForwardResponse*) {
     io.number(m.epoch.value);
     io.flag(m.merged);
     io.choice(m.landed, Landed::maybe);
+    waited_fields(io, m.waited);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ForwardReady*) {
     io.number(m.ref.value);
     io.number(m.there.value);
+    waited_fields(io, m.waited);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const ForwardStart*) {

@@ -38,6 +38,7 @@ void fields(Io& io, M& m, const SerialResponse*) {
     io.moment(m.time);
     io.moment(m.expires);
     for (auto* count : {&m.answered, &m.synced, &m.replicas}) io.u32(*count);
+    waited_fields(io, m.waited);
     if (!io.speaks(protocol_of_increments)) return io.lacks(m.result);
     io.choice(m.result.outcome, IncrementResult::Outcome::missing);
     if (m.result.outcome == IncrementResult::Outcome::none) return io.lacks(m.result);
@@ -70,6 +71,7 @@ void fields(Io& io, M& m, const SerialVote*) {
     io.bytes(m.entry);
     io.flag(m.complete);
     io.flag(m.synced);
+    waited_fields(io, m.waited);
 }
 
 }  // namespace ashlar::wire

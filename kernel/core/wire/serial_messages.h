@@ -6,6 +6,7 @@
 #include "ashlar/types.h"
 #include "wire/increment.h"
 #include "wire/ref.h"
+#include "wire/wait.h"
 
 namespace ashlar::wire {
 
@@ -57,6 +58,7 @@ struct SerialResponse {
     WallTime expires{0};
     std::uint32_t answered = 0, synced = 0, replicas = 0;
     IncrementResult result = {};  ///< of an increment, or of the increment that a settle has found
+    Waited waited = {};
 };
 
 /// A leader asks an owner for its promise, and for what it holds. The sender is the node of the ballot.
@@ -91,6 +93,7 @@ struct SerialVote {
     View entry;                  ///< else this; empty: nothing
     bool complete = false;       ///< reads are asked of it, and it lacks nothing of the partition
     bool synced = false;
+    Waited waited = {};
 };
 
 }  // namespace ashlar::wire

@@ -71,7 +71,8 @@ void ClientHandler::hand_over(Connection& from, const ReplyTo& to, const Request
         return refuse_now(from, to, verdict.error());
     }
     node_request.user = &from.user();
-    node_request.ticket = calls_.open(from, to, node_request, now);
+    node_request.unread = from.unread();
+    node_request.ticket = calls_.open(from, to, node_request, Instant{now.us - node_request.unread.us});
     sink_.step(&node_request);
 }
 
@@ -95,6 +96,7 @@ void ClientHandler::forget(port::Ticket ticket) {
 bool ClientHandler::take_hello(Connection& from, View payload, const ReplyTo& to) {
     ParsedHello hello;
     if (parse_hello(to.format, payload, hello) != ReadOutcome::fine) return false;
+    if (!hello.client.empty()) from.set_library(hello.client);
     HelloFacts facts = info_.hello();
     facts.user = info_.rights(from.user());
     from.answer_now([&](Bytes& out) { encode_hello(to, facts, out); });

@@ -10,6 +10,8 @@
 
 #include "host/api/listener.h"
 #include "host/net/bound_port.h"
+#include "host/net/receive_age.h"
+#include "host/os/clocks.h"
 #include "host/thrift/message_header.h"
 #include "kit/text.h"
 #include "port/turn.h"
@@ -118,9 +120,34 @@ void Connection::read_ready() {
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) return await_input();
     if (n < 0) return close(CloseReason::error);
     if (n == 0) return end_of_input();
-    moments_.active = listener_.shared().reactor.now().steady;
+    note_read();
     listener_.received(static_cast<std::size_t>(n));
     take_bytes(View(scratch.data(), static_cast<std::size_t>(n)));
+}
+
+void Connection::note_read() {
+    Reactor& reactor = listener_.shared().reactor;
+    const Instant now = reactor.now().steady;
+    reactor.stalls().serves_request();
+    unread_.earlier = unread_.last = Duration{0};
+    if (reactor.stalls().may_have_backlog()) measure_backlog(now, reactor.stalls());
+    moments_.active = now;
+}
+
+void Connection::measure_backlog(Instant now, const StallWatch& stalls) {
+    Duration age = receive_age(descriptor());
+    // Latency is counted from the start of the turn, so the time since then must not count twice.
+    if (age.us != 0) age = std::max(age - (steady_now() - now), Duration{0});
+    // Data from before the last activity was left unread on purpose. A new connection may be older than its accept().
+    const Duration most = is_.first_taken ? now - moments_.active : std::max(age, stalls.backlog_age());
+    unread_.last = std::min(age, most);
+    unread_.earlier = std::min(std::max(age, stalls.backlog_age()), most);
+}
+
+void Connection::set_library(View name) {
+    constexpr std::size_t library_bytes_max = 64;
+    user_.library.assign(name.substr(0, library_bytes_max));
+    user_.client_number = 0;
 }
 
 void Connection::take_bytes(View received) {
@@ -213,6 +240,7 @@ std::size_t Connection::take_frames(View data) {
         }
         is_.frame_open = false;
         taken += cut.frame_bytes;
+        unread_.current = taken < data.size() ? unread_.earlier : unread_.last;
         if (!listener_.shared().handler.take(*this, cut.payload)) {
             close(CloseReason::malformed);
             return taken;

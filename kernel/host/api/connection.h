@@ -19,6 +19,7 @@
 #include "ashlar/types.h"
 #include "host/api/close_reason.h"
 #include "host/api/io_threads.h"
+#include "host/event_loop/stall_watch.h"
 #include "host/event_loop/watched_socket.h"
 #include "host/security/handshakes.h"
 #include "port/request.h"
@@ -48,6 +49,10 @@ public:
         finish_slot(slot);
     }
     const port::User& user() const { return user_; }
+    /// Sets the name that the client has given itself.
+    void set_library(View name);
+    /// Returns how long the frame that is being handled waited in the socket because the event loop was stalled.
+    Duration unread() const { return unread_.current; }
 
     // For the Listener.
     /// Sends the collected replies and continues with unread requests. Called once per turn.
@@ -83,6 +88,8 @@ private:
     void close_before_expiry();
     void shaken(std::unique_ptr<TlsSession> session, const std::string& why);
     void read_ready();
+    void note_read();
+    void measure_backlog(Instant now, const StallWatch& stalls);
     void take_bytes(View received);
     void consume(View received);
     std::size_t take_frames(View data);
@@ -145,6 +152,11 @@ private:
         Instant frame_began;  ///< the first byte of an incomplete frame arrived
         Instant stuck_since;  ///< the client reads no more
     } moments_;
+    /// How long the frames of the last read waited. The kernel knows it for the last frame, and for those before it the
+    /// stall is the upper bound.
+    struct {
+        Duration current{0}, earlier{0}, last{0};
+    } unread_;
     struct Flags {
         bool reading : 1 = false;    ///< what arrives is read at once
         bool arrived : 1 = false;    ///< the socket may have unread bytes, or its end

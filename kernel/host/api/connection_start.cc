@@ -79,7 +79,9 @@ void Connection::security_changed() {
     refusal_.reset();
     if (tls_) {
         judged_by_ = listener_.shared().security->revocations_changed();
+        std::string library = std::move(user_.library);
         user_ = listener_.shared().security->user_of(*tls_, address_);
+        user_.library = std::move(library);
     }
     if (listener_.security_mode() != SecurityMode::required) return;
     if (!is_.proven) return judge_client();

@@ -51,7 +51,7 @@ void Connection::read_inbox() {
 
 void Connection::take_from_thread(View bytes, std::size_t count) {
     is_.reading = false;
-    moments_.active = listener_.shared().reactor.now().steady;
+    note_read();
     threaded_->taken(count);
     consume(bytes);
     account();

@@ -26,13 +26,14 @@ port::Ticket PendingCalls::open(Connection& connection, const ReplyTo& to, const
     return ticket;
 }
 
-port::Ticket PendingCalls::open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant now) {
+port::Ticket PendingCalls::open(Connection& connection, const ReplyTo& to, const port::Request& request,
+                                Instant arrived) {
     port::Ticket ticket;
     PendingCall& call = add(connection, to, ticket);
     call.is_request = true;
     call.call = request.call;
     call.level = request.consistency.level;
-    call.began = now;
+    call.began = arrived;
     return ticket;
 }
 

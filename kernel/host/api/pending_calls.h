@@ -53,7 +53,7 @@ class PendingCalls {
 public:
     port::Ticket open(Connection& connection, const ReplyTo& to, const AnswerEncoder& method);
     /// A client's request, which is counted with its result.
-    port::Ticket open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant now);
+    port::Ticket open(Connection& connection, const ReplyTo& to, const port::Request& request, Instant arrived);
     port::Ticket open(Asker& asker);
     /// The call, or nullptr if it was removed.
     PendingCall* find(port::Ticket ticket) { return calls_.find(slot_of(ticket)); }

@@ -1,7 +1,8 @@
 // Counts the requests of clients by call, level and result, and how long they took. Loop only.
 //
 // Single writer, fixed buckets, no locks. An answered request is only noted; its time ends with the turn of the loop,
-// in which the reply leaves, so one reading of the clock serves all requests of a turn.
+// in which the reply leaves, so one reading of the clock serves all requests of a turn. It begins when the request
+// arrived, which is before it was read if the loop was stalled.
 #pragma once
 
 #include <array>

@@ -21,6 +21,7 @@
 
 #include "ashlar/types.h"
 #include "host/event_loop/asio_queue.h"
+#include "host/event_loop/stall_watch.h"
 #include "host/files/descriptor.h"
 
 namespace ashlar::host {
@@ -62,6 +63,9 @@ public:
     void on_wake(std::function<void()> woken) { woken_ = std::move(woken); }
     /// The same beside that one, for the life of the reactor.
     void on_wake_too(std::function<void()> woken) { woken_too_.push_back(std::move(woken)); }
+    /// `stalled` runs at the start of the turn after a stall, before any other handler.
+    void on_stall(std::function<void(const port::Stall&)> stalled) { stalled_ = std::move(stalled); }
+    StallWatch& stalls() { return stalls_; }
     /// Any thread.
     void wake();
 
@@ -77,6 +81,8 @@ private:
     /// Fetches events unless some are left. Waits for one if there is nothing else to do.
     void fetch_events();
     int wait(bool may_wait);
+    int wait_for(std::int64_t us);
+    void report_stalls();
     void ring();
     void serve_event();
     void serve_posted();
@@ -95,6 +101,8 @@ private:
     static constexpr Instant no_alarm{INT64_MAX};
     Instant alarm_ = no_alarm;
     std::function<void()> rung_;
+    StallWatch stalls_;
+    std::function<void(const port::Stall&)> stalled_;
     std::function<void()> woken_;
     std::vector<std::function<void()>> woken_too_;
     std::atomic<bool> is_called_{false};   ///< wake() was called, and woken_ not since

@@ -33,6 +33,10 @@ NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, std::uint32_t read_thr
         wakes_at_ = not_armed;
         step(port::Woken{});
     });
+    reactor_.on_stall([this](const port::Stall& stall) {
+        // The reactor also runs while the node is starting.
+        if (node_ != nullptr) node_->step(reactor_.now(), stall, *this);
+    });
     reactor_.at_turn_end([this] { end_turn(); });
 }
 

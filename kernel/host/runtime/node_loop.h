@@ -69,6 +69,7 @@ public:
 
     void heard(const wire::Sender& from, View proven_name, port::Channel channel,
                const wire::Message& message) override {
+        if (channel == port::Channel::link) reactor_.stalls().serves_request();
         step(port::Heard{from, channel, &message, proven_name});
     }
     void lost(NodeId peer) override { step(port::LinkLost{peer}); }

@@ -24,6 +24,12 @@ thrift::Achieved achieved_of(const port::Achieved& from) {
     out.replicas = small(from.replicas);
     out.epoch = static_cast<std::int64_t>(from.epoch.value);
     out.merged = from.merged;
+    if (from.timing == nullptr) return out;
+    out.__set_server_us(from.timing->took.us);
+    if (from.timing->cause == wire::WaitCause::none) return out;
+    out.__set_wait_cause(std::string(wire::name_of(from.timing->cause)));
+    out.__set_wait_node(std::string(from.timing->node));
+    out.__set_wait_us(from.timing->waited.us);
     return out;
 }
 

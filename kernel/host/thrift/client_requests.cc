@@ -18,6 +18,7 @@ void take_options(const thrift::RequestOptions& given, RequestOptions& options) 
     if (given.__isset.timeout_ms) options.timeout_ms = given.timeout_ms;
     if (given.__isset.sync) options.sync = given.sync;
     if (given.__isset.request_id) options.request_id = given.request_id;
+    if (given.__isset.traceparent) options.traceparent = given.traceparent;
     options.repeated = given.__isset.repeated && given.repeated;
 }
 

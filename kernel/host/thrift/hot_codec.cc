@@ -36,6 +36,8 @@ void read_options(HotReader& in, RequestOptions& options) {
             options.sync = in.i32();
         else if (f.is(4, string))
             options.request_id = in.bytes();
+        else if (f.is(5, string))
+            options.traceparent = in.bytes();
         else if (f.is(6, boolean))
             options.repeated = in.boolean();
         else
@@ -112,6 +114,14 @@ void read_remove(HotReader& in, port::Request& node_request, RequestOptions& opt
     }
 }
 
+void write_timing(HotWriter& out, const port::Timing& timing) {
+    out.i64_field(9, timing.took.us);
+    if (timing.cause == wire::WaitCause::none) return;
+    out.bytes_field(10, wire::name_of(timing.cause));
+    out.bytes_field(11, timing.node);
+    out.i64_field(12, timing.waited.us);
+}
+
 void write_achieved(HotWriter& out, std::int16_t id, const port::Achieved& achieved) {
     out.field(structure, id);
     out.i32_field(1, static_cast<std::int32_t>(achieved.answered));
@@ -122,6 +132,7 @@ void write_achieved(HotWriter& out, std::int16_t id, const port::Achieved& achie
     out.i32_field(6, static_cast<std::int32_t>(achieved.replicas));
     out.i64_field(7, static_cast<std::int64_t>(achieved.epoch.value));
     out.boolean_field(8, achieved.merged);
+    if (achieved.timing != nullptr) write_timing(out, *achieved.timing);
     out.stop();
 }
 

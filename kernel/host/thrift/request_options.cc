@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "kit/text.h"
+#include "port/trace_context.h"
 
 namespace ashlar::host {
 namespace {
@@ -14,6 +15,14 @@ constexpr std::int64_t ttl_max_s = 3'200'000'000;  // 100 years: far from an ove
 
 Error bad(std::string_view field, std::int64_t given, std::string_view allowed) {
     return fail(Code::invalid_request, kit::text(field, " is ", given, "; ", allowed));
+}
+
+/// A malformed traceparent is ignored, because tracing must not make a request fail.
+[[gnu::noinline]] void apply_traceparent(View text, port::Request& node_request) {
+    const auto parent = port::parse_traceparent(text);
+    if (!parent) return;
+    node_request.trace = parent->trace;
+    node_request.is_sampled = parent->is_sampled;
 }
 
 }  // namespace
@@ -45,6 +54,7 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     if (sync < 0 || sync > 3) return bad("options.sync", sync, "the SYNC_* constants range from 0 to 3");
     node_request.sync = static_cast<Sync>(sync);
     node_request.repeated = options.repeated;
+    if (!options.traceparent.empty()) apply_traceparent(options.traceparent, node_request);
     if (options.request_id) {
         if (options.request_id->size() != node_request.request.bytes.size())
             return bad("size of options.request_id", static_cast<std::int64_t>(options.request_id->size()),

@@ -25,6 +25,7 @@ struct RequestOptions {
     std::int64_t touch_s = 0;
     bool strict = false;  ///< the earlier name of the next one, which could only say yes
     std::optional<bool> owners_only;
+    View traceparent;
 };
 
 Result<void> apply_options(const RequestOptions& options, const DeadlineRules& rules, Instant now,

@@ -251,8 +251,8 @@ TEST(CapacityAdvice, ACoordinatorThatWaitsForReplicasIsNotBlamedAndAddsNoNode) {
     east.at(4).load_milli = 900;
     east.pass(seconds(600));
     expect(east, State::slow,
-           "requests are slow although their coordinators are not busy. The cause may be the network or the disk of "
-           "any replica, so run `ashlar doctor` on every node. Adding nodes would not help");
+           "requests are slow although their coordinators are not busy. Run `ashlar slow` to see where the time goes. "
+           "Adding nodes would not help");
 }
 
 TEST(CapacityAdvice, LoadThatNoNodeRelievesAddsOneNodeOnly) {

@@ -30,6 +30,11 @@ std::vector<Message> one_of_each() {
     EntryKey key{0x123456789abcdef0, TableId{9}, "a key"};
     Fault fault{static_cast<std::uint8_t>(Code::no_space), "the disk is full"};
     Ballot ballot{17, NodeId{7}};
+    SlowEntry slow;
+    slow.client = {"web", "::1", "library"};
+    slow.wait = {WaitCause::network, NodeId{1}, NodeId{2}, milliseconds(30)};
+    slow.key = "key";
+    slow.trace = {3, 4};
     return {
         Greeting{"ashlar", "n1", 1, 1, "parts"},
         ReadRequest{Ref{1}, Epoch{2}, key, true, milliseconds(5)},
@@ -133,6 +138,8 @@ std::vector<Message> one_of_each() {
             Ref{18}, Epoch{2}, 3, true, false, true, false, true, false, {NodeId{4}}, {NodeId{5}, NodeId{6}}},
         ClearRequest{Ref{5}, Epoch{2}, WallTime{9}, true},
         ClearResponse{Ref{5}, fault, WallTime{8}, {NodeId{3}, NodeId{4}}},
+        SlowLogRequest{Ref{18}, seconds(600), TableId{3}, TraceId{4, 5}},
+        SlowLogResponse{Ref{18}, seconds(1), 2, 3, {slow, SlowEntry{}}, {SlowEntry{}}},
     };
 }
 
@@ -243,6 +250,20 @@ TEST(Wire, IncrementsAreSentOnlyFromProtocol12On) {
     encode(response, older, 11);
     ASSERT_TRUE(decode(older, heard, 11));
     EXPECT_EQ(std::get<SerialResponse>(heard).result, IncrementResult{});
+}
+
+TEST(WireCodec, WaitsAreSentOnlyFromProtocol13On) {
+    const WriteResponse said{Ref{2}, {}, true, {{WaitCause::disk, NodeId{3}, {}, milliseconds(40)}, milliseconds(41)}};
+    for (const std::uint8_t protocol : {12, 13}) {
+        Bytes bytes;
+        encode(said, bytes, protocol);
+        Message heard = said;
+        ASSERT_TRUE(decode(bytes, heard, protocol));
+        const Waited& waited = std::get<WriteResponse>(heard).waited;
+        EXPECT_EQ(waited.longest.cause, protocol == 13 ? WaitCause::disk : WaitCause::none);
+        EXPECT_EQ(waited.total.us, protocol == 13 ? 41'000 : 0);
+        EXPECT_EQ(is_known(SlowLogRequest{}, protocol), protocol == 13);
+    }
 }
 
 /// Releases up to 0.6.0 begin in protocol 1, whichever they go on in.

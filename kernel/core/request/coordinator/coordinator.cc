@@ -76,7 +76,8 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (ops_.closed())
         return replies_.refuse(turn, request.ticket, fail(Code::closed, "this node is stopping; use another node"));
     if (ops_.away(turn.now.steady) && context_.catalogue.ring()->members.size() > 1)
-        return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)));
+        return replies_.refuse(turn, request.ticket, fail(Code::unavailable, std::string(was_away_words)),
+                               ops_.slow().answered_at_once(turn, request, true));
     auto table = admit_request(context_, turn, request);
     if (!table) {
         if (table.error().code == Code::not_found && turn.now.steady < early_until_ + catching_up_most &&
@@ -104,6 +105,7 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
         ops_.end(id);
         return replies_.refuse(turn, request.ticket, admitted.error());
     }
+    ops_.slow().admit(turn, request, settings, op);
     proceed(turn, id);
     ops_.park(id);
 }
@@ -126,10 +128,11 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
         }
         op.batch = batch;
         op.place = i;
+        ops_.slow().admit(turn, request, *table.table, op);
         proceed(turn, id);
         ops_.park(id);
     }
-    replies_.all_begun(turn, batch);
+    replies_.all_begun(turn, batch, request);
 }
 
 void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
@@ -161,15 +164,22 @@ void Coordinator::read_done(const port::Turn& turn, base::SlotId id, const Local
     if (op == nullptr) return;
     // This node's part of a quorum read can finish during the lookup that follows it. It shows an older state than the
     // lookup has recorded, so a version that was built on it could replace a write that arrived in between.
-    if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending))
+    if (answer.is_lookup && (op->stage() == Stage::looking_up || op->stage() == Stage::resending)) {
+        op->waits.note(turn, answer.began, wire::WaitCause::disk);
         versions_.take_held(turn, *op, answer);
-    else if (!answer.is_lookup && op->stage() == Stage::reading)
+    } else if (!answer.is_lookup && op->stage() == Stage::reading) {
+        op->waits.note(turn, answer.began, wire::WaitCause::disk);
         reads_.take(turn, *op, context_.catalogue.self(), answer);
+    }
     ops_.park(id);
 }
 
 void Coordinator::write_done(const port::Turn& turn, base::SlotId id, const LocalWriteResult& answer) {
-    if (Operation* op = ops_.find(id)) writes_.take(turn, *op, context_.catalogue.self(), answer);
+    Operation* op = ops_.find(id);
+    if (op == nullptr) return;
+    const NodeId self = context_.catalogue.self();
+    if (const ReplicaRequest* own = op->awaited(self)) op->waits.note(turn, own->sent, wire::WaitCause::disk);
+    writes_.take(turn, *op, self, answer);
 }
 
 void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) {
@@ -228,7 +238,9 @@ void Coordinator::pump(const port::Turn& turn) {
         early_.clear();
     }
     for (scans_.admit_waiting(); auto id = ops_.take_ready(); scans_.admit_waiting()) {
-        if (ops_.find(*id) == nullptr) continue;
+        Operation* op = ops_.find(*id);
+        if (op == nullptr) continue;
+        if (op->stage() == Stage::queued) ops_.note_pending(turn, *op);
         proceed(turn, *id);
         ops_.park(*id);
     }

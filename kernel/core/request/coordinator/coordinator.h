@@ -37,6 +37,9 @@ public:
     /// Passes a message from another node to the part that handles it.
     template <class Message>
     void hear(const port::Turn& turn, NodeId from, const Message& message) {
+        if constexpr (std::is_same_v<Message, wire::ReadResponse> || std::is_same_v<Message, wire::WriteResponse> ||
+                      std::is_same_v<Message, wire::ScanResponse>)
+            ops_.slow().hear(turn, from, message.ref, message.waited);
         if constexpr (std::is_same_v<Message, wire::ReadResponse>)
             reads_.hear(turn, from, message);
         else if constexpr (std::is_same_v<Message, wire::WriteResponse>)
@@ -62,6 +65,7 @@ public:
     bool has_writes();
     const LatencyTracker& timings() const { return ops_.timings(); }
     base::BackgroundPace& background_pace() { return ops_.timings().pace(); }
+    SlowRequests& slow_requests() { return ops_.slow(); }
 
 private:
     bool too_early(const port::Turn& turn) const;

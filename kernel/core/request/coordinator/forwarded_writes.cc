@@ -44,6 +44,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     op.read_needs = std::move(admitted->read);
     op.write_needs = std::move(admitted->write);
     op.began = turn.now.steady;
+    op.waits.begin_heard(turn);
     op.deadline = turn.now.steady + std::min(ask.left, left_most);
     op.forwarding.state = states_.take();
     State& state = states_.at(op.forwarding.state);
@@ -51,7 +52,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardReq
     state.ref = ask.ref;
     if (ask.waits) {
         op.enter(Stage::awaiting_start);
-        (void)ops_.send(turn, from, wire::ForwardReady{ask.ref, ops_.ref_of(id)});
+        (void)ops_.send(turn, from, wire::ForwardReady{ask.ref, ops_.ref_of(id), op.waits.account(turn)});
     } else {
         lifecycle_.proceed(turn, id);
     }
@@ -66,6 +67,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardSta
         return (void)ops_.send(turn, from, declined(start.ref, gone));
     }
     op->enter(Stage::admitted);
+    op->waits.begin_heard(turn);
     lifecycle_.proceed(turn, id);
     ops_.park(id);
 }
@@ -114,6 +116,7 @@ void Forwarder::answer(const port::Turn& turn, const Operation& op, const port::
     const State& state = states_.at(op.forwarding.state);
     wire::ForwardResponse answer = to_message(reply);
     answer.ref = state.ref;
+    answer.waited = op.waits.account(turn);
     (void)ops_.send(turn, state.origin, answer);
 }
 
@@ -121,6 +124,7 @@ void Forwarder::refuse(const port::Turn& turn, const Operation& op, const port::
     const State& state = states_.at(op.forwarding.state);
     wire::ForwardResponse answer = to_message(failure);
     answer.ref = state.ref;
+    answer.waited = op.waits.account(turn);
     (void)ops_.send(turn, state.origin, answer);
 }
 

@@ -164,6 +164,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRea
     // A node that was asked earlier may only now be ready. Meanwhile it was asked to finish the write, and its answer
     // to that would pass for the answer of the coordinator.
     if (ask == nullptr || ask->finishes || coordinator_of(*op).value != 0) return;
+    ops_.note_wait(turn, *op, *ask, ready.waited);
     if (ops_.send(turn, from, wire::ForwardStart{ready.ref, ready.there})) {
         ask->sent = turn.now.steady;
         ask->settled = false;
@@ -191,6 +192,7 @@ void Forwarder::hear(const port::Turn& turn, NodeId from, const wire::ForwardRes
     Operation* op = ops_.find(id);
     ReplicaRequest* ask = op == nullptr || op->stage() != Stage::forwarded ? nullptr : op->awaited(from);
     if (ask == nullptr) return;
+    ops_.note_wait(turn, *op, *ask, answer.waited);
     // The time it took says little about the node, unless it was reported as silent before.
     if (ask->settled) members_.data_path(from, true, turn.now.steady - ask->sent, turn.now);
     ask->state = answer.fault.none() ? ReplicaRequest::State::yes : ReplicaRequest::State::no;

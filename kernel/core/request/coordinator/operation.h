@@ -14,6 +14,7 @@
 #include "port/turn.h"
 #include "request/coordinator/quorum.h"
 #include "request/coordinator/stage.h"
+#include "request/replica/waits.h"
 #include "ring/placement.h"
 #include "tables/replica_selection.h"
 #include "wire/message.h"
@@ -47,6 +48,7 @@ struct ReplicaRequest {
     NodeId relay = {};       ///< If set, the write was sent through this node and not yet directly.
     bool returned = false;   ///< The replica was down until recently, so it counts only if too few others respond.
     bool finishes = false;   ///< The node may only complete its copy of a forwarded write, and not make the write.
+    Instant heard{0};        ///< When the replica last responded, since a hash may be followed by the entry.
 };
 
 /// The parts of an operation whose memory the next request in the slot reuses.
@@ -163,7 +165,22 @@ struct StageParts {
     } epoch_wait;
 };
 
-struct Operation : Buffers, OperationHead, WriteOptions, StageParts {
+/// What the slow log needs to know of a client's request. Forwarded writes and the segments of a scan leave it empty.
+struct Requester {
+    wire::TraceId trace;
+    Instant slow_after = port::never;   ///< The arrival plus the table's slow-ms.
+    std::uint32_t client = 0;           ///< See ClientNames.
+    port::Call call = port::Call::get;  ///< For an item of a batch, the call of the batch.
+    bool is_sampled = false;
+};
+
+/// Who sent the request, and where its time has gone.
+struct RequestTrace {
+    Requester requester;
+    Waits waits;
+};
+
+struct Operation : Buffers, OperationHead, WriteOptions, StageParts, RequestTrace {
     bool writes() const { return request::writes(call); }
     bool is_writing() const { return stage() == Stage::writing || stage() == Stage::completing; }
     bool is_touching() const { return touched_at.us != 0; }
@@ -202,9 +219,11 @@ struct Operation : Buffers, OperationHead, WriteOptions, StageParts {
         static_cast<OperationHead&>(*this) = OperationHead{};
         static_cast<WriteOptions&>(*this) = WriteOptions{};
         static_cast<StageParts&>(*this) = StageParts{};
+        static_cast<RequestTrace&>(*this) = RequestTrace{};
     }
 };
-static_assert(sizeof(Operation) == sizeof(Buffers) + sizeof(OperationHead) + sizeof(WriteOptions) + sizeof(StageParts),
+static_assert(sizeof(Operation) == sizeof(Buffers) + sizeof(OperationHead) + sizeof(WriteOptions) + sizeof(StageParts) +
+                                       sizeof(RequestTrace),
               "a new field must belong to one of the parts, or clear() would miss it");
 
 }  // namespace ashlar::request

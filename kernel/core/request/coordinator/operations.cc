@@ -209,13 +209,38 @@ bool Operations::await_others(const port::Turn& turn, Operation& op) const {
     return true;
 }
 
-void Operations::note_response_time(const port::Turn& turn, Operation& op, NodeId node) {
-    const ReplicaRequest* ask = op.awaited(node);
+void Operations::note_response_time(const port::Turn& turn, Operation& op, NodeId node, const wire::Waited& theirs) {
+    ReplicaRequest* ask = op.awaited(node);
     if (ask == nullptr) return;
+    note_wait(turn, op, *ask, theirs);
     const Duration took = turn.now.steady - ask->sent;
     // The time for a scan segment depends on its size, so it says nothing about the node's health.
     if (op.stage() != Stage::reading_segment) members_.data_path(node, true, took, turn.now);
     if (!op.is_writing()) timings_.replica(op.table, read_kind(op), took);
+}
+
+void Operations::note_unanswered(const port::Turn& turn, Operation& op, const ReplicaRequest& ask) {
+    using Cause = wire::WaitCause;
+    const Instant now = turn.now.steady;
+    const NodeId node = ask.target.node;
+    if (node == context_.catalogue.self())
+        return op.waits.note(turn, ask.sent, op.stage() == Stage::with_leader ? Cause::queue : Cause::disk);
+    // A leader or another coordinator may itself be waiting for a third node.
+    if (op.stage() != Stage::with_leader && op.stage() != Stage::forwarded)
+        slow_.late().expect(now, node, ref_of(op.id), ask.sent);
+    op.waits.note(turn, ask.sent, slow_.late().cause_of(now, node, now - ask.sent), node);
+}
+
+void Operations::note_pending(const port::Turn& turn, Operation& op) {
+    const Stage stage = op.stage();
+    if (stage == Stage::queued) return op.waits.note_since_last(turn, wire::WaitCause::queue);
+    if (stage == Stage::looking_up || stage == Stage::resending)
+        return op.waits.note_since_last(turn, wire::WaitCause::disk);
+    // For a serial table, the same timer also bounds the wait for the leader.
+    const bool pauses = stage == Stage::with_leader ? !op.awaits_replicas() : op.epoch_wait.until != port::never;
+    if (pauses) return op.waits.note_since_last(turn, wire::WaitCause::ring);
+    for (const ReplicaRequest& ask : op.asks)
+        if (ask.state == ReplicaRequest::State::waiting) note_unanswered(turn, op, ask);
 }
 
 Error Operations::told_by(NodeId node, Error error) const {

@@ -15,6 +15,7 @@
 #include "request/coordinator/key_locks.h"
 #include "request/coordinator/latency_tracker.h"
 #include "request/coordinator/operation.h"
+#include "request/coordinator/slow_requests.h"
 
 namespace ashlar::request {
 
@@ -22,7 +23,11 @@ class Operations {
 public:
     /// `life` is a random number drawn at this start. `context` must outlive this object.
     Operations(const AdmissionContext& context, member::Members& members, Meter& meter, std::uint64_t life)
-        : context_(context), members_(members), timings_(context.limits, meter), life_(life) {}
+        : context_(context),
+          members_(members),
+          timings_(context.limits, meter),
+          slow_(context.catalogue, members),
+          life_(life) {}
 
     /// Begins an operation, which counts towards the share of this table until its client has a reply.
     Operation& take(TableId table);
@@ -92,7 +97,18 @@ public:
     bool count_returned(Operation& op);
     /// Schedules count_returned(). Returns false if there is nothing to count, or no other replica to wait for first.
     bool await_others(const port::Turn& turn, Operation& op) const;
-    void note_response_time(const port::Turn& turn, Operation& op, NodeId node);
+    /// Records a replica's round trip for the failure detector, for speculative reads and for the operation's waits.
+    void note_response_time(const port::Turn& turn, Operation& op, NodeId node, const wire::Waited& theirs);
+    /// Records a round trip only for the operation's waits.
+    void note_wait(const port::Turn& turn, Operation& op, ReplicaRequest& ask, const wire::Waited& theirs) const {
+        const Instant since = ask.heard.us > ask.sent.us ? ask.heard : ask.sent;
+        ask.heard = turn.now.steady;
+        op.waits.note_response(turn, since, ask.target.node, theirs, members_);
+    }
+    /// Records that the operation stops waiting for this response, or asks another replica as well.
+    void note_unanswered(const port::Turn& turn, Operation& op, const ReplicaRequest& ask);
+    /// Records what the operation is waiting for when it times out or starts its stage over.
+    void note_pending(const port::Turn& turn, Operation& op);
     /// Adds a node's name and address to an error that it reported.
     Error told_by(NodeId node, Error error) const;
     /// Schedules a repeat of the stage after a replica reported another epoch. Returns false if it is too late for
@@ -107,11 +123,13 @@ public:
     ReplicaRequest* next_silent(Operation& op) const;
     LatencyTracker& timings() { return timings_; }
     const LatencyTracker& timings() const { return timings_; }
+    SlowRequests& slow() { return slow_; }
 
 private:
     const AdmissionContext& context_;
     member::Members& members_;
     LatencyTracker timings_;
+    SlowRequests slow_;
     base::Slab<Operation> slots_;
     std::size_t completing_ = 0;
     base::FairSlots shares_;

@@ -39,7 +39,7 @@ void ReadPhase::hear(const port::Turn& turn, NodeId from, const wire::ReadRespon
     const base::SlotId id = ops_.id_of(answer.ref);
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage() != Stage::reading) return;
-    ops_.note_response_time(turn, *op, from);
+    ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     LocalReadResult read{answer.fault.none(), {}, answer.entry, answer.complete, answer.digest, answer.returned};
     if (!read.ok) read.error = ops_.told_by(from, answer.fault.error());

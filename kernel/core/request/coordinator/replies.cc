@@ -121,10 +121,11 @@ void Replies::send(const port::Turn& turn, const Operation& op, port::Reply& rep
     ops_.timings().client(turn.now.steady - op.began, op.writes() ? Kind::write : Kind::read);
     if (op.batch.given()) {
         add_to_batch(op, reply.item);
-        count_answer(turn, op.batch);
+        count_answer(turn, op);
     } else if (forwarder_.came_from_peer(op)) {
         forwarder_.answer(turn, op, reply);
     } else {
+        reply.item.achieved.timing = ops_.slow().answered(turn, op, false);
         turn.effects.reply(op.ticket, reply);
     }
 }
@@ -136,16 +137,18 @@ void Replies::refuse(const port::Turn& turn, const Operation& op, const Error& e
         OwnedAnswer& kept = batches_.at(op.batch).answers[op.place];
         kept.achieved = failure.achieved;
         kept.failure = std::move(failure);
-        count_answer(turn, op.batch);
+        count_answer(turn, op);
     } else if (forwarder_.came_from_peer(op)) {
         forwarder_.refuse(turn, op, failure);
     } else {
+        failure.achieved.timing = ops_.slow().answered(turn, op, true);
         turn.effects.refuse(op.ticket, failure);
     }
 }
 
-void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const Error& error) {
+void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing) {
     port::Failure failure = plain_failure(error);
+    failure.achieved.timing = timing;
     failure.achieved.epoch = context_.catalogue.ring()->epoch;
     refusals_.add();
     turn.effects.refuse(ticket, failure);
@@ -184,10 +187,27 @@ void Replies::add_to_batch(const Operation& op, const port::ReplyItem& item) {
     kept.context.assign(item.context);
 }
 
-/// Sends the reply when the last result is in.
-void Replies::count_answer(const port::Turn& turn, base::SlotId id) {
-    Batch& batch = batches_.at(id);
+void Replies::all_begun(const port::Turn& turn, base::SlotId batch, const port::Request& request) {
+    Batch& whole = batches_.at(batch);
+    if (--whole.left != 0) return;
+    if (!whole.answers.empty()) {
+        OwnedAnswer& first = whole.answers.front();
+        first.achieved.timing = ops_.slow().answered_at_once(turn, request, first.failure.has_value());
+    }
+    send_batch(turn, batch);
+}
+
+/// Sends the reply when the last result is in. That is the slowest item, so it stands for the batch in the slow log.
+void Replies::count_answer(const port::Turn& turn, const Operation& op) {
+    Batch& batch = batches_.at(op.batch);
     if (--batch.left != 0) return;
+    OwnedAnswer& last = batch.answers[op.place];
+    last.achieved.timing = ops_.slow().answered(turn, op, last.failure.has_value());
+    send_batch(turn, op.batch);
+}
+
+void Replies::send_batch(const port::Turn& turn, base::SlotId id) {
+    const Batch& batch = batches_.at(id);
     std::vector<port::ReplyItem> items;
     items.reserve(batch.answers.size());
     for (const OwnedAnswer& answer : batch.answers) items.push_back(answer.item());

@@ -33,13 +33,13 @@ public:
     void send(const port::Turn& turn, const Operation& op, port::Reply& reply);
     void refuse(const port::Turn& turn, const Operation& op, const Error& error);
     /// Rejects a request that was not admitted.
-    void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error);
+    void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing = nullptr);
 
     // A batch is answered once all_begun() has been called and every item has its result.
     base::SlotId begin_batch(const port::Request& request);
     /// Rejects an item that was not admitted.
     void refuse_item(base::SlotId batch, std::uint32_t place, const Error& error);
-    void all_begun(const port::Turn& turn, base::SlotId batch) { count_answer(turn, batch); }
+    void all_begun(const port::Turn& turn, base::SlotId batch, const port::Request& request);
 
 private:
     bool retry_safe(const Operation& op) const;
@@ -47,7 +47,8 @@ private:
     port::Achieved achieved(const Operation& op) const;
     void write_context(const Operation& op, const Reading* reading);
     void add_to_batch(const Operation& op, const port::ReplyItem& item);
-    void count_answer(const port::Turn& turn, base::SlotId batch);
+    void count_answer(const port::Turn& turn, const Operation& op);
+    void send_batch(const port::Turn& turn, base::SlotId id);
 
     const AdmissionContext& context_;
     Operations& ops_;

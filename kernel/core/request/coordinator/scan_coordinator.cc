@@ -37,6 +37,7 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
 
     op.call = port::Call::scan;
     op.ticket = request.ticket;
+    op.key.assign(request.prefix.empty() ? request.from_key : request.prefix);  // Only the slow log uses it.
     op.began = turn.now.steady;
     op.deadline = request.deadline;
     op.strict = request.strict.value_or(table.table->owners_only);
@@ -128,6 +129,7 @@ void ScanCoordinator::begin_segment(const port::Turn& turn, const Operation& who
     op.read_level = whole.read_level;
     op.read_needs = whole.read_needs;
     op.began = turn.now.steady;
+    op.waits.begin(turn.now.steady, Duration{0});
     // A page that already has results is sent early enough for its client to receive it.
     op.deadline = plan.moved() ? plan.until : whole.deadline;
     op.enter(Stage::reading_segment);
@@ -146,8 +148,18 @@ void ScanCoordinator::end_segment(const port::Turn& turn, Operation& op, Result<
     ScanPlan::Segment& segment = plan_of(state).at(state.place);
     segment.request = {};
     segment.result = std::move(result);
+    ops_.at(state.page).waits.include(turn, op.waits);
     ops_.make_ready(state.page);
     lifecycle_.finish(turn, op.id);
+}
+
+void ScanCoordinator::note_pending(const port::Turn& turn, Operation& page) {
+    for (const ScanPlan::Segment& segment : plan_of(page).segments()) {
+        Operation* reading = ops_.find(segment.request);
+        if (reading == nullptr) continue;
+        ops_.note_pending(turn, *reading);
+        page.waits.include(turn, reading->waits);
+    }
 }
 
 void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
@@ -184,6 +196,7 @@ void ScanCoordinator::send_page(const port::Turn& turn, Operation& op) {
     reply.call = port::Call::scan;
     reply.items = items;
     reply.item.achieved = plan.achieved();
+    reply.item.achieved.timing = ops_.slow().answered(turn, op, false);
     Bytes next;
     if (plan.next()) {
         next = encode_page(*plan.next());

@@ -40,6 +40,8 @@ public:
     }
     /// Whether the term of this segment has changed since its replicas were asked.
     bool is_outdated(const Operation& segment);
+    /// Records what the unfinished segments of a page are waiting for, because the page has timed out.
+    void note_pending(const port::Turn& turn, Operation& page);
     /// Frees the state of an operation that is ending. If it is a page, its segments end too.
     void release(const port::Turn& turn, Operation& op);
 

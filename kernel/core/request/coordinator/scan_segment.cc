@@ -128,9 +128,11 @@ bool ScanCoordinator::read_here(const port::Turn& turn, Operation& op) {
     auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* range = work.get();
     works_.start(turn, port::WorkQueue::read, op.deadline, std::move(work),
-                 [this, id = op.id, range, complete, returned](const port::Turn& later, const Result<void>& outcome) {
+                 [this, id = op.id, range, complete, returned, began = turn.now.steady](const port::Turn& later,
+                                                                                        const Result<void>& outcome) {
                      Operation* waiting = ops_.find(id);
                      if (waiting == nullptr) return;
+                     waiting->waits.note(later, began, wire::WaitCause::disk);
                      // A bad block on this node does not stop the other replicas.
                      LocalReadResult answer{outcome.has_value(), {}, {}, complete, 0, returned};
                      if (!outcome) answer.error = outcome.error();
@@ -213,10 +215,11 @@ void ScanCoordinator::join_parts(const port::Turn& turn, Operation& op) {
     auto merged = std::make_unique<MergedCursor>(std::move(state.parts), op.table, state.range.reverse, resolver);
     auto work =
         std::make_unique<ScanWork>(std::move(merged), state.range, resolver, turn.now.wall, state.bounds, filter);
-    const auto joined = [this, id = op.id, &result = work->result](const port::Turn& later,
-                                                                   const Result<void>& outcome) {
+    const auto joined = [this, id = op.id, began = turn.now.steady, &result = work->result](
+                            const port::Turn& later, const Result<void>& outcome) {
         Operation* waiting = ops_.find(id);
         if (waiting == nullptr) return;
+        waiting->waits.note(later, began, wire::WaitCause::queue);
         if (!outcome) return lifecycle_.refuse(later, id, outcome.error());
         result.achieved = waiting->quorum.achieved();
         end_segment(later, *waiting, std::move(result));
@@ -230,7 +233,7 @@ void ScanCoordinator::hear(const port::Turn& turn, NodeId from, const wire::Scan
     const base::SlotId id = ops_.id_of(answer.ref);
     Operation* op = ops_.find(id);
     if (op == nullptr || op->stage() != Stage::reading_segment || segment_of(*op).joining) return;
-    ops_.note_response_time(turn, *op, from);
+    ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     RangePart part;
     part.more = answer.more;

@@ -178,6 +178,7 @@ void SerialRouter::hear(const port::Turn& turn, NodeId from, const wire::SerialR
         op->epoch_wait.until = turn.now.steady + SilentNodes::after;
         return ops_.park(id);
     }
+    ops_.note_wait(turn, *op, op->asks.back(), response.waited);
     op->asks.back().state = ReplicaRequest::State::no;
     if (response.outcome == Outcome::done || response.outcome == Outcome::refused) return reply(turn, *op, response);
     op->serial.repeated = op->serial.repeated || (op->writes() && response.may_have_landed);

@@ -23,15 +23,20 @@ void Supervisor::look_at(const port::Turn& turn, base::SlotId id) {
     if (op.deadline <= turn.now.steady) {
         if (op.stage() != Stage::completing && op.stage() != Stage::awaiting_start) {
             timeouts_.add();
+            op.stage() == Stage::filling_page ? parts_.scans.note_pending(turn, op) : ops_.note_pending(turn, op);
             lifecycle_.refuse(turn, id, too_late(op));
         }
         if (ops_.find(id) != nullptr) lifecycle_.finish(turn, id);
         return;
     }
-    if (op.epoch_wait.until <= turn.now.steady) return repeat_stage(turn, id);
+    if (op.epoch_wait.until <= turn.now.steady) {
+        ops_.note_pending(turn, op);
+        return repeat_stage(turn, id);
+    }
     if (op.reading.count_returned_at <= turn.now.steady) {
         // The other replicas have not responded in time, so those that have just returned count after all.
         op.reading.count_returned_at = port::never;
+        ops_.note_pending(turn, op);
         if (op.stage() == Stage::reading && ops_.count_returned(op))
             parts_.reads.advance(turn, op);
         else if (op.stage() == Stage::reading_segment)
@@ -52,6 +57,7 @@ void Supervisor::speculate(const port::Turn& turn, Operation& op) {
         op.asks, [](const ReplicaRequest& ask) { return ask.state == ReplicaRequest::State::waiting && !ask.settled; });
     if (slow == op.asks.end()) return;
     slow->settled = true;
+    ops_.note_unanswered(turn, op, *slow);
     speculations_.add();
     // A replica in the same data centre is preferred, because the consistency level may not count others.
     auto spare = std::ranges::find_if(op.candidates, [&](const tables::Target& candidate) {
@@ -68,7 +74,11 @@ void Supervisor::speculate(const port::Turn& turn, Operation& op) {
 void Supervisor::pass_by_silent(const port::Turn& turn, Operation& op) {
     ReplicaRequest* ask = ops_.next_silent(op);
     if (ask == nullptr || turn.now.steady < ask->sent + silent_after) return;
-    if (op.is_writing()) return parts_.writes.bypass_relays(turn, op);
+    if (op.is_writing()) {
+        op.waits.note(turn, ask->sent, wire::WaitCause::silent, ask->relay);
+        return parts_.writes.bypass_relays(turn, op);
+    }
+    ops_.note_unanswered(turn, op, *ask);
     members_.data_path(ask->target.node, false, Duration{0}, turn.now);
     if (op.stage() == Stage::reading) return parts_.reads.pass_by(turn, op, *ask);
     ask->settled = true;
@@ -83,6 +93,7 @@ void Supervisor::lost(const port::Turn& turn, NodeId peer) {
         const base::SlotId id = ops_.tenant(index);
         Operation* op = ops_.find(id);
         if (op == nullptr || op->awaited(peer) == nullptr) continue;
+        ops_.note_unanswered(turn, *op, *op->awaited(peer));
         if (op->stage() == Stage::reading) {
             parts_.reads.take(turn, *op, peer, unread);
             ops_.park(id);
@@ -103,12 +114,14 @@ void Supervisor::ring_changed(const port::Turn& turn) {
     // If a late response adds the timings of a dropped table again, the next epoch removes them.
     ops_.timings().forget([this](TableId table) { return context_.catalogue.find(table) == nullptr; });
     for (std::uint32_t index = 0; index < ops_.slots(); ++index) {
-        const Operation* op = ops_.find(ops_.tenant(index));
+        Operation* op = ops_.find(ops_.tenant(index));
         if (op == nullptr || context_.catalogue.find(op->table) == nullptr) continue;
         const bool is_outdated = op->stage() == Stage::reading || op->stage() == Stage::writing
                                      ? op->term != context_.catalogue.term(TokenRange{op->token, op->token})
                                      : op->stage() == Stage::reading_segment && parts_.scans.is_outdated(*op);
-        if (is_outdated) repeat_stage(turn, op->id);
+        if (!is_outdated) continue;
+        op->waits.note_since_last(turn, wire::WaitCause::ring);
+        repeat_stage(turn, op->id);
     }
 }
 

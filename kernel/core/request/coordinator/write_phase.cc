@@ -29,7 +29,7 @@ void WritePhase::confirm(const port::Turn& turn, Operation& op, Sequence sequenc
 void WritePhase::hear(const port::Turn& turn, NodeId from, const wire::WriteResponse& answer) {
     Operation* op = ops_.find(ops_.id_of(answer.ref));
     if (op == nullptr || !op->is_writing()) return;
-    ops_.note_response_time(turn, *op, from);
+    ops_.note_response_time(turn, *op, from, answer.waited);
     if (tables::EpochFence::held(answer.fault) && ops_.wait_for_epoch(turn, *op)) return;
     LocalWriteResult written{answer.fault.none(), {}, answer.synced};
     if (!written.ok) written.error = ops_.told_by(from, answer.fault.error());

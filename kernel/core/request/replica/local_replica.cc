@@ -65,9 +65,12 @@ std::optional<LocalReadResult> LocalReplica::read(const port::Turn& turn, const 
     auto work = std::make_unique<LookUp>(engine_.snapshot(), ask.key);
     LookUp* look_up = work.get();
     works_.start(turn, port::WorkQueue::read, ask.until, std::move(work),
-                 [this, look_up, name = ask.name, standing](const port::Turn& later, const Result<void>& outcome) {
-                     if (outcome) return listener_.read_done(later, name, answer_of(look_up->found(), standing));
-                     listener_.read_done(later, name, answer_of(outcome.error(), standing));
+                 [this, look_up, name = ask.name, standing, began = turn.now.steady](const port::Turn& later,
+                                                                                     const Result<void>& outcome) {
+                     LocalReadResult answer =
+                         outcome ? answer_of(look_up->found(), standing) : answer_of(outcome.error(), standing);
+                     answer.began = began;
+                     listener_.read_done(later, name, answer);
                  });
     return std::nullopt;
 }

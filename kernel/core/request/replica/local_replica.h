@@ -31,6 +31,7 @@ struct LocalReadResult {
     std::uint64_t hash = 0;  ///< of the entry, if another node sent it; 0: it holds nothing, or the hash is not known
     bool returned = false;   ///< an owner that others may still hold hints for (handoff/awaited_hints.h)
     bool is_lookup = false;
+    Instant began{0};  ///< For Listener::read_done(), when the read was handed to a worker thread.
 };
 /// Whether an owner that holds the entry with hash `held` (0: nothing) needs the joined one. If the joined one shows no
 /// value and the owner holds nothing, it may have purged the tombstone. Then it does not get it again.

@@ -77,6 +77,7 @@ base::SlotId ReplicaServer::remember(const port::Turn& turn, Kind kind, TableId 
     Asked& asked = asked_.at(id);
     asked = Asked{from, ref, table, kind, false, turn.now.steady + left, {}};
     shares_.add(table);
+    asked.waits.begin_heard(turn);
     return id;
 }
 
@@ -180,24 +181,30 @@ void ReplicaServer::hear(const port::Turn& turn, NodeId from, const wire::ScanRe
                          query.only_digest,
                          catalogue_.answers_for(**table, ask.tokens),
                          catalogue_.stands_aside()};
-    if (const std::optional<RangePart> part = read_list_now(engine_, query)) return scan_done(turn, scan, *part, {});
+    if (const std::optional<RangePart> part = read_list_now(engine_, query)) {
+        Waits waits;
+        waits.begin_heard(turn);
+        return scan_done(turn, scan, *part, {}, waits);
+    }
     auto work = std::make_unique<RangeRead>(engine_.snapshot(), std::move(query));
     RangeRead* walked = work.get();
     base::SlotId id = remember(turn, Kind::scan, ask.table, from, ask.ref, ask.left);
     asked_.at(id).room = std::move(room);
     works_.start(turn, port::WorkQueue::read, asked_.at(id).until, std::move(work),
                  [this, id, scan, walked](const port::Turn& later, const Result<void>& outcome) {
-                     const Asked asked = std::move(asked_.at(id));
+                     Asked asked = std::move(asked_.at(id));
                      shares_.remove(asked.table);
                      asked_.give_back(id);
-                     if (later.now.steady <= asked.until) scan_done(later, scan, walked->part, outcome);
+                     asked.waits.note_since_last(later, wire::WaitCause::disk);
+                     if (later.now.steady <= asked.until) scan_done(later, scan, walked->part, outcome, asked.waits);
                  });
 }
 
 void ReplicaServer::scan_done(const port::Turn& turn, const ScanAsked& scan, const RangePart& part,
-                              Result<void> outcome) {
+                              Result<void> outcome, const Waits& waits) {
     wire::ScanResponse answer;
     answer.ref = scan.ref;
+    answer.waited = waits.account(turn);
     const std::vector<wire::ScanLine>& lines = part.lines;
     if (outcome && lines.size() == 1) outcome = check_travels(lines[0].key.size() + lines[0].entry.size());
     if (!outcome) {
@@ -256,6 +263,8 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
     answer.digest = read.entry.empty() ? 0 : kit::checksum(read.entry);
     answer.complete = read.complete;
     answer.returned = read.returned;
+    asked->waits.note_since_last(turn, wire::WaitCause::disk);
+    answer.waited = asked->waits.account(turn);
     NodeId from = asked->from;
     bool late = asked->until < turn.now.steady;
     shares_.remove(asked->table);
@@ -265,18 +274,20 @@ void ReplicaServer::read_done(const port::Turn& turn, base::SlotId name, const L
 }
 
 void ReplicaServer::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& write) {
-    const Asked* asked = asked_.find(name);
+    Asked* asked = asked_.find(name);
     if (asked == nullptr) return;
     NodeId from = asked->from;
     wire::Ref ref = asked->ref;
     bool hint = asked->kind == Kind::hint;
     shares_.remove(asked->table);
+    asked->waits.note_since_last(turn, wire::WaitCause::disk);
+    const wire::Waited waited = asked->waits.account(turn);
     asked_.give_back(name);
     (write.ok ? served_ : refused_).add();
     wire::Fault fault = write.ok ? wire::Fault{} : wire::Fault::of(write.error);
     if (hint) return say(turn, from, port::Channel::background, wire::HintAck{ref, fault, members_.self().load_milli});
     // Send it even if it is late: it saves the coordinator a hint.
-    say(turn, from, port::Channel::link, wire::WriteResponse{ref, fault, write.synced});
+    say(turn, from, port::Channel::link, wire::WriteResponse{ref, fault, write.synced, waited});
 }
 
 void ReplicaServer::say(const port::Turn& turn, NodeId to, port::Channel channel, const wire::Message& message) {

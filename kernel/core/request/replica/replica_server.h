@@ -11,6 +11,7 @@
 #include "member/members.h"
 #include "port/limits.h"
 #include "request/replica/local_replica.h"
+#include "request/replica/waits.h"
 #include "request/scan/range_read.h"
 #include "request/versions/recent_requests.h"
 #include "tables/catalogue.h"
@@ -47,6 +48,7 @@ private:
         bool digest = false;
         Instant until;
         base::Budget::Share room;  ///< memory reserved for a scan
+        Waits waits = {};
         void clear() { room = {}; }
     };
 
@@ -58,7 +60,8 @@ private:
         bool is_list = false, digest = false, complete = true, returned = false;
     };
 
-    void scan_done(const port::Turn& turn, const ScanAsked& scan, const RangePart& part, Result<void> outcome);
+    void scan_done(const port::Turn& turn, const ScanAsked& scan, const RangePart& part, Result<void> outcome,
+                   const Waits& waits);
     /// Writes an entry that was admitted and checked. The response follows when it is as durable as requested.
     void keep(const port::Turn& turn, const tables::ServedTable& table, const LocalWrite& ask);
     void note_names(const port::Turn& turn, const tables::ServedTable& table, const EntryKey& key, View entry);

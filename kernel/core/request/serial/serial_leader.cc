@@ -84,6 +84,8 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialR
     const Instant until = turn.now.steady + std::min(request.left, serial_left_most);
     round.waiting.push_back(Asked{request, Bytes(request.value), from, until, {}});
     shares_.add(round.table);
+    Waits& waits = round.waiting.back().waits;
+    from == parts_.catalogue.self() ? waits.begin(turn.now.steady, Duration{0}) : waits.begin_heard(turn);
     waiting_shown_.set(static_cast<std::int64_t>(++waiting_));
     if (round.served.empty()) next_round(turn, round);
 }
@@ -102,6 +104,9 @@ void SerialLeader::next_round(const port::Turn& turn, Round& round) {
         return rounds_.give_back(round.id);
     }
     round.served.swap(round.waiting);
+    for (Asked& asked : round.served) asked.waits.note_since_last(turn, wire::WaitCause::queue);
+    round.waits = {};
+    round.waits.begin(turn.now.steady, Duration{0});
     round.until = std::ranges::max_element(round.served, {}, &Asked::until)->until;
     begin_round(turn, round);
 }
@@ -130,6 +135,10 @@ void SerialLeader::pump(const port::Turn& turn) {
 
 void SerialLeader::look_at(const port::Turn& turn, Round& round) {
     const Instant now = turn.now.steady;
+    // If a response still comes, its longer wait replaces this one.
+    for (const Voter& voter : round.votes.voters)
+        if (voter.state == Voter::State::asked && voter.node != parts_.catalogue.self())
+            round.waits.note(turn, voter.asked, wire::WaitCause::silent, voter.node);
     if (round.until <= now)
         return give_up(turn, round, fail(Code::timed_out, "timed out waiting for a majority of the replicas"));
     looks_.set(round.id.index, std::min(now + working_every, round.until));
@@ -172,13 +181,24 @@ void SerialLeader::respond(const port::Turn& turn, NodeId to, const wire::Serial
 }
 
 void SerialLeader::turn_down(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
-                             bool may_have_landed) {
+                             bool may_have_landed, const wire::Waited& waited) {
     wire::SerialResponse response;
+    response.waited = waited;
     response.ref = ref;
     response.outcome = outcome;
     response.fault = wire::Fault::of(error);
     response.may_have_landed = may_have_landed;
     respond(turn, to, response);
+}
+
+/// A request queues for at most one round, and whatever slows its own round has usually slowed that one too. The queue
+/// is therefore named only if it took much longer.
+wire::Waited SerialLeader::account_for(const port::Turn& turn, const Round& round, const Asked& asked) {
+    const wire::Wait &before = asked.waits.longest(), &during = round.waits.longest();
+    const std::int64_t margin = before.cause == wire::WaitCause::queue ? 4 : 1;
+    const wire::Wait& longest = before.time.us > margin * during.time.us ? before : during;
+    if (longest.cause == wire::WaitCause::none) return {};
+    return {longest, turn.now.steady - asked.waits.arrived()};
 }
 
 void SerialLeader::answer(const port::Turn& turn, Round& round) {
@@ -192,6 +212,7 @@ void SerialLeader::answer(const port::Turn& turn, Round& round) {
         asked.answer.synced = is_write && round.step == Step::writing ? answered : 0;
         asked.answer.replicas = replicas;
         if (asked.answer.fault.code == static_cast<std::uint8_t>(Code::no_space)) over_quota_.add();
+        asked.answer.waited = account_for(turn, round, asked);
         respond(turn, asked.from, asked.answer);
     }
     next_round(turn, round);
@@ -205,7 +226,8 @@ void SerialLeader::give_up(const port::Turn& turn, Round& round, const Error& er
                             : error.code == Code::not_found ? Outcome::failed
                                                             : Outcome::elsewhere;
     for (const Asked& asked : round.served)
-        turn_down(turn, asked.from, asked.request.ref, outcome, error, has_written && asked.answer.may_have_landed);
+        turn_down(turn, asked.from, asked.request.ref, outcome, error, has_written && asked.answer.may_have_landed,
+                  account_for(turn, round, asked));
     next_round(turn, round);
 }
 

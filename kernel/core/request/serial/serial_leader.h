@@ -21,6 +21,7 @@
 #include "base/fair_slots.h"
 #include "kit/invariant.h"
 #include "request/replica/local_replica.h"
+#include "request/replica/waits.h"
 #include "request/serial/serial_parts.h"
 #include "request/serial/steady_expiry.h"
 #include "request/serial/votes.h"
@@ -56,6 +57,7 @@ private:
         NodeId from;
         Instant until;
         wire::SerialResponse answer;
+        Waits waits = {};  ///< Until its round begins.
     };
     enum class Step : std::uint8_t { looking_up, reading, confirming, writing };
     /// A key for which requests wait, and its present round.
@@ -76,6 +78,7 @@ private:
         std::uint64_t own_digest = 0;
         Error trouble;              ///< of the owners that failed
         std::string quota_refusal;  ///< Holds the message of the answers that a full table causes.
+        Waits waits;
 
         EntryKey entry_key() const { return EntryKey{token, table, key}; }
         SerialVotes::Of majority() const {
@@ -93,7 +96,8 @@ private:
     void look_at(const port::Turn& turn, Round& round);
     void respond(const port::Turn& turn, NodeId to, const wire::SerialResponse& response);
     void turn_down(const port::Turn& turn, NodeId to, wire::Ref ref, Outcome outcome, const Error& error,
-                   bool may_have_landed);
+                   bool may_have_landed, const wire::Waited& waited = {});
+    static wire::Waited account_for(const port::Turn& turn, const Round& round, const Asked& asked);
     // Both begin the next round, or free the slot.
     void answer(const port::Turn& turn, Round& round);
     void give_up(const port::Turn& turn, Round& round, const Error& error);

@@ -33,11 +33,12 @@ tables::ServedTable* SerialOwner::admit(const port::Turn& turn, wire::Ref ref, c
     return refusal ? nullptr : *table;
 }
 
-base::SlotId SerialOwner::remember(NodeId from, wire::Ref ref) {
+base::SlotId SerialOwner::remember(const port::Turn& turn, NodeId from, wire::Ref ref) {
     const base::SlotId id = asked_.take();
     Asked& asked = asked_.at(id);
     asked.from = from;
     asked.vote.ref = ref;
+    asked.waits.begin_heard(turn);
     return id;
 }
 
@@ -47,10 +48,13 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialRe
     if (read.wants == wire::SerialRead::Wants::promise) {
         wire::SerialVote vote;
         vote.ref = read.ref;
+        Waits waits;
+        waits.begin_heard(turn);
+        vote.waited = waits.account(turn);
         return (void)parts_.send(turn, from, vote);
     }
     parts_.catalogue.loads().read(read.key);
-    const base::SlotId id = remember(from, read.ref);
+    const base::SlotId id = remember(turn, from, read.ref);
     asked_.at(id).wants_sync = read.wants == wire::SerialRead::Wants::synced_entry;
     asked_.at(id).digest = read.digest;
     const bool complete = parts_.catalogue.answers_for(*table, TokenRange{read.key.token, read.key.token});
@@ -80,7 +84,7 @@ void SerialOwner::hear(const port::Turn& turn, NodeId from, const wire::SerialWr
     if (admit(turn, write.ref, ballot, write.key) == nullptr) return;
     parts_.catalogue.loads().write(write.key, write.entry.size());
     parts_.history.follow(write.key, *entry, turn.now.steady);
-    const base::SlotId id = remember(from, write.ref);
+    const base::SlotId id = remember(turn, from, write.ref);
     if (auto answer = replica_.write(turn, LocalWrite{id, write.key, write.entry, Sync::always, {}}))
         write_done(turn, id, *answer);
 }
@@ -90,6 +94,8 @@ void SerialOwner::write_done(const port::Turn& turn, base::SlotId name, const Lo
     Asked& asked = asked_.at(name);
     asked.vote.entry = asked.entry;
     asked.vote.synced = answer.synced;
+    asked.waits.note_since_last(turn, wire::WaitCause::disk);
+    asked.vote.waited = asked.waits.account(turn);
     if (answer.ok)
         (void)parts_.send(turn, asked.from, asked.vote);
     else

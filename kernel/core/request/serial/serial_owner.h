@@ -4,6 +4,7 @@
 #pragma once
 
 #include "request/replica/local_replica.h"
+#include "request/replica/waits.h"
 #include "request/serial/serial_parts.h"
 
 namespace ashlar::request {
@@ -27,6 +28,7 @@ private:
         bool wants_sync = false;
         std::uint64_t digest = 0;
         Bytes entry;
+        Waits waits;
         void clear() { *this = Asked{}; }
     };
 
@@ -34,7 +36,7 @@ private:
     tables::ServedTable* admit(const port::Turn& turn, wire::Ref ref, const kit::SerialBallot& ballot,
                                const EntryKey& key);
     void refuse(const port::Turn& turn, NodeId to, wire::Ref ref, const Error& error, std::uint64_t promised = 0);
-    base::SlotId remember(NodeId from, wire::Ref ref);
+    base::SlotId remember(const port::Turn& turn, NodeId from, wire::Ref ref);
     void read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) override;
     void write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) override;
 

@@ -56,6 +56,7 @@ void SerialLeader::begin_round(const port::Turn& turn, Round& round) {
 void SerialLeader::read_done(const port::Turn& turn, base::SlotId name, const LocalReadResult& answer) {
     Round* round = find(name);
     if (round == nullptr) return;
+    round->waits.note(turn, round->step_began, wire::WaitCause::disk);
     if (!answer.ok) return give_up(turn, *round, answer.error);
     round->latest.assign(answer.entry);
     const auto own = open_or_none(round->latest);
@@ -75,6 +76,7 @@ wire::SerialRead SerialLeader::read_of(const port::Turn& turn, const Round& roun
 }
 
 void SerialLeader::ask(const port::Turn& turn, Round& round, Voter& voter, const wire::Message& message) {
+    voter.asked = turn.now.steady;
     if (!parts_.catalogue.may_own(voter.node) || parts_.health.state(voter.node) == PeerState::down)
         voter.state = Voter::State::no;
     else if (parts_.send(turn, voter.node, message))
@@ -140,6 +142,7 @@ void SerialLeader::hear(const port::Turn& turn, NodeId from, const wire::SerialV
     Round* round = find({static_cast<std::uint32_t>(vote.ref.value), static_cast<std::uint32_t>(vote.ref.value >> 32)});
     Voter* voter = round == nullptr ? nullptr : round->votes.find(from);
     if (voter == nullptr || voter->state != Voter::State::asked) return;
+    round->waits.note_response(turn, voter->asked, from, vote.waited, parts_.members);
     // The round may still be won with the others. The next one has a higher ballot.
     if (vote.promised != 0) parts_.promises.stop_leading(round->table, round->token, round->ballot, vote.promised);
     if (vote.fault.none())
@@ -170,6 +173,7 @@ void SerialLeader::take_held(Round& round, Voter& voter, const wire::SerialVote&
 void SerialLeader::write_done(const port::Turn& turn, base::SlotId name, const LocalWriteResult& answer) {
     Round* round = find(name);
     if (round == nullptr) return;
+    round->waits.note(turn, round->step_began, wire::WaitCause::disk);
     Voter& own = own_vote(*round);
     own.state = Voter::State::yes;
     own.synced = answer.synced;

@@ -23,6 +23,7 @@ public:
         bool synced = false;       ///< what it holds is on its disk
         std::uint64_t digest = 0;  ///< of that
         bool defers = false;       ///< its no means "not yet"
+        Instant asked{0};
     };
     enum class Of : std::uint8_t { readers, both_sides };
 

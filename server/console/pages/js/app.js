@@ -5,13 +5,14 @@ import {icon, many, span} from './words.js';
 import {overview} from './pages/overview.js';
 import {nodes} from './pages/nodes.js';
 import {tables} from './pages/tables.js';
+import {slow} from './pages/slow.js';
 import {keys} from './pages/keys.js';
 import {changes} from './pages/changes.js';
 import {rights} from './pages/rights.js';
 import {playground} from './pages/playground.js';
 
 /** @type {Record<string, Page>} */
-const pages = {overview, nodes, tables, keys, changes, rights, playground};
+const pages = {overview, nodes, tables, slow, keys, changes, rights, playground};
 /** @type {(id: string) => any} */
 const byId = id => document.getElementById(id);
 const main = byId('main');
@@ -226,7 +227,7 @@ function theme(next) {
 }
 
 /** @type {Record<string, string>} */
-const places = {o: 'overview', n: 'nodes', t: 'tables', k: 'keys', c: 'changes', r: 'rights'};
+const places = {o: 'overview', n: 'nodes', t: 'tables', s: 'slow', k: 'keys', c: 'changes', r: 'rights'};
 let led = false;
 addEventListener('keydown', event => {
   if (

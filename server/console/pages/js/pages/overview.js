@@ -117,6 +117,7 @@ function charts({traffic, node}) {
       ],
       about: `Last ${minutes}: up to ${took(Math.max(...traffic.read_p99_us))} for reads, ${took(Math.max(...traffic.write_p99_us))} for writes.`,
     }),
+    h('p', null, h('a', {href: '#/slow'}, 'See which requests were slow, and why')),
   ];
 }
 

@@ -1,0 +1,80 @@
+package ashlar
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// Timing says where a request spent its time in the cluster. Nodes report it if the request was slow or its trace is sampled.
+type Timing struct {
+	Duration time.Duration // from the request's arrival at the node until the response
+	Cause    string        // of the longest wait: queue, disk, stall, network, silent, ring or unknown; empty if none exceeded a millisecond
+	Node     string        // the name of the node at which, or for which, the request waited
+	Waited   time.Duration // the length of that wait
+}
+
+// TimingOf returns the timing of a call's slowest request for which a node reported one. Pass it the context that the Around hook received,
+// when the call has ended.
+func TimingOf(ctx context.Context) (Timing, bool) {
+	kept, _ := ctx.Value(timingKey{}).(*slowestTiming)
+	if kept == nil {
+		return Timing{}, false
+	}
+	kept.Lock()
+	defer kept.Unlock()
+	if kept.timing == nil {
+		return Timing{}, false
+	}
+	return *kept.timing, true
+}
+
+type timingKey struct{}
+
+type slowestTiming struct {
+	sync.Mutex
+	timing *Timing
+}
+
+func noteTiming(ctx context.Context, timing *Timing) {
+	if timing == nil {
+		return
+	}
+	if kept, _ := ctx.Value(timingKey{}).(*slowestTiming); kept != nil {
+		kept.Lock()
+		defer kept.Unlock()
+		if kept.timing == nil || timing.Duration > kept.timing.Duration {
+			kept.timing = timing
+		}
+	}
+}
+
+// achieved reads an Achieved. The timing is nil unless the node reported one.
+func (r *reader) achieved() (epoch int64, timing *Timing) {
+	if !r.is(typeStruct) {
+		return 0, nil
+	}
+	var told Timing
+	isTold := false
+	for id := r.field(); id != 0; id = r.field() {
+		switch id {
+		case achievedEpoch:
+			epoch = r.i64()
+		case achievedServerUs:
+			told.Duration, isTold = time.Duration(r.i64())*time.Microsecond, true
+		case achievedWaitCause:
+			told.Cause = r.text()
+		case achievedWaitNode:
+			told.Node = r.text()
+		case achievedWaitUs:
+			told.Waited = time.Duration(r.i64()) * time.Microsecond
+		default:
+			r.skip()
+		}
+	}
+	if isTold {
+		timing = new(Timing) // Only this path allocates.
+		*timing = told
+	}
+	return epoch, timing
+}

@@ -1,0 +1,56 @@
+"""Passes what the nodes report about the time of a request to the `around` hook of the call that sent it."""
+from __future__ import annotations
+
+import contextvars
+from typing import NamedTuple, Optional
+
+from . import _api as api
+from ._codec import Fields
+
+# The field of a batch's response that has its items, and the field of an item that has its Achieved.
+ITEMS = {b"multi_get": (api.MULTI_GET_RESPONSE_ITEMS, api.MULTI_GET_ITEM_ACHIEVED),
+         b"multi_put": (api.MULTI_PUT_RESPONSE_ITEMS, api.MULTI_PUT_ITEM_ACHIEVED)}
+
+
+class Timing(NamedTuple):
+    """Where a request spent its time in the cluster. Nodes report this if the request was slow or its trace is sampled."""
+
+    seconds: float  # from its arrival at the node until the response
+    cause: str      # of the longest wait: queue, disk, stall, network, silent, ring or unknown; empty if no wait exceeded a millisecond
+    node: str       # the name of the node at which, or for which, it waited
+    waited: float   # the length of that wait in seconds
+
+
+class CallName(NamedTuple):
+    name: str   # get, put, update, ...: each page of a scan is a `scan`
+    table: str
+
+
+class Call(CallName):
+    """A whole call with all its attempts, as passed to the `around` hook. It contains no key or value.
+
+    When the call has ended, `timing` describes the slowest of its requests for which a node reported one.
+    """
+
+    timing: Optional[Timing] = None
+
+
+OBSERVED: contextvars.ContextVar[Optional[Call]] = contextvars.ContextVar("ashlar_call", default=None)
+
+
+def note_timing(call: Call, achieved: Optional[Fields]) -> None:
+    if not achieved or api.ACHIEVED_SERVER_US not in achieved:
+        return
+    seconds = achieved[api.ACHIEVED_SERVER_US] / 1e6
+    if call.timing is None or seconds > call.timing.seconds:
+        call.timing = Timing(seconds, achieved.get(api.ACHIEVED_WAIT_CAUSE, b"").decode(errors="replace"),
+                             achieved.get(api.ACHIEVED_WAIT_NODE, b"").decode(errors="replace"), achieved.get(api.ACHIEVED_WAIT_US, 0) / 1e6)
+
+
+def note_response(call: Call, name: bytes, good: Fields, place: int) -> None:
+    """`place` is the number of the response's own Achieved field, if it has one."""
+    if name not in ITEMS:
+        return note_timing(call, good.get(place))
+    items, achieved = ITEMS[name]
+    for item in good.get(items, ()):
+        note_timing(call, item.get(achieved))

@@ -1,0 +1,48 @@
+// The answer to `ashlar slow`: the slow requests of all nodes, with names in place of IDs.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "port/request.h"
+
+namespace ashlar::port {
+
+/// A group of slow requests or a single one, as wire::SlowEntry describes it.
+struct SlowRow {
+    std::string table;  ///< Empty if the table has been dropped.
+    std::string call;
+    wire::ClientName client;
+    bool many_clients = false;
+    wire::WaitCause cause = wire::WaitCause::none;
+    std::string node;
+    std::string from;
+    std::string waited_for;  ///< The three fields above in words: "disk of n3".
+    std::uint64_t count = 0;
+    std::uint64_t failed = 0;
+    Duration latest_ago{0};
+    Duration took{0};
+    Duration waited{0};
+    Duration ago{0};
+    std::string coordinator;
+    std::string key;  ///< Empty if the user may not read it.
+    bool key_cut = false;
+    /// If the key is withheld, a number from 1 that is equal for equal keys within this report. Otherwise 0.
+    std::uint32_t hidden_key = 0;
+    std::string trace;  ///< 32 hex digits, or empty.
+};
+
+struct SlowReport {
+    std::string summary;
+    Duration since{0};
+    std::uint64_t requests = 0;    ///< Of all tables.
+    std::uint64_t slow = 0;        ///< This includes requests for which `groups` had no room.
+    std::vector<SlowRow> groups;   ///< The largest comes first.
+    std::vector<SlowRow> slowest;  ///< Single requests. The slowest comes first.
+    // The names of members whose requests are missing, in whole or in part.
+    std::vector<std::string> silent, older, restarted;
+    std::vector<std::string> notes;  ///< The same in sentences.
+};
+
+}  // namespace ashlar::port

@@ -1,0 +1,40 @@
+#include "request/coordinator/late_responses.h"
+
+namespace ashlar::request {
+
+void LateResponses::expect(Instant now, NodeId replica, wire::Ref ref, Instant sent) {
+    Replica& known = replicas_[replica];
+    if (known.awaited && now - known.sent < valid_for) return;
+    known.awaited = ref;
+    known.sent = sent;
+}
+
+wire::WaitCause LateResponses::cause_of(Instant now, NodeId replica, Duration waited) const {
+    const auto found = replicas_.find(replica);
+    if (found == replicas_.end()) return wire::WaitCause::silent;
+    const Replica& known = found->second;
+    const bool fits = known.explained.node == replica && now - known.explained_at < valid_for &&
+                      known.explained.time.us * 2 >= waited.us;
+    return fits ? known.explained.cause : wire::WaitCause::silent;
+}
+
+bool LateResponses::hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs,
+                         const member::Members& members) {
+    const auto found = replicas_.find(from);
+    if (found == replicas_.end() || found->second.awaited != ref) return false;
+    Replica& known = found->second;
+    Waits waits;
+    waits.note_response(turn, known.sent, from, theirs, members);
+    known.awaited.reset();
+    known.explained = waits.longest();
+    known.explained_at = turn.now.steady;
+    return true;
+}
+
+void LateResponses::forget_old(Instant now) {
+    std::erase_if(replicas_, [now](const auto& one) {
+        return now - one.second.sent >= valid_for && now - one.second.explained_at >= valid_for;
+    });
+}
+
+}  // namespace ashlar::request

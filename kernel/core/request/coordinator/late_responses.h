@@ -1,0 +1,39 @@
+// Finds out why a replica was silent, from a response that arrives after its request has gone on without it.
+//
+// A speculative read ends a request before the slow replica can say what delayed it. So for each such replica, one
+// abandoned request is remembered, and its response explains the silence of that replica around that time.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "request/replica/waits.h"
+
+namespace ashlar::request {
+
+class LateResponses {
+public:
+    /// For this long, a late response explains other silences of its replica.
+    static constexpr Duration valid_for = seconds(3);
+
+    bool empty() const { return replicas_.empty(); }
+    /// Remembers an abandoned request, unless an earlier one to this replica is still awaited.
+    void expect(Instant now, NodeId replica, wire::Ref ref, Instant sent);
+    /// Returns the cause that a recent late response gave for a wait of about this length, or WaitCause::silent.
+    wire::WaitCause cause_of(Instant now, NodeId replica, Duration waited) const;
+    /// Returns true if this response was expected.
+    bool hear(const port::Turn& turn, NodeId from, wire::Ref ref, const wire::Waited& theirs,
+              const member::Members& members);
+    void forget_old(Instant now);
+
+private:
+    struct Replica {
+        std::optional<wire::Ref> awaited;
+        Instant sent{0};
+        wire::Wait explained;
+        Instant explained_at{0};
+    };
+    std::map<NodeId, Replica> replicas_;
+};
+
+}  // namespace ashlar::request

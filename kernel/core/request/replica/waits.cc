@@ -1,0 +1,52 @@
+#include "request/replica/waits.h"
+
+#include <algorithm>
+
+namespace ashlar::request {
+
+void Waits::add(Instant since, const wire::Wait& wait) {
+    const bool is_same = wait.cause == longest_.cause && wait.node == longest_.node && wait.from == longest_.from;
+    if (is_same && idle_since_ <= since)
+        longest_.time = longest_.time + wait.time;
+    else if (wait.cause != wire::WaitCause::none && wait.time.us > longest_.time.us)
+        longest_ = wait;
+}
+
+/// Divides the time from `since` until now among what another node accounts for, a stall of this node, and `rest`.
+void Waits::note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs) {
+    const Duration whole = turn.now.steady - since;
+    // Most waits have nothing to divide.
+    if (theirs.total.us == 0 && turn.stall.ended.us <= since.us) {
+        rest.time = whole;
+        add(since, rest);
+        idle_since_ = turn.now.steady;
+        return;
+    }
+    wire::Wait there = theirs.longest;
+    there.time = std::min(there.time, whole);
+    rest.time = whole - std::min(theirs.total, whole);
+    const Duration stalled = std::clamp(turn.stall.ended - std::max(turn.stall.began, since), Duration{0}, rest.time);
+    rest.time = rest.time - stalled;
+    add(since, there);
+    add(since, {wire::WaitCause::stall, {}, {}, stalled});
+    add(since, rest);
+    idle_since_ = turn.now.steady;
+}
+
+void Waits::note_long_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
+                               const member::Members& members) {
+    // The leader of a serial table responds to its own node without the network.
+    if (from == members.self().node) return note_long(turn, sent, {wire::WaitCause::queue}, theirs);
+    const wire::RosterEntry* entry = members.entry(from);
+    const bool accounts = entry != nullptr && entry->protocol_max >= wire::protocol_of_waits;
+    note_long(turn, sent, {accounts ? wire::WaitCause::network : wire::WaitCause::unknown, from},
+              {theirs.longest.seen_at(from), theirs.total});
+}
+
+void Waits::include(const port::Turn& turn, const Waits& part) {
+    if (part.longest_.cause == wire::WaitCause::none) return;
+    add(part.arrived_, part.longest_);
+    idle_since_ = turn.now.steady;
+}
+
+}  // namespace ashlar::request

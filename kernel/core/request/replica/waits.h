@@ -1,0 +1,65 @@
+// Remembers the longest wait of one request, on its coordinator, on a replica or on the leader of a serial table.
+//
+// All times are those of the current turn, so nothing here reads a clock. Waits of up to a millisecond are ignored at
+// the cost of one comparison. Consecutive waits for the same thing add up. The part of a wait during which this node's
+// event loop was stalled counts as a stall. As in wire::Wait, the node ID 0 stands for this node.
+#pragma once
+
+#include "member/members.h"
+#include "port/turn.h"
+#include "wire/wait.h"
+
+namespace ashlar::request {
+
+class Waits {
+public:
+    /// Starts with a request that waited for `unread` before this turn.
+    void begin(Instant now, Duration unread) {
+        arrived_.us = now.us - unread.us;
+        idle_since_ = now;
+        if (unread.us != 0) longest_ = {wire::WaitCause::stall, {}, {}, unread};
+    }
+    /// Starts over with a message from another node. When that arrived during a stall is not known, so it is charged
+    /// with the whole stall. The sender limits this to the round trip that it has measured.
+    void begin_heard(const port::Turn& turn) {
+        const Instant now = turn.now.steady;
+        longest_ = {};
+        begin(now, turn.stall.has_backlog(now) ? now - turn.stall.began : Duration{0});
+    }
+
+    /// Notes a wait that ends now.
+    void note(const port::Turn& turn, Instant since, wire::WaitCause cause, NodeId node = {}) {
+        if (turn.now.steady.us - since.us > ignored.us) note_long(turn, since, {cause, node}, {});
+    }
+    /// Notes a wait that began when the previous one ended.
+    void note_since_last(const port::Turn& turn, wire::WaitCause cause) { note(turn, idle_since_, cause); }
+    /// Notes a response that `from` accounts for with `theirs`. The rest of the round trip is the network's.
+    void note_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
+                       const member::Members& members) {
+        if (turn.now.steady.us - sent.us > ignored.us) note_long_response(turn, sent, from, theirs, members);
+    }
+    /// Notes the longest wait of a part of this request that ends now.
+    void include(const port::Turn& turn, const Waits& part);
+
+    Instant arrived() const { return arrived_; }
+    const wire::Wait& longest() const { return longest_; }
+    /// Returns the account for a response that leaves now.
+    wire::Waited account(const port::Turn& turn) const {
+        if (longest_.cause == wire::WaitCause::none) return {};
+        return {longest_, turn.now.steady - arrived_};
+    }
+
+private:
+    static constexpr Duration ignored = milliseconds(1);
+
+    void note_long(const port::Turn& turn, Instant since, wire::Wait rest, const wire::Waited& theirs);
+    void note_long_response(const port::Turn& turn, Instant sent, NodeId from, const wire::Waited& theirs,
+                            const member::Members& members);
+    void add(Instant since, const wire::Wait& wait);
+
+    Instant arrived_{0};
+    Instant idle_since_{0};  ///< The end of the last wait that was noted.
+    wire::Wait longest_;
+};
+
+}  // namespace ashlar::request

@@ -1,0 +1,52 @@
+// What a request waited for. Responses between nodes carry this from protocol 13 on.
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+#include "ashlar/types.h"
+
+namespace ashlar::wire {
+
+inline constexpr std::uint8_t protocol_of_waits = 13;
+
+/// The numbers are sent between nodes, and the names are part of the client API.
+enum class WaitCause : std::uint8_t {
+    none,
+    queue,    ///< Other writes of the key, an earlier round of a serial table, or memory and threads for scans.
+    disk,     ///< A read on a worker thread, or a sync.
+    stall,    ///< The node's event loop was not running.
+    network,  ///< The part of a round trip that the other node did not account for.
+    silent,   ///< The node did not respond, so the request went on without it or timed out.
+    ring,     ///< The nodes disagreed about the ring or about the leader of the key.
+    unknown,  ///< The node runs a release that does not report its waits.
+};
+inline constexpr std::array<View, 8> wait_cause_names{"none",    "queue",  "disk", "stall",
+                                                      "network", "silent", "ring", "unknown"};
+static_assert(wait_cause_names.size() == static_cast<std::size_t>(WaitCause::unknown) + 1);
+
+constexpr View name_of(WaitCause cause) {
+    return wait_cause_names[static_cast<std::size_t>(cause)];
+}
+
+/// A node ID of 0 stands for the node that holds or sends the value.
+struct Wait {
+    WaitCause cause = WaitCause::none;
+    NodeId node = {};
+    NodeId from = {};  ///< For WaitCause::network, the other end of the link.
+    Duration time{0};
+
+    /// Replaces the IDs that are 0.
+    Wait seen_at(NodeId holder) const {
+        const bool lacks_from = cause == WaitCause::network && from.value == 0;
+        return {cause, node.value == 0 ? holder : node, lacks_from ? holder : from, time};
+    }
+};
+
+/// How a node accounts for the time that it took to respond. It is empty if that was a millisecond or less.
+struct Waited {
+    Wait longest = {};
+    Duration total{0};
+};
+
+}  // namespace ashlar::wire

@@ -1,0 +1,16 @@
+// Converts between the console's route `slow` and the node's report of slow requests.
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "port/admin_calls.h"
+#include "server/console/console_routes.h"
+
+namespace ashlar::host {
+
+/// Reads the parameters `since`, `table` and `trace`. Fails with invalid_request.
+Result<port::AskSlow> parse_slow_query(const Query& query);
+/// The field names are those of `ashlar slow --json`, but a key is given as text that is safe to show.
+boost::json::object slow_json(const port::SlowReport& report);
+
+}  // namespace ashlar::host

@@ -1,0 +1,36 @@
+// Two bounded collections of slow requests: counts by group, and the slowest single requests. Both are plain values.
+#pragma once
+
+#include <vector>
+
+#include "wire/slow_log_messages.h"
+
+namespace ashlar::slow_log {
+
+/// Counts requests by table, call, client and cause, and keeps the slowest of each group as its example.
+///
+/// When three quarters of the room are used, new groups no longer tell clients apart, so that thousands of clients do
+/// not hide a cause. When all of it is used, requests of new groups are only counted.
+class Groups {
+public:
+    explicit Groups(std::size_t room) : room_(room) {}
+
+    void add(const wire::SlowEntry& entry);
+    void add_ungrouped(std::uint64_t count) { ungrouped_ += count; }
+    const std::vector<wire::SlowEntry>& groups() const { return groups_; }
+    std::uint64_t ungrouped() const { return ungrouped_; }
+
+private:
+    bool place(const wire::SlowEntry& entry, std::size_t room);
+
+    std::size_t room_;
+    std::vector<wire::SlowEntry> groups_;  ///< Sorted by what defines a group.
+    std::uint64_t ungrouped_ = 0;
+};
+
+/// Adds a request to a list of at most `room`, in which the slowest comes first.
+void keep_if_slowest(std::vector<wire::SlowEntry>& slowest, std::size_t room, const wire::SlowEntry& entry);
+/// Puts the largest group first.
+void sort_by_count(std::vector<wire::SlowEntry>& groups);
+
+}  // namespace ashlar::slow_log

@@ -1,0 +1,40 @@
+// The slow requests that this node has coordinated in the last hour. This is a plain value, and is never stored.
+//
+// Every minute has its own bounded room, so a storm of slow requests neither grows the memory nor pushes out the record
+// of how it began. Time is that of the monotonic clock, which a wrong wall clock cannot affect.
+#pragma once
+
+#include <deque>
+
+#include "server/slow_log/slow_groups.h"
+
+namespace ashlar::slow_log {
+
+class History {
+public:
+    static constexpr Duration kept_for = seconds(3600);
+    static constexpr std::size_t groups_a_minute = 64, slowest_a_minute = 16;
+
+    /// Notes the number of client requests since the node started, and forgets what is too old. Call this often.
+    void count(Instant now, std::uint64_t requests);
+    void add(Instant now, const wire::SlowEntry& entry);
+    /// Counts include the whole minute in which the period begins.
+    wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& asked) const;
+
+private:
+    /// The ages in its entries are relative to `began`, and therefore negative.
+    struct Minute {
+        Instant began;
+        std::uint64_t requests = 0;
+        Groups groups{groups_a_minute};
+        std::vector<wire::SlowEntry> slowest{};
+    };
+    Minute& minute_of(Instant now);
+
+    std::deque<Minute> minutes_;
+    Instant started_{0};
+    std::uint64_t requests_ = 0;
+    wire::SlowEntry scratch_;
+};
+
+}  // namespace ashlar::slow_log

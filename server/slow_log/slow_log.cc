@@ -1,0 +1,169 @@
+#include "server/slow_log/slow_log.h"
+
+#include <algorithm>
+
+#include "kit/quoted_name.h"
+#include "kit/text.h"
+#include "wire/codec.h"
+
+namespace ashlar::slow_log {
+namespace {
+
+constexpr std::size_t slow_questions_max = 16;
+/// The node that is the cause may well be the one that does not respond, and the report must not wait for it.
+constexpr Duration members_patience = seconds(2);
+
+}  // namespace
+
+SlowLog::SlowLog(const node::Services& services)
+    : catalogue_(services.catalogue),
+      members_(services.members),
+      guard_(services.guard),
+      source_(services.slow_requests),
+      names_(services.changes, services.members),
+      requests_(services.parts.meter->counter("request_orders")) {
+    for (std::size_t cause = 1; cause < by_cause_.size(); ++cause) {
+        const View name = wire::wait_cause_names[cause];
+        by_cause_[cause] = &services.parts.meter->metric(
+            kit::text("ashlar_slow_requests_total{cause=\"", name, "\"}"),
+            "Client requests that took longer than their table's slow-ms, by what they waited for longest.",
+            kit::text("slow_requests_", name));
+    }
+    source_.observe([this](Instant now, const wire::SlowEntry& entry) {
+        if (Meter::Counter* counter = by_cause_[static_cast<std::size_t>(entry.wait.cause)]) counter->add();
+        history_.add(now, entry);
+    });
+}
+
+wire::SlowLogResponse SlowLog::collect(Instant now, const wire::SlowLogRequest& request) {
+    source_.release(now, true);
+    history_.count(now, static_cast<std::uint64_t>(requests_.value.load(std::memory_order_relaxed)));
+    return history_.collect(now, request);
+}
+
+bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& request) {
+    const auto* call = std::get_if<port::AskSlow>(&request.call);
+    if (call == nullptr) return false;
+    const tables::ServedTable* table = catalogue_.find(View(call->table));
+    Result<void> admitted;
+    if (call->since < seconds(1) || call->since > History::kept_for)
+        admitted = fail(Code::invalid_request,
+                        "the period must be between 1s and 1h, since nodes keep slow requests for an hour");
+    else if (!call->table.empty() && table == nullptr)
+        admitted = fail(Code::not_found, "there is no table " + kit::quoted_name(View(call->table).substr(0, 64)));
+    else if (questions_.size() >= slow_questions_max)
+        admitted = fail(Code::overloaded,
+                        kit::text(questions_.size(),
+                                  " reports of slow requests are already being collected; try again in a moment"));
+    if (!admitted) {
+        port::refuse(turn, request.ticket, admitted.error());
+        return true;
+    }
+    const Instant now = turn.now.steady;
+    // References start from the time, so that no response to a question from before a restart matches.
+    refs_ = std::max(refs_ + 1, static_cast<std::uint64_t>(turn.now.wall.us));
+    const wire::SlowLogRequest asked{
+        {refs_}, call->since, table == nullptr ? TableId{} : table->table->id, call->trace};
+    const Instant until =
+        request.deadline.us == 0 ? now + members_patience : std::min(now + members_patience, request.deadline);
+    Question& question = questions_.emplace_back(
+        Question{asked.ref, request.ticket, request.user, call->hides_keys, until, {}, ReportBuilder(*call)});
+    question.report.add(catalogue_.self(), collect(now, asked));
+    ask_members(turn, asked, question);
+    answer_finished(turn);
+    return true;
+}
+
+void SlowLog::ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question) {
+    const ledger::Agreed& agreed = guard_.agreed();
+    const wire::Message message = request;
+    for (const Member& member : agreed.members()) {
+        const NodeId node = member.node;
+        if (node == catalogue_.self() || std::ranges::binary_search(agreed.move.dead, node)) continue;
+        const wire::RosterEntry* entry = members_.entry(node);
+        const bool is_up = entry != nullptr && members_.state(node) != PeerState::down;
+        if (entry != nullptr && !wire::is_known(message, entry->protocol_max))
+            question.report.add_older(node);
+        else if (is_up && turn.effects.send(members_.peer(node, port::Channel::link), port::Channel::link, message))
+            question.awaited.insert(node);
+        else
+            question.report.add_silent(node);
+    }
+}
+
+void SlowLog::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
+    if (const auto* request = std::get_if<wire::SlowLogRequest>(&message)) {
+        if (guard_.agreed().member(from) == nullptr) return;
+        (void)turn.effects.send(members_.peer(from, port::Channel::link), port::Channel::link,
+                                collect(turn.now.steady, *request));
+    } else if (const auto* response = std::get_if<wire::SlowLogResponse>(&message)) {
+        for (Question& question : questions_)
+            if (question.ref == response->ref && question.awaited.erase(from) != 0)
+                question.report.add(from, *response);
+        answer_finished(turn);
+    }
+}
+
+void SlowLog::lost(const port::Turn& turn, NodeId peer) {
+    for (Question& question : questions_)
+        if (question.awaited.erase(peer) != 0) question.report.add_silent(peer);
+    answer_finished(turn);
+}
+
+void SlowLog::pump(const port::Turn& turn) {
+    pumped_at_ = turn.now.steady;
+    if (release_at_ <= pumped_at_) {
+        release_at_ = pumped_at_ + milliseconds(250);
+        source_.release(pumped_at_, false);
+    }
+    history_.count(pumped_at_, static_cast<std::uint64_t>(requests_.value.load(std::memory_order_relaxed)));
+    answer_finished(turn);
+}
+
+Instant SlowLog::due() const {
+    Instant first = port::never;
+    for (const Question& question : questions_) first = std::min(first, question.until);
+    return first;
+}
+
+void SlowLog::close(const port::Turn& turn) {
+    for (Question& question : questions_) question.until = turn.now.steady;
+    answer_finished(turn);
+}
+
+void SlowLog::answer_finished(const port::Turn& turn) {
+    for (auto at = questions_.begin(); at != questions_.end();) {
+        if (!at->awaited.empty() && turn.now.steady < at->until) {
+            ++at;
+            continue;
+        }
+        answer(turn, *at);
+        at = questions_.erase(at);
+    }
+}
+
+void SlowLog::answer(const port::Turn& turn, Question& question) {
+    for (const NodeId node : question.awaited) question.report.add_silent(node);
+    Naming naming;
+    naming.node = [this](NodeId node) { return names_.name_of(node); };
+    naming.table = [this](TableId id) -> const port::Table* {
+        const std::vector<port::Table>& tables = guard_.agreed().tables;
+        const auto found = std::ranges::find(tables, id, &port::Table::id);
+        return found == tables.end() ? nullptr : &*found;
+    };
+    naming.shows_keys = [&](const port::Table& table) {
+        return !question.hides_keys && guard_.allows(question.user, kit::right::read, &table);
+    };
+    turn.effects.answer(question.ticket, question.report.finish(naming));
+}
+
+std::string SlowLog::recent_cause() const {
+    const wire::SlowLogResponse recent = history_.collect(pumped_at_, {{}, seconds(30), {}, {}});
+    std::uint64_t slow = recent.ungrouped;
+    for (const wire::SlowEntry& group : recent.groups) slow += group.count;
+    const std::optional<MainCause> most = main_cause(recent.groups);
+    if (!most || most->count * 2 <= slow) return {};
+    return wait_phrase(most->wait, [this](NodeId node) { return names_.name_of(node); });
+}
+
+}  // namespace ashlar::slow_log

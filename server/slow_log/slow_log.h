@@ -1,0 +1,64 @@
+// The module behind `ashlar slow`. It records the slow requests that this node coordinates, collects those of all
+// members for an operator, and responds when another member collects them.
+//
+// Members send each other their keys. The node that the operator asked decides which of them to show, by the
+// permissions that hold when it answers.
+#pragma once
+
+#include <list>
+#include <set>
+
+#include "balance/named_edits.h"
+#include "node/services.h"
+#include "server/slow_log/slow_history.h"
+#include "server/slow_log/slow_report.h"
+
+namespace ashlar::slow_log {
+
+class SlowLog final : public node::Module {
+public:
+    explicit SlowLog(const node::Services& services);
+
+    bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
+    void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
+    void lost(const port::Turn& turn, NodeId peer) override;
+    void pump(const port::Turn& turn) override;
+    Instant due() const override;
+    /// Answers the open questions with the responses that have arrived.
+    void close(const port::Turn& turn) override;
+
+    /// Returns what most of this node's slow requests waited for lately, such as "the disk of n3", or an empty string
+    /// if no cause has a majority.
+    std::string recent_cause() const;
+
+private:
+    struct Question {
+        wire::Ref ref;
+        port::Ticket ticket;
+        port::User user;
+        bool hides_keys = false;
+        Instant until;
+        std::set<NodeId> awaited;
+        ReportBuilder report;
+    };
+
+    void ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question);
+    wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& request);
+    void answer_finished(const port::Turn& turn);
+    void answer(const port::Turn& turn, Question& question);
+
+    tables::Catalogue& catalogue_;
+    const member::Members& members_;
+    const access::Guard& guard_;
+    request::SlowRequests& source_;
+    balance::NamedEdits names_;
+    const Meter::Counter& requests_;
+    std::array<Meter::Counter*, wire::wait_cause_names.size()> by_cause_{};
+    History history_;
+    std::list<Question> questions_;
+    std::uint64_t refs_ = 0;
+    Instant pumped_at_{0};
+    Instant release_at_{0};
+};
+
+}  // namespace ashlar::slow_log

@@ -1,0 +1,37 @@
+// Machine: tells the node of its pauses, as the host does, and plants the bugs of the report of slow requests.
+#include "machine.h"
+#include "node/services.h"
+
+namespace ashlar::sim {
+
+void Machine::report_stall(const Now& now) {
+    if (agenda_.now() < paused_until_) return;
+    const port::Stall stall{*stalled_since_ + steady_offset_, paused_until_ + steady_offset_};
+    stalled_since_.reset();
+    node_->step(now, stall, *this);
+}
+
+void Machine::bend_slow_log() {
+    if (recipe_.sabotage != Sabotage::blame_helper) return;
+    request::SlowRequests& slow = node_->services().slow_requests;
+    slow.observe([this, honest = slow.observe(nullptr)](Instant now, wire::SlowEntry entry) {
+        if (entry.wait.cause == wire::WaitCause::silent) entry.wait.node = last_reader_;
+        honest(now, entry);
+    });
+}
+
+void Machine::bend_waits(NodeId from, wire::Message& message) {
+    if (std::holds_alternative<wire::ReadResponse>(message)) last_reader_ = from;
+    if (recipe_.sabotage != Sabotage::disk_counts_as_network) return;
+    const auto forget = [](auto& response) {
+        if constexpr (requires { response.waited.total; }) response.waited = {};
+    };
+    std::visit(forget, message);
+}
+
+void Machine::bend_slow_call(port::AdminRequest& order) {
+    if (recipe_.sabotage != Sabotage::show_revoked_keys || !std::holds_alternative<port::AskSlow>(order.call)) return;
+    if (!shown_keys_.insert(order.user.name()).second) order.user = port::node_user();
+}
+
+}  // namespace ashlar::sim
