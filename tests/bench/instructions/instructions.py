@@ -79,7 +79,7 @@ def measure(nodes: int, folder: str, verbose: bool) -> dict[str, int]:
     """Instructions for one request of each kind."""
     import client  # type: ignore[import]
     from cluster import Cluster  # type: ignore[import]
-    from harness import Workspace  # type: ignore[import]
+    from harness import Cli, Workspace  # type: ignore[import]
 
     # What has nothing to do with requests is put off as far as it can be.
     settings = {"failure_detector__heartbeat__suspect_after": "60s", "failure_detector__heartbeat__down_after": "120s"}
@@ -88,6 +88,8 @@ def measure(nodes: int, folder: str, verbose: bool) -> dict[str, int]:
         cluster = Cluster(workspace, nodes, **settings)
         counted = Counted(cluster.daemons, folder)
         cluster.start()
+        # Under valgrind on a busy machine, many requests would be recorded as slow. Builds before 0.10.0 reject this setting.
+        Cli(cluster.daemons[0])("table", "alter", "default", "--slow-ms", "3600000")
         with cluster.store(0) as store:
             contexts = {b"key:%d" % number: b"" for number in range(KEYS)}
 
