@@ -25,7 +25,7 @@ SHARES = {
     "asan-kernel": (5, [*KERNEL, "tests/unit"]),
     "asan-host": (6, ["kernel", "server", "interfaces", "clients/cli", "clients/cpp", "tests/unit/host", "tests/unit/server", "tests/unit/cli"]),
     "twin": (3, [*KERNEL, "tests/sim"]),
-    "large": (8, [*KERNEL, "tests/sim/large"]),
+    "large": (9, [*KERNEL, "tests/sim/large"]),
     "mixed": (10, [*DAEMON, "clients/cli", "clients/cpp", "tests/released"]),
     "fuzz": (3, ["kernel", "server", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),

@@ -93,13 +93,13 @@ Result<void> Scenario::join() {
     port::RingRequest request;
     request.action = port::RingRequest::Action::plan;
     request.join = {newcomer.name()};
-    const Duration cpu_before = cpu_time();
-    const Tally tally_before = observer_.tally;
+    const Instant asked = agenda_.now();
+    const Duration workers_before = observer_.tally.worker_cpu;
     auto planned = ask(port::ChangeRing{request});
     if (!planned) return planned.error();
-    // The loops of the other nodes have run in the meantime, but only for a few virtual milliseconds.
-    report_.figure("CPU time of the plan", static_cast<double>((cpu_time() - cpu_before).us) / 1000,
-                   kit::text("ms (", (observer_.tally.worker_cpu - tally_before.worker_cpu).us / 1000, " on workers)"));
+    report_.duration("until the plan is answered", agenda_.now() - asked);
+    report_.figure("CPU time of the plan, on a worker",
+                   static_cast<double>((observer_.tally.worker_cpu - workers_before).us) / 1000, "ms");
 
     request = {};
     request.action = port::RingRequest::Action::commit;
