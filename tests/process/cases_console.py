@@ -447,7 +447,7 @@ class Visiting(unittest.TestCase):
             browser.size(width, 800, True)
             self.assertLessEqual(browser.needed_width(), width)
             ends = browser.run("return [...document.querySelectorAll('nav a')].map(tab => tab.getBoundingClientRect().right)")
-            self.assertEqual((len(ends), max(ends) <= width - 3), (7, True), ends)
+            self.assertEqual((len(ends), max(ends) <= width - 3), (8, True), ends)
         browser.size(1280, 900)
         self.assertIn("% of the capacity of 3 nodes", browser.text(".wall"))
         # Without an answer of the playground a click is answered, too.

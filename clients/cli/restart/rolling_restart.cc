@@ -112,7 +112,8 @@ private:
                 const thrift::CheckedMember* now = member_named(checked.members, was.name);
                 const bool restarted = now != nullptr && has_restarted(was, *now);
                 if (member_named(step.nodes, was.name) == nullptr) {
-                    if (restarted && was.trouble.empty()) unexpected = was.name;
+                    // A node that has just started may know nothing yet of a member that it has not heard from.
+                    if (restarted && was.trouble.empty() && now->trouble.empty()) unexpected = was.name;
                 } else if (now == nullptr) {
                     missing = was.name + " is no longer a member";
                 } else if (!now->trouble.empty()) {
