@@ -73,7 +73,7 @@ class LostMajority(Recovering, unittest.TestCase):
         table = seats.create(cluster, "seats", "--replicas", "5")
         taken = table.put_if(b"seat", b"Ada")
         plan = self.lose(cluster, 2)
-        self.assertIn("--dead n3", self.refusal(cluster, *plan[:3]))
+        self.assertIn("--dead n3", self.refusal(cluster, *plan[:3], "--allow", "few-nodes"))
         self.assertIn("--allow no-majority", self.refusal(cluster, *plan))
 
         shown = self.apply(cluster, *plan, "--allow", "no-majority")

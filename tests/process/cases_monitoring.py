@@ -78,6 +78,9 @@ class Metrics(unittest.TestCase):
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
 
     def test_every_counter_and_all_that_dashboard_and_rules_name_is_a_metric(self):
+        cli = Cli(self.cluster.daemons[2])
+        self.assertEqual(cli("table", "alter", "default", "--quota-bytes", "1GiB").returncode, 0)
+        wait_until("the usage of the quota", lambda: any(name == "ashlar_table_quota_bytes" for name, _ in metrics(self.cluster.daemons[2])))
         names = {name for name, _ in metrics(self.cluster.daemons[2])}
         self.assertNotIn("ashlar_plugin_value", names, "a counter has no description, or a bad one: see Meter::metric")
         for path in (DASHBOARD, RULES):
