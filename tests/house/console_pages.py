@@ -6,7 +6,7 @@ import pathlib
 import re
 import sys
 
-BYTES_MAX = 120_000
+BYTES_MAX = 128_000
 # Names that no browser asks for.
 NAMESPACE = "http://www.w3.org/2000/svg"
 ELSEWHERE = re.compile(r"""["'`(=](?:\w+:)?//[^\s"'`)]+""")

@@ -8,8 +8,8 @@ import pathlib
 import re
 import sys
 
-# The second describes clusters without machines, and wraps the replicator itself.
-EXCUSED = {"kernel/core/ring/machines.cc", "server/planning/ring_simulation.cc"}
+# The second describes clusters without machines, and wraps the replicator itself. The third only passes calls on.
+EXCUSED = {"kernel/core/ring/machines.cc", "server/planning/ring_simulation.cc", "kernel/host/plugins/serialised_replicator.h"}
 
 root = pathlib.Path(sys.argv[1])
 found = [f"{path.relative_to(root)}:{number}: call ring::place_replicas instead"
