@@ -133,6 +133,7 @@ TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
         {pause, {"operate"}},
         {port::ChangeRing{}, {"status", "operate", "backup"}},
         {port::CheckStop{}, {"status", "operate", "backup"}},
+        {port::AskSlow{}, {"status", "operate", "backup"}},
         {port::AskUnnamed{}, {"status", "operate", "backup"}},
         {port::AskCheckpoint{7}, {"backup"}},
         {port::ReadCheckpoint{7, "file"}, {"backup"}}};

@@ -88,7 +88,9 @@ TEST(Doubling, MovesNothingAndAJoinThenMovesLittleMoreThanItsFairShare) {
         const std::uint64_t fair =
             3'000'000u * shape.nodes_per_machine / (shape.nodes / shape.datacentres + shape.nodes_per_machine);
         EXPECT_LE(received(joined) * 10, fair * 12);
-        EXPECT_GE(received(joined) * 10, fair * 7);
+        // With as many racks as replicas, each rack holds one copy, which the new node shares only with its own rack.
+        const std::uint64_t due = shape.racks == 3 ? 1'000'000u / (shape.nodes / shape.datacentres / 3 + 1) : fair;
+        EXPECT_GE(received(joined) * 10, due * 7);
     }
 }
 
