@@ -107,7 +107,7 @@ class Keys(UnderLoad, Mixed):
         for _ in "both are trusted", "the new one signs", "the old one goes":
             self.under_load(cluster, lambda: cluster.renew("--authority", "--allow-missing"))
         said = cluster.command()("cert", "status", "--dir", workspace.file("keys")).stdout.decode()
-        self.assertRegex(said, r"The clients of these nodes could not be listed:\s+n1 \(its version does not report clients; upgrade it\)")
+        self.assertRegex(said, r"from the latest step:\s+clients of n1 \(its version does not report clients; upgrade it\)")
         cluster.wait_settled()
 
     def test_rights_wait_for_the_last_node_and_released_clients_go_on_while_the_cluster_closes(self):

@@ -99,13 +99,20 @@ protected:
                       return f;
                   },
                   [this]() -> const std::vector<Config::Entry>& { return entries_; },
-                  [] { return std::vector<PluginStatus>{}; }, [this] { return errands_; },
+                  [] { return std::vector<PluginStatus>{}; },
+                  [this] { return errands_; },
                   [this](const std::string& table) -> Result<OwnershipFacts> {
                       if (table != "a") return fail(Code::not_found, "no such table");
                       return OwnershipFacts{&ring_, "p", &tables_[0], {{NodeId{1}, 2, 900, 1000}}, {"n"}, addresses_};
                   },
                   [] {
                       return std::optional(TableSizes{{TableId{0}, {5, 60}}});
+                  },
+                  {},
+                  {},
+                  []() -> const tables::TableUsage& {
+                      static const tables::TableUsage none;
+                      return none;
                   }}),
           clients_(ListenerContext{reactor_, client_handler_, budget_, meter_, log_}, "clients", {}),
           admin_(ListenerContext{reactor_, admin_handler_, budget_, meter_, log_}, "admin", {}) {
