@@ -252,7 +252,7 @@ class LostMajorityOfOlderNodes(Recovering, BesideTheLastRelease):
             cluster.restart(number)
         wait_until("the warning", lambda: "Stop these nodes" in cluster.status(0).problem)
         wait_until("a write among the removed nodes", lambda: Cli(cluster.daemons[2])(
-            "put", KEYS[0].decode(), "theirs", "--table", "wide", "--overwrite").returncode == 0)
+            "put", KEYS[0].decode(), "theirs", "--table", "wide").returncode == 0)
         self.ok(cluster, "table", "create", "theirs", node=2)
         self.assertEqual(cluster.terminate(2), 0)
         cluster.daemons[2].run_by(NEW)

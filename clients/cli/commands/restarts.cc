@@ -100,7 +100,8 @@ void add_restarts(Verb& ashlar) {
         "The command also receives $ASHLAR_MACHINE, $ASHLAR_DATACENTRE and $ASHLAR_RACK. It must not prompt for "
         "input.\n"
         "The rolling restart stops at the first problem, and says how to continue.";
-    rolling.examples = {"ashlar cluster rolling-restart --command 'ssh $ASHLAR_HOST sudo systemctl restart ashlard'"};
+    rolling.examples = {"ashlar cluster rolling-restart --dry-run",
+                        "ashlar cluster rolling-restart --command ./restart-node.sh --admin db1,db2"};
     rolling.option("--command", &options.command, "Shell command that restarts the node $ASHLAR_NODE on $ASHLAR_HOST");
     rolling.option("--by-machine", &options.by_machine, "Run the command once for all nodes of a machine");
     rolling.option("--from", &options.from, "Begin with this node, in the order of their names");
