@@ -156,8 +156,11 @@ TEST_F(LostMembers, ASecondNodeIsNoDangerAndItsLossIsSpokenOfBefore) {
     request.join = {"node 2"};
     const Answer planned = ask(request);
     ASSERT_TRUE(planned.ring) << planned.value();
-    ASSERT_EQ(planned.ring->warnings.size(), 1u);
-    EXPECT_NE(planned.ring->warnings[0].find("both nodes must be up"), std::string::npos);
+    // The other warning is that the test's ring has few partitions.
+    ASSERT_EQ(planned.ring->warnings.size(), 2u);
+    const std::string warnings = planned.ring->warnings[0] + planned.ring->warnings[1];
+    EXPECT_NE(warnings.find("both nodes must be up"), std::string::npos);
+    EXPECT_NE(warnings.find("8 partitions for 2 nodes"), std::string::npos);
 }
 
 TEST_F(LostMembers, RefusalsCallNodesByTheirNames) {
