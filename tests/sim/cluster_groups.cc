@@ -74,8 +74,19 @@ void Cluster::compare_list(const std::string& table, const Bytes& prefix, bool r
         more = order.has_page = page.has_page;
         order.page = page.page;
     }
+    // A replica may drop a value that has expired by its own clock, although the clock of the machine that was asked is
+    // behind. A list can then lack the value, while a get still finds it.
+    const auto lacks_only_expired = [&](const Bytes& key, const std::vector<Bytes>& values) {
+        for (const auto* post : serving()) {
+            const auto held = post->machine->held(table, key, post->machine->wall());
+            if (held && held->owner && std::ranges::includes(values, listed[key]) &&
+                std::ranges::is_permutation(held->values, listed[key]))
+                return true;
+        }
+        return false;
+    };
     for (const auto& [key, values] : gets())
-        if (!wrong() && before.at(key) == values && listed[key] != values)
+        if (!wrong() && before.at(key) == values && listed[key] != values && !lacks_only_expired(key, values))
             complain(kit::text("a list does not equal the gets: key ", table, "/", key, " has ", values.size(),
                                " values, and ", listed[key].size(), " in the list"));
 }
