@@ -162,7 +162,8 @@ private:
 
     /// Lets a node take the run, or the part of one, that improves the balance most. Returns false if there is none.
     bool take_more(std::uint32_t taker) {
-        if (fullness(taker) >= 995) return false;
+        // Growing nodes can take the same partitions from each other again and again, so their turns are limited.
+        if (fullness(taker) >= 995 || ends_[taker].size() >= owners().size()) return false;
         const auto lacking = static_cast<std::size_t>(fair_[taker] / fraction - holdings_.held(taker));
         std::optional<std::pair<bool, std::int64_t>> best;
         Handover chosen;
