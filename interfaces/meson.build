@@ -1,10 +1,8 @@
-# What outsiders compile against. The fingerprint of each plugin kind is a hash of the headers its
-# contract consists of, without comments and spaces: a plugin built against others is refused.
+# The contracts that plugins compile against.
 subdir('generated/ashlar')
 
 interfaces = declare_dependency(
   include_directories: include_directories('.', 'generated'),
-  sources: fingerprint,
   dependencies: xxhash)
 
 # A plugin exports one symbol and nothing else.
@@ -16,7 +14,7 @@ meson.override_dependency('ashlar-plugin', declare_dependency(dependencies: inte
 if not meson.is_subproject()
   install_headers('ashlar/types.h', 'ashlar/result.h', 'ashlar/disk.h', 'ashlar/host.h', 'ashlar/settings.h',
     'ashlar/plugin.h', 'ashlar/ring.h', 'ashlar/partitioner.h', 'ashlar/replicator.h', 'ashlar/failure_detector.h',
-    'ashlar/conflict_resolver.h', 'ashlar/storage_engine.h', subdir: 'ashlar')
+    'ashlar/conflict_resolver.h', 'ashlar/storage_engine.h', 'ashlar/revision.h', 'ashlar/fingerprint.h', subdir: 'ashlar')
   install_headers('kit/bytes.h', 'kit/clockwise.h', 'kit/context.h', 'kit/entry.h', 'kit/format.h', 'kit/hash.h', 'kit/resolve.h',
     'kit/invariant.h', 'kit/member_sites.h', 'kit/peer_table.h', 'kit/short_walk.h', 'kit/single_version.h', 'kit/testimony.h',
     'kit/text.h', 'kit/watched.h', subdir: 'kit')

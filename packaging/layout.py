@@ -81,9 +81,9 @@ Description: {plugin.summary}
 
 
 def add_spec(tree: pathlib.Path, version: str, seconds: int) -> None:
-    packages = subprocess.run([sys.executable, "interfaces/fingerprint.py", "interfaces/ashlar", "--packages", ""], cwd=tree,
+    packages = subprocess.run([sys.executable, "interfaces/revisions.py", "provided", "%(gcc -dumpversion | cut -d. -f1)"], cwd=tree,
                               capture_output=True, text=True, check=True).stdout
-    contracts = [f"Provides: {line.split()[1]}gcc%(gcc -dumpversion | cut -d. -f1)" for line in packages.splitlines()]
+    contracts = [f"Provides: {line}" for line in packages.splitlines()]
     files = ["%{plugins}/*.so", *(f"%exclude %{{plugins}}/{plugin.module}" for plugin in own_plugins())]
     own = [f"""
 %package -n {plugin.package}

@@ -49,8 +49,9 @@ void Machine::harm(const Call& call) {
 
 bool Machine::writes_stopped() const {
     if (engine_.get() == nullptr) return false;
-    EngineStats stats = engine_->stats();
-    return !stats.writable && stats.why_not.find("stopped for good") != std::string::npos;
+    EngineHealth health;
+    engine_->health(health);
+    return health.is_stopped;
 }
 
 node::Identity Machine::identity() const {

@@ -40,6 +40,7 @@ public:
         return engine_.apply_update(write, seen);
     }
     std::unique_ptr<Cursor> scan_now(const ScanRange& range) noexcept override { return engine_.scan_now(range); }
+    void health(EngineHealth& out) const noexcept override { engine_.health(out); }
 
 protected:
     StorageEngine& engine_;

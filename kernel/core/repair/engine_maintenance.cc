@@ -14,8 +14,6 @@ namespace {
 constexpr Duration again_pause = milliseconds(10);
 constexpr Duration idle_pause = seconds(1);
 constexpr Duration failure_pause = seconds(1);
-/// The statistic in which an engine says how close its unfinished work is to blocking writes.
-constexpr View backlog_fact = "maintenance_backlog_percent";
 constexpr Duration backlog_pause = milliseconds(50);
 /// From this backlog on, maintenance runs at full speed.
 constexpr std::uint32_t urgent_percent = 50;
@@ -79,10 +77,9 @@ void EngineMaintenance::purge_tombstones(const port::Turn& turn) {
 void EngineMaintenance::look_at_backlog(Instant now) {
     if (now < backlog_at_) return;
     backlog_at_ = now + backlog_pause;
-    backlog_percent_ = 100;
-    for (const auto& [name, value] : engine_.stats().facts)
-        if (name == backlog_fact)
-            backlog_percent_ = static_cast<std::uint32_t>(std::clamp<std::int64_t>(value, 0, 100));
+    EngineHealth health;
+    engine_.health(health);
+    backlog_percent_ = std::min(health.maintenance_backlog_percent.value_or(100), 100u);
 }
 
 std::uint32_t EngineMaintenance::pressure_milli() const {

@@ -7,15 +7,17 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstddef>
+#include <deque>
 #include <filesystem>
+#include <span>
 
 #define BOOST_DLL_USE_STD_FS
 #include <boost/dll/shared_library.hpp>
 
 #include "host/config/setting_value.h"
+#include "host/plugins/earlier_descriptor.h"
 #include "kit/text.h"
 
 namespace ashlar::host {
@@ -23,26 +25,6 @@ namespace {
 
 constexpr const char* symbol_name = "ashlar_plugin";
 constexpr std::uint32_t settings_max = 1000;
-
-/// What a module of this kind may have been built for: the present headers, then earlier ones
-/// (interfaces/fingerprint.py).
-std::array<std::string_view, 4> contracts_of(PluginKind kind) {
-    using namespace fingerprint;
-    switch (kind) {
-        case PluginKind::partitioner:
-            return {fingerprint::partitioner, partitioner_0_6, partitioner_0_4, partitioner_0_2};
-        case PluginKind::replicator:
-            return {fingerprint::replicator, replicator_0_6, replicator_0_4, replicator_0_2};
-        case PluginKind::failure_detector:
-            return {fingerprint::failure_detector, failure_detector_0_6, failure_detector_0_4, failure_detector_0_2};
-        case PluginKind::conflict_resolver:
-            return {fingerprint::conflict_resolver, conflict_resolver_0_6, conflict_resolver_0_4,
-                    conflict_resolver_0_2};
-        case PluginKind::storage_engine:
-            return {fingerprint::storage_engine, storage_engine_0_6, storage_engine_0_4, storage_engine_0_2};
-    }
-    return {};
-}
 
 /// Collects all mismatches, each with both values.
 class Comparison {
@@ -93,6 +75,90 @@ void check_settings(const Descriptor& descriptor, Comparison& compare) {
         if (auto value = parse_setting(spec, spec.default_value); !value)
             compare.add(kit::text("default of setting ", spec.name, ": ", value.error().detail));
     }
+}
+
+void check_resources(const Descriptor& descriptor, Comparison& compare) {
+    const Resources& resources = descriptor.resources;
+    if (resources.count > settings_max || (resources.count != 0 && resources.first == nullptr))
+        return compare.add("resources: not an array of settings");
+    const std::span settings(descriptor.settings, descriptor.settings_count);
+    for (const Resource& resource : resources) {
+        const View name = resource.setting == nullptr ? "" : resource.setting;
+        const auto is_it = [&](const SettingSpec& spec) {
+            return spec.name == name && spec.type == SettingType::bytes;
+        };
+        if (std::ranges::none_of(settings, is_it) || resource.copies == 0 || resource.percent > 100)
+            compare.add(
+                kit::text("resource '", name,
+                          "': must name a setting of type bytes, with at least 1 copy and at most 100 percent"));
+    }
+}
+
+void check_revision(const Descriptor& descriptor, Comparison& compare) {
+    const std::uint32_t latest = revision_of(descriptor.kind);
+    if (descriptor.revision > latest)
+        compare.add(kit::text("revision: the module has ", descriptor.revision, ", but this ashlard supports 1 to ",
+                              latest, ", so upgrade ashlard or build the module with its headers"));
+    else if (descriptor.revision == 0)
+        compare.add(kit::text("contract: the module has ",
+                              descriptor.contract == nullptr ? "none" : descriptor.contract,
+                              ", which is not a supported revision, so build it with the headers of this ashlard"));
+}
+
+/// Returns the names of the symbols that a loaded module imports and exports, each followed by a zero byte.
+View symbol_names_of(void* handle) {
+    link_map* map = nullptr;
+    if (::dlinfo(handle, RTLD_DI_LINKMAP, &map) != 0) return {};
+    ElfW(Addr) address = 0;
+    std::size_t size = 0;
+    for (const ElfW(Dyn)* entry = map->l_ld; entry->d_tag != DT_NULL; ++entry) {
+        if (entry->d_tag == DT_STRTAB) address = entry->d_un.d_ptr;
+        if (entry->d_tag == DT_STRSZ) size = entry->d_un.d_val;
+    }
+    // Whether the dynamic linker relocates this entry depends on the architecture.
+    if (address < map->l_addr) address += map->l_addr;
+    return {reinterpret_cast<const char*>(address), size};
+}
+
+/// Checks the first three fields, which never change, and copies as much of the rest as this build knows.
+Result<Descriptor> copy_descriptor(const Descriptor* symbol, std::size_t symbol_bytes, View symbol_names) {
+    Comparison compare;
+    constexpr std::size_t head_bytes = offsetof(Descriptor, size) + sizeof(Descriptor::size);
+    if (symbol_bytes < head_bytes) {
+        compare.field("size of the symbol", kit::text(symbol_bytes, " bytes"), kit::text(sizeof(Descriptor), " bytes"));
+        return compare.verdict().error();
+    }
+    compare.field("magic", kit::hex16(symbol->magic), kit::hex16(descriptor_magic));
+    if (!compare.verdict()) return compare.verdict().error();
+    compare.field("layout", kit::text(symbol->layout), kit::text(descriptor_layout));
+    const bool is_earlier = symbol->size == earlier_descriptor_bytes;
+    if (!is_earlier && symbol->size < sizeof(Descriptor))
+        compare.field("size", kit::text(symbol->size), kit::text(sizeof(Descriptor)));
+    if (symbol_bytes < symbol->size)
+        compare.field("size of the symbol", kit::text(symbol_bytes, " bytes"), kit::text(symbol->size, " bytes"));
+    if (!compare.verdict()) return compare.verdict().error();
+    return is_earlier ? widen_descriptor(symbol, symbol_names) : *symbol;
+}
+
+Result<void> check_descriptor(const Descriptor& descriptor, PluginKind kind, const std::string& name) {
+    Comparison compare;
+    std::string_view its_kind = kind_name(descriptor.kind);
+    if (!its_kind.empty()) check_revision(descriptor, compare);
+    compare.field("C++ ABI", descriptor.abi, ASHLAR_CXX_ABI);
+    compare.field(
+        "kind",
+        its_kind.empty() ? kit::text("number ", static_cast<std::uint32_t>(descriptor.kind)) : std::string(its_kind),
+        kind_name(kind));
+    compare.field("name", descriptor.name, name);
+    compare.present("version", descriptor.version != nullptr);
+    compare.present("summary", descriptor.summary != nullptr);
+    compare.present("create", descriptor.create != nullptr);
+    compare.present("destroy", descriptor.destroy != nullptr);
+    // The contract defines the layout of settings: read them only if it matches.
+    if (!compare.verdict()) return compare.verdict();
+    check_settings(descriptor, compare);
+    if (compare.verdict()) check_resources(descriptor, compare);
+    return compare.verdict();
 }
 
 Error refused(const std::string& path, std::string_view why) {
@@ -154,44 +220,6 @@ Result<void> check_ownership(const std::string& path, bool is_directory) {
     return check_owner(path, facts.st_uid);
 }
 
-Result<void> check_descriptor(const Descriptor* descriptor, std::size_t symbol_bytes, PluginKind kind,
-                              const std::string& name) {
-    Comparison compare;
-    // The first three fields never change. They tell whether the rest has the layout of this build.
-    constexpr std::size_t head_bytes = offsetof(Descriptor, size) + sizeof(Descriptor::size);
-    if (symbol_bytes < head_bytes) {
-        compare.field("size of the symbol", kit::text(symbol_bytes, " bytes"), kit::text(sizeof(Descriptor), " bytes"));
-        return compare.verdict();
-    }
-    compare.field("magic", kit::hex16(descriptor->magic), kit::hex16(descriptor_magic));
-    if (!compare.verdict()) return compare.verdict();
-    compare.field("layout", kit::text(descriptor->layout), kit::text(descriptor_layout));
-    compare.field("size", kit::text(descriptor->size), kit::text(sizeof(Descriptor)));
-    if (symbol_bytes < sizeof(Descriptor))
-        compare.field("size of the symbol", kit::text(symbol_bytes, " bytes"), kit::text(sizeof(Descriptor), " bytes"));
-    if (!compare.verdict()) return compare.verdict();
-
-    const auto contracts = contracts_of(kind);
-    const bool is_known = descriptor->contract != nullptr &&
-                          std::find(contracts.begin(), contracts.end(), descriptor->contract) != contracts.end();
-    if (!is_known) compare.field("contract", descriptor->contract, contracts.front());
-    compare.field("compiler", descriptor->compiler, fingerprint::compiler);
-    std::string_view its_kind = kind_name(descriptor->kind);
-    compare.field(
-        "kind",
-        its_kind.empty() ? kit::text("number ", static_cast<std::uint32_t>(descriptor->kind)) : std::string(its_kind),
-        kind_name(kind));
-    compare.field("name", descriptor->name, name);
-    compare.present("version", descriptor->version != nullptr);
-    compare.present("summary", descriptor->summary != nullptr);
-    compare.present("create", descriptor->create != nullptr);
-    compare.present("destroy", descriptor->destroy != nullptr);
-    // The contract defines the layout of settings: read them only if it matches.
-    if (!compare.verdict()) return compare.verdict();
-    check_settings(*descriptor, compare);
-    return compare.verdict();
-}
-
 Result<const Descriptor*> load_module(const std::string& path, PluginKind kind, const std::string& name) {
     if (auto fine = check_ownership(path, false); !fine) return refused(path, fine.error().detail);
     try {
@@ -205,9 +233,11 @@ Result<const Descriptor*> load_module(const std::string& path, PluginKind kind, 
         int known = ::dladdr1(descriptor, &place, &found, RTLD_DL_SYMENT);
         const auto* symbol = static_cast<const ElfW(Sym)*>(found);
         std::size_t bytes = known != 0 && symbol != nullptr ? static_cast<std::size_t>(symbol->st_size) : 0;
-        if (auto fine = check_descriptor(descriptor, bytes, kind, name); !fine)
-            return refused(path, fine.error().detail);
-        return descriptor;
+        auto copy = copy_descriptor(descriptor, bytes, symbol_names_of(module.native()));
+        if (!copy) return refused(path, copy.error().detail);
+        if (auto fine = check_descriptor(*copy, kind, name); !fine) return refused(path, fine.error().detail);
+        static auto& loaded = *new std::deque<Descriptor>;  // Like the modules, it lives as long as the process.
+        return &loaded.emplace_back(*copy);
     } catch (const std::exception& error) {
         return refused(path, error.what());
     }

@@ -25,10 +25,7 @@ inline constexpr PluginKind all_kinds[] = {PluginKind::partitioner, PluginKind::
 Result<void> check_ownership(const std::string& path, bool is_directory);
 
 /// Loads `path` and returns its descriptor if it is a plugin of this kind and name that this ashlard can run.
+/// The result is a copy that has all the fields of the current revision.
 Result<const Descriptor*> load_module(const std::string& path, PluginKind kind, const std::string& name);
-
-/// Checks a descriptor; `symbol_bytes` is the size of its symbol in the module.
-Result<void> check_descriptor(const Descriptor* descriptor, std::size_t symbol_bytes, PluginKind kind,
-                              const std::string& name);
 
 }  // namespace ashlar::host

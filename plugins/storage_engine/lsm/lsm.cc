@@ -215,12 +215,24 @@ EngineFigures Lsm::figures() const noexcept {
     return {looked ? s.space.left() : 0, s.fullness() == Fullness::near, s.replayed.records, s.replayed.bytes};
 }
 
+void Lsm::health(EngineHealth& out) const noexcept {
+    const State& s = *state_;
+    out.is_stopped = s.closed.has_value();
+    out.is_disk_full = s.fullness() == Fullness::full;
+    out.disk_reserve_bytes = context_.tuning.disk_reserve_bytes;
+    out.maintenance_backlog_percent = static_cast<std::uint32_t>(maintenance_->backlog_percent());
+    for (const auto& level : s.version->levels)
+        for (const TablePtr& table : level) out.damaged_files += table->damaged() ? 1 : 0;
+    out.compacted_bytes = maintenance_->figures().compacted_bytes;
+    out.cache_misses = context_.cache.misses();
+}
+
 void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     const State& s = *state_;
-    std::uint64_t damaged = 0;
+    EngineHealth now;
+    health(now);
     for (std::size_t level = 0; level < level_count; ++level) {
         const std::uint64_t bytes = bytes_of(s.version->levels[level]);
-        for (const TablePtr& table : s.version->levels[level]) damaged += table->damaged() ? 1 : 0;
         if (s.version->levels[level].empty() && !of_empty_levels) continue;
         const std::string label = kit::text("{level=\"", level, "\"}");
         take(kit::text("level_", level, "_tables"), s.version->levels[level].size(), "ashlar_lsm_tables" + label,
@@ -239,7 +251,7 @@ void Lsm::each_fact(bool of_empty_levels, const TakeFact& take) const {
     take("compacted_bytes", u.compacted_bytes, "ashlar_lsm_compaction_written_bytes_total",
          "Bytes written by compactions.");
     take("forgotten_entries", u.forgotten, "ashlar_lsm_purged_entries_total", "Tombstones purged by compactions.");
-    take("damaged_tables", damaged, "ashlar_lsm_damaged_tables", "SSTables with a corrupt block.");
+    take("damaged_tables", now.damaged_files, "ashlar_lsm_damaged_tables", "SSTables with a corrupt block.");
     take("log_syncs", s.syncs, "ashlar_lsm_log_syncs_total", "Syncs of the commit log.");
     take("cache_hits", context_.cache.hits(), "ashlar_lsm_cache_hits_total", "Block cache hits.");
     take("cache_misses", context_.cache.misses(), "ashlar_lsm_cache_misses_total",

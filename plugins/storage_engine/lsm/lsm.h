@@ -43,6 +43,7 @@ public:
     Sequence applied() const noexcept override { return state_->applied; }
     Sequence synced() const noexcept override { return state_->synced; }
     EngineFigures figures() const noexcept override;
+    void health(EngineHealth& out) const noexcept override;
 
 private:
     Lsm(Host& host, const Tuning& tuning);

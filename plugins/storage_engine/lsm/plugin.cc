@@ -5,6 +5,16 @@
 #include "lsm.h"
 #include "tuning.h"
 
+namespace {
+
+// One memtable takes writes, one is being flushed, and the memory of a third is kept for the next one.
+constexpr ashlar::Resource lsm_resources[]{{"block_cache_bytes", ashlar::Resource::Kind::memory, 1, 30},
+                                           {"memtable_bytes", ashlar::Resource::Kind::memory, 3, 25},
+                                           {"disk_reserve_bytes", ashlar::Resource::Kind::disk_reserve}};
+
+}  // namespace
+
 ASHLAR_PLUGIN(storage_engine, ashlar::StorageEngine, "lsm", ASHLAR_VERSION,
               "A log-structured merge tree with a commit log, memtables, SSTables and levelled compaction.",
-              ashlar::deterministic | ashlar::persistent, ashlar::lsm::setting_specs, ashlar::lsm::make_lsm)
+              ashlar::deterministic | ashlar::persistent | ashlar::exact_checkpoints, ashlar::lsm::setting_specs,
+              ashlar::lsm::make_lsm, lsm_resources)

@@ -14,7 +14,6 @@ TEST_P(EngineBasics, DescriptorIsWhole) {
     EXPECT_EQ(d.layout, descriptor_layout);
     EXPECT_EQ(d.size, sizeof(Descriptor));
     EXPECT_EQ(d.kind, PluginKind::storage_engine);
-    EXPECT_STREQ(d.contract, fingerprint::storage_engine);
     for (std::uint32_t i = 0; i < d.settings_count; ++i) {
         EXPECT_NE(d.settings[i].sentence, nullptr);
         EXPECT_GT(std::string(d.settings[i].sentence).size(), 10u) << d.settings[i].name;

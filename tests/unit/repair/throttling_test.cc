@@ -17,13 +17,9 @@ public:
         bytes += last_budget = budget_bytes;
         return std::make_unique<Slice>();
     }
-    EngineStats stats() const noexcept override {
-        EngineStats stats;
-        if (backlog_percent) stats.facts.emplace_back("maintenance_backlog_percent", *backlog_percent);
-        return stats;
-    }
+    void health(EngineHealth& out) const noexcept override { out.maintenance_backlog_percent = backlog_percent; }
 
-    std::optional<std::int64_t> backlog_percent = 0;
+    std::optional<std::uint32_t> backlog_percent = 0;
     std::uint64_t bytes = 0, last_budget = 0;
 
 private:

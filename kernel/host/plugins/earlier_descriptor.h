@@ -1,0 +1,17 @@
+// The descriptors of revisions 1 to 4, which name their contract by a hash and end before Descriptor::resources.
+#pragma once
+
+#include <cstddef>
+
+#include "ashlar/plugin.h"
+
+namespace ashlar::host {
+
+inline constexpr std::size_t earlier_descriptor_bytes = offsetof(Descriptor, resources);
+
+/// Copies a module's descriptor of that size, and fills in the later fields. The revision is 0 if the hash is unknown.
+/// These descriptors do not record the module's C++ ABI, so it is deduced from `symbol_names`, the module's dynamic
+/// string table.
+Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names);
+
+}  // namespace ashlar::host
