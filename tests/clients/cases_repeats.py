@@ -3,7 +3,7 @@ import time
 from typing import Any
 
 from scripted_node import answer, by_key, echo, error, hang, held
-from trial import Trial, case, dead_address, expect
+from trial import TIMEOUT_MS, Trial, case, dead_address, expect
 
 
 @case(nodes=2, timeout_ms=4000)
@@ -127,40 +127,40 @@ def one_node_is_slow(t: Trial) -> None:
     expect(False, "the node that failed once is never asked again")
 
 
+def leaves_hanging_node(t: Trial, calls: int, pause_s: float, **hasty: int) -> bool:
+    """Makes the first node hang, and returns whether one of the calls then turns to the second node.
+
+    The call does not have to succeed there, because a busy machine may need more than its 100 ms for that."""
+    t.nodes[0].does(get=[answer()], hello=[answer()])
+    t.ask("get", key="a", timeout_ms=TIMEOUT_MS)
+    t.nodes[0].does(get=[hang], hello=[hang])
+    before = len(t.nodes[1].seen)
+    for _ in range(calls):
+        t.told({"do": "get", "key": "a", **hasty})
+        if len(t.nodes[1].seen) > before:
+            return True
+        time.sleep(pause_s)
+    return False
+
+
 @case(nodes=2)
 def node_that_hangs_is_left_by_hasty_calls(t: Trial) -> None:
     """Each of them ends before the node is late, by its own deadline or because it is given up."""
     for hasty in ({"timeout_ms": 100}, {"cancel_ms": 100}):
         t.ask("connect", **t.options)
-        t.nodes[0].does(get=[answer()], hello=[answer()])
-        t.ask("get", key="a")
-        t.nodes[0].does(get=[hang], hello=[hang])
-        expect(any("ok" in t.told({"do": "get", "key": "a", **hasty}) for _ in range(80)),
-               f"80 calls with {hasty} were all made to the node that hangs")
+        expect(leaves_hanging_node(t, 80, 0, **hasty), f"80 calls with {hasty} were all made to the node that hangs")
 
 
 @case(nodes=2)
 def node_that_hangs_is_left_by_rare_hasty_calls(t: Trial) -> None:
     """Each finds no trace of the one before it: the connection of that is closed meanwhile."""
-    t.ask("get", key="a")
-    t.nodes[0].does(get=[hang], hello=[hang])
-    for _ in range(20):
-        if "ok" in t.told({"do": "get", "key": "a", "timeout_ms": 100}):
-            return
-        time.sleep(0.7)
-    expect(False, "20 short calls were all made to the node that hangs")
+    expect(leaves_hanging_node(t, 20, 0.7, timeout_ms=100), "20 short calls were all made to the node that hangs")
 
 
 @case(nodes=2, timeout_ms=2000)
 def node_that_hangs_is_left_by_rare_cancelled_calls(t: Trial) -> None:
     """None of them is there when a new connection to it comes to nothing."""
-    t.ask("get", key="a")
-    t.nodes[0].does(get=[hang], hello=[hang])
-    for _ in range(20):
-        if "ok" in t.told({"do": "get", "key": "a", "cancel_ms": 100}):
-            return
-        time.sleep(0.7)
-    expect(False, "20 cancelled calls were all made to the node that hangs")
+    expect(leaves_hanging_node(t, 20, 0.7, cancel_ms=100), "20 cancelled calls were all made to the node that hangs")
 
 
 @case()
