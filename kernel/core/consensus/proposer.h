@@ -85,7 +85,7 @@ private:
         std::uint64_t mark = 0;
         Bytes own;  ///< the state that the edit makes for this epoch; empty: not made yet
         std::uint64_t stamp = 0;
-        bool exposed = false;  ///< `own` may have votes
+        bool exposed = false;   ///< `own` may have votes
         bool recovers = false;  ///< `own` is a recovery
         /// A recovery that a survivor has accepted earlier. It goes before `own`, and only its survivors decide it.
         Bytes pending;

@@ -114,8 +114,8 @@ struct Node::Components {
     enum class Stop : std::uint8_t { no, draining, storing, done } stopping = Stop::no;
     Epoch no_hints_in;  ///< the latest in which may_leave_hints() found none
     std::pair<Epoch, std::uint32_t>
-        gaps_seen;                    ///< of lacks_only_what_comes(): the epoch, and how often any were marked
-    bool gaps_come = false;           ///< what it found
+        gaps_seen;           ///< of lacks_only_what_comes(): the epoch, and how often any were marked
+    bool gaps_come = false;  ///< what it found
     /// Agreed::named_from when this node began to want a later one, until it has its turn to propose that.
     std::optional<consensus::Since<Epoch>> wanted_cut;
     std::uint64_t served_before = 0;  ///< requests as a replica, at the last BusyMeasured

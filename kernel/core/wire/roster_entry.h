@@ -140,7 +140,7 @@ struct RosterEntry {
     std::uint32_t machine_nodes = 0;       ///< that are set up to run there; 0: it does not say
     std::uint32_t disk_device = 0;         ///< equal for nodes of a machine that share a disk
     // Since protocol 13.
-    std::string admin_at;  ///< The host:port of its admin API, or empty if it does not say.
+    std::string admin_at;        ///< The host:port of its admin API, or empty if it does not say.
     std::uint32_t news_age = 0;  ///< the entry last had news this many heartbeats ago
 };
 

@@ -1,9 +1,9 @@
 // One version per key, in the order that the key's leader has given: of two entries the one with the higher ballot
 // stays, and under one ballot the later step.
 //
-// The nodes do the rest (kernel/core/request/serial): they make the entries, and end values whose time is up by a write. So
-// settle() never turns a value into a tombstone, as other resolvers do: a replica with a fast clock would then hold
-// something that no majority has stored. Pure, any thread, no state.
+// The nodes do the rest (kernel/core/request/serial): they make the entries, and end values whose time is up by a
+// write. So settle() never turns a value into a tombstone, as other resolvers do: a replica with a fast clock would
+// then hold something that no majority has stored. Pure, any thread, no state.
 #pragma once
 
 #include "ashlar/conflict_resolver.h"
