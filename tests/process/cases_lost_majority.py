@@ -1,15 +1,20 @@
 """Most nodes are lost for good: the survivors go on, and the removed nodes do no harm when they return."""
 
 import json
+import os
 import re
 import shutil
+import sys
 import unittest
 
 import seats
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from harness import Cli, Workspace, wait_until
+from harness import PATIENCE_S, ROOT, Cli, Workspace, wait_until
 from traffic import ALL, lost, value_of
+
+sys.path.insert(0, os.path.join(ROOT, "clients", "python"))
+import ashlar  # noqa: E402
 
 KEYS = [b"key-%d" % number for number in range(60)]
 SETTINGS = {"partitioner__equal_partitions__partitions": "64", **QUICK}
@@ -72,6 +77,8 @@ class LostMajority(Recovering, unittest.TestCase):
             self.fill_table(cluster, table)
         table = seats.create(cluster, "seats", "--replicas", "5")
         taken = table.put_if(b"seat", b"Ada")
+        application = self.enterContext(ashlar.connect(cluster.daemons[4].endpoint, timeout=PATIENCE_S)).table("wide")
+        self.assertEqual(application.get(KEYS[0]).value, value_of(KEYS[0]))
         plan = self.lose(cluster, 2)
         self.assertIn("--dead n3", self.refusal(cluster, *plan[:3], "--allow", "few-nodes"))
         self.assertIn("--allow no-majority", self.refusal(cluster, *plan))
@@ -93,6 +100,8 @@ class LostMajority(Recovering, unittest.TestCase):
         # A client that asks a removed node first finds the survivors.
         through = Cli(endpoints=",".join(cluster.daemons[number].endpoint for number in (4, 0)))
         self.assertEqual(through("get", KEYS[1].decode(), "--table", "wide").stdout, value_of(KEYS[1]))
+        # So does an application that has kept the ring from before the loss.
+        self.assertEqual([application.get(key).value for key in KEYS], [None, *map(value_of, KEYS[1:])])
         for node in 0, 1:
             self.nothing_lost(cluster, KEYS[1:], "wide", node)
             with cluster.store(node) as store:

@@ -11,6 +11,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from cases_machines import OnMachines
 from cluster import Cluster, WholeCluster
 from harness import PATIENCE_S, ROOT, Cli, Workspace, wait_until
 from traffic import lost, value_of
@@ -24,16 +25,16 @@ def cli_of(cluster, *numbers):
 
 
 def rolling_restart(cluster, cli, restart, *options):
-    """Runs the command. The test owns the daemons, so the shell command only asks it to call restart(number), and waits for that."""
+    """Runs the command. The test owns the daemons, so the shell command only asks it to call restart(number, ...), and waits for that."""
     asked = pathlib.Path(cluster.workspace.file("restart"))
     command = 'echo "$ASHLAR_NODE $ASHLAR_HOST" >{0}.new; mv {0}.new {0}; while [ -e {0} ]; do sleep 0.05; done'.format(asked)
     with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", "--wait", str(PATIENCE_S), *options], env=cli.environment,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         try:
             while wait_until("the next step", lambda: asked.exists() or process.poll() is not None, 3 * PATIENCE_S) and asked.exists():
-                name, host = asked.read_text().split()
+                *names, host = asked.read_text().split()
                 assert host == "127.0.0.1", host
-                restart(int(name[1:]) - 1)
+                restart(*(int(name[1:]) - 1 for name in names))
                 asked.unlink()
         finally:
             process.kill()
@@ -118,6 +119,31 @@ class SafeToStop(WholeCluster):
     def test_a_dry_run_lists_the_nodes(self):
         done = self.cli("cluster", "rolling-restart", "--dry-run", "--skip", "n2")
         self.assertEqual((done.returncode, done.stdout), (0, b"would restart n1\nwould restart n3\n"), done.stderr)
+
+
+class ByMachine(unittest.TestCase):
+    def test_the_nodes_of_a_machine_restart_together(self):
+        workspace = Workspace()
+        self.addCleanup(workspace.close)
+        cluster = OnMachines(workspace, 6, partitioner__equal_partitions__partitions="64")
+        for daemon in [daemon.launch() for daemon in cluster.daemons[:6]]:
+            daemon.wait_ready()
+        wait_until("a first ring", lambda: all(status.epoch > 0 for status in cluster.statuses()))
+        cli, steps = cli_of(cluster, 0), []
+
+        def restart(*numbers):
+            steps.append(numbers)
+            for number in numbers:
+                self.assertEqual(cluster.terminate(number), 0)
+            if 0 not in numbers:
+                self.assertEqual(cli("put", "key%d" % len(steps), "value", "--owners-only", "--timeout", "30s").returncode, 0)
+            for number in numbers:
+                cluster.daemons[number].launch()
+
+        code, report = rolling_restart(cluster, cli, restart, "--by-machine")
+        self.assertEqual((code, report.get("error")), (0, None))
+        self.assertEqual(([len(step) for step in steps], sorted(sum(steps, ()))), ([2, 2, 2], list(range(6))))
+        self.assertTrue(all(name.startswith("machine:") for name in report["restarted"]), report)
 
 
 class UnderLoad(unittest.TestCase):

@@ -19,9 +19,10 @@ struct Step {
     Members nodes;
 };
 
+/// A node reports the members in the order of their names.
 const thrift::CheckedMember* member_named(const Members& members, const std::string& name) {
-    const auto found = std::ranges::find(members, name, &thrift::CheckedMember::name);
-    return found == members.end() ? nullptr : &*found;
+    const auto found = std::ranges::lower_bound(members, name, {}, &thrift::CheckedMember::name);
+    return found == members.end() || found->name != name ? nullptr : &*found;
 }
 
 /// A node that starts with an empty disk has a new ID, and counts its starts from the beginning.

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "ashlar_constants.h"
+#include "client/fault.h"
 #include "common/signals.h"
 
 namespace ashlar::cli::restart {
@@ -11,10 +12,8 @@ namespace {
 constexpr auto check_interval = std::chrono::milliseconds(500);
 
 bool may_pass(const Failure& failure) {
-    const auto& codes = thrift::g_ashlar_constants;
     if (failure.error_code == 0) return failure.exit != Exit::usage && !failure.unknown_call;
-    return failure.error_code == codes.ERROR_UNAVAILABLE || failure.error_code == codes.ERROR_CLOSED ||
-           failure.error_code == codes.ERROR_OVERLOADED || failure.error_code == codes.ERROR_TIMED_OUT;
+    return client::is_transient(failure.error_code);
 }
 
 }  // namespace
