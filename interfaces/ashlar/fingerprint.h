@@ -1,5 +1,5 @@
-// The values of Descriptor::contract and Descriptor::compiler. Servers up to 0.9 compared both with their own, and quote
-// them when they reject a newer module. Later servers check Descriptor::revision and Descriptor::abi instead.
+// The values of Descriptor::contract and Descriptor::compiler. Servers up to 0.9 compared both with their own, and
+// quote them when they reject a newer module. Later servers check Descriptor::revision and Descriptor::abi instead.
 #pragma once
 
 namespace ashlar::fingerprint {

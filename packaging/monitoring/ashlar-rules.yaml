@@ -12,9 +12,11 @@ groups:
           summary: "{{ $value }} tables are unavailable because too many nodes are down"
           action: "Run `ashlar status` to see which nodes are down. Start them or check their network."
 
+      # A table that is over its quota also fails with no_space, so that result counts only while some node rejects writes.
       - alert: AshlarRequestsFail
         expr: >-
-          sum by (job) (rate(ashlar_request_failures_total{job="ashlar"}[5m]))
+          sum by (job) (rate(ashlar_request_failures_total{job="ashlar",result!="no_space"}[5m])
+          or rate(ashlar_request_failures_total{job="ashlar",result="no_space"}[5m]) and on (job) ashlar_writable{job="ashlar"} == 0)
           / sum by (job) (rate(ashlar_requests_total{job="ashlar"}[5m])) > 0.01
         for: 5m
         labels:
@@ -108,7 +110,7 @@ groups:
             node then accepts writes again without a restart.
 
       - alert: AshlarDataDamaged
-        expr: ashlar_lsm_damaged_tables{job="ashlar"} > 0 or increase(ashlar_blocks_discarded_total{job="ashlar"}[1d]) > 0
+        expr: ashlar_storage_damaged_files{job="ashlar"} > 0 or increase(ashlar_blocks_discarded_total{job="ashlar"}[1d]) > 0
         labels:
           severity: warning
         annotations:

@@ -110,7 +110,7 @@ int start(const Flags& flags) {
                   "listen.insecure_without_tls is set");
     for (const std::string& note :
          {shares.note, cores_note,
-          memory_note(memory_needed(setup->config, setup->clustered), memory_share(setup->config))})
+          memory_note(memory_needed(setup->config, setup->clustered), memory_share(setup->config), setup->config)})
         if (!note.empty()) log.write(LogLevel::warn, note);
     ::umask(0077);
     auto ended = serve({flags, *setup, directory, **plugins, log, *meter, random, descriptors, shares.files, *service,

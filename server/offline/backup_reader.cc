@@ -80,6 +80,7 @@ struct OpenNode {
     ReadOnlyDisk disk;
     std::optional<PluginInstance<StorageEngine>> engine;
     std::shared_ptr<const Snapshot> snapshot;
+    bool is_exact = true;  ///< The files have no write that is later than the node's count of its entries.
 };
 
 class BackupReader {
@@ -156,6 +157,8 @@ Result<void> BackupReader::open(OpenNode& node) {
         }
         if (!engine) return engine.error();
         node.engine.emplace(std::move(*engine));
+        node.is_exact =
+            ((*setup_.registry.find(PluginKind::storage_engine, name))->capabilities & exact_checkpoints) != 0;
         node.snapshot = node.engine->get()->snapshot();
         return {};
     }
@@ -248,6 +251,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
         nodes_.pop_back();
     }
     if (plan_.key) look_for(*plan_.key);
+    std::vector<bool> are_exact;
     for (const std::unique_ptr<OpenNode>& node : nodes_) {
         auto cursor = scan(*node);
         if (!cursor) {
@@ -256,6 +260,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
         }
         cursors.push_back(std::move(*cursor));
         names.push_back(node->wanted.id);
+        are_exact.push_back(node->is_exact);
     }
     backup::MergedReplicas merged(std::move(cursors), *joiner_);
     const WallTime now{
@@ -288,6 +293,7 @@ Result<void> BackupReader::run(FrameWriter& out) {
                 writer.varint(table.value);
                 writer.varint(entries);
             }
+            if (plan_.tells_exactness) writer.u8(are_exact[i] ? 1 : 0);
         });
     }
     (void)out.add(Frame::end, [](kit::Writer&) {});

@@ -76,6 +76,7 @@ Result<ReadingPlan> read_plan(std::istream& from) {
     while (std::getline(from, line)) {
         if (line == "end") {
             out.counts = std::getline(from, line) && line == "count";
+            out.tells_exactness = std::getline(from, line) && line == "exactness";
             return out;
         }
         std::vector<std::string> words;

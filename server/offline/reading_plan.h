@@ -37,6 +37,9 @@ struct ReadingPlan {
     ScanRange range;
     std::optional<Bytes> key;
     bool counts = false;
+    /// Each count ends with a byte that says whether it must equal the node's own. Commands before 0.10.0 do not expect
+    /// it.
+    bool tells_exactness = false;
 };
 
 Result<ReadingPlan> read_plan(std::istream& from);

@@ -25,10 +25,13 @@ std::string json_text(std::string_view text) {
 std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now) {
     const Config& config = setup.config;
     const MemoryLimit memory = memory_limit();
+    const auto reserves = config.engine_resources(Resource::Kind::disk_reserve);
     std::string out =
         kit::text("{\"clustered\": ", setup.clustered,
                   ", \"needs\": {\"descriptors\": ", descriptors_needed(config, setup.clustered),
                   ", \"memory_bytes\": ", memory_needed(config, setup.clustered),
+                  ", \"memory_remedy\": ", json_text(memory_remedy(config)),
+                  ", \"disk_reserve_bytes\": ", reserves.empty() ? 0 : config.number(reserves.front()->name),
                   "}, \"memory_limit\": {\"bytes\": ", memory.bytes, ", \"is_of_cgroup\": ", memory.is_of_cgroup, "}");
     if (keys != nullptr) {
         const CertificateNote note = note_of(keys->own(), keys->first_to_end(), RenewalAdvice(config), now);
@@ -43,10 +46,10 @@ std::string setup_json(const Setup& setup, const TlsKeys* keys, WallTime now) {
     out += ", \"settings\": {";
     bool is_first = true;
     for (const Config::Entry& entry : config.entries()) {
-        const std::size_t dot = entry.name.rfind('.');
-        const std::int64_t number = config.section(entry.name.substr(0, dot)).integer(entry.name.substr(dot + 1));
+        const bool is_memory = entry.resource != nullptr && entry.resource->kind == Resource::Kind::memory;
         out += kit::text(is_first ? "" : ", ", json_text(entry.name), ": {\"value\": ", json_text(entry.text),
-                         ", \"number\": ", number, ", \"origin\": ", json_text(entry.origin), "}");
+                         ", \"number\": ", config.number(entry.name), ", \"origin\": ", json_text(entry.origin),
+                         is_memory ? ", \"is_engine_memory\": true}" : "}");
         is_first = false;
     }
     return out + "}}";

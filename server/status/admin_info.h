@@ -89,6 +89,7 @@ struct StatusFacts {
     const Ring* ring = nullptr;
     std::vector<std::string> addresses;
     EngineStats engine;
+    EngineHealth engine_health;
     std::vector<Figure> counters;
     std::vector<NodeStatus> nodes;
     std::string problem;

@@ -7,6 +7,7 @@
 #include "host/plugins/plugin_module.h"
 #include "kit/joined.h"
 #include "kit/text.h"
+#include "node/services.h"
 #include "server/planning/group_notes.h"
 #include "server/status/cluster_health.h"
 #include "server/status/machine_health.h"
@@ -217,6 +218,18 @@ void add_security_warnings(const NodeInfo& at, Verdict& verdict) {
     for (auto& [node, text] : guard.warnings().current(at.clock.now().steady)) warn(std::move(text), std::move(node));
 }
 
+/// The alerts and the restore read these facts, which an engine does not have to list itself.
+void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, EngineStats& stats) {
+    if (figures.disk_free_bytes == 0 && !health.is_disk_full) return;
+    const auto add = [&](const std::string& name, std::uint64_t value) {
+        if (std::ranges::none_of(stats.facts, [&](const auto& fact) { return fact.first == name; }))
+            stats.facts.emplace_back(name, static_cast<std::int64_t>(value));
+    };
+    add("disk_free_bytes", figures.disk_free_bytes);
+    add("disk_reserve_bytes", health.disk_reserve_bytes);
+    add("disk_fullness", health.is_disk_full ? 2 : figures.disk_nearly_full ? 1 : 0);
+}
+
 StatusFacts status_of(const NodeInfo& at, bool counters) {
     const ledger::State& state = at.ledger.state();
     node::Facts facts = at.node->facts();
@@ -253,6 +266,9 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.serves_requests = facts.serves_requests;
     out.capacity = at.modules->capacity->status();
     out.engine = std::move(facts.engine);
+    const StorageEngine& engine = at.node->services().engine;
+    engine.health(out.engine_health);
+    add_disk_facts(engine.figures(), out.engine_health, out.engine);
     tell_convergence(at, facts, out);
     if (counters) {
         out.counters = at.meter.figures();

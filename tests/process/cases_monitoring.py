@@ -127,7 +127,7 @@ class FromTheStart(unittest.TestCase):
             used = set(re.findall(r"\b(ashlar_\w+_total)\{([^}]*)\}", rules.read()))
         self.assertGreater(len(used), 4)
         for name, selector in used:
-            labels = [label for label in selector.split(",") if not label.startswith("job=")]
+            labels = [label for label in selector.split(",") if not label.startswith("job=") and "!=" not in label]
             values = {value for (metric, given), value in found.items() if metric == name and all(one in given for one in labels)}
             self.assertEqual(values, {0}, "%s{%s}" % (name, selector))
 

@@ -119,11 +119,10 @@ class Installed(Packages):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar-server"))
         contracts = field(debs(PACKAGES, "ashlar-server")[0], "Provides").split(", ")
-        # One for each kind, and those of 0.2.0 whose plugins still load.
         self.assertEqual(len({name.rsplit("-", 2)[0] for name in contracts}), 5)
-        mine = next(name for name in contracts if name.startswith("ashlar-storage-engine-"))
-        for contract, is_installed in ((mine, True), (mine.replace(mine.split("-")[3], "0123456789abcdef"), False)):
-            tree = self.workspace.file("plugin-%s" % is_installed)
+        by_hash = next(name for name in contracts if name.startswith("ashlar-storage-engine-a5f00a5c4734df37-"))
+        for contract, is_installed in ((by_hash, True), ("ashlar-storage-engine-revision-5", True), ("ashlar-storage-engine-revision-99", False)):
+            tree = self.workspace.file("plugin-" + contract)
             os.makedirs(tree + "/DEBIAN")
             with open(tree + "/DEBIAN/control", "w") as control:
                 control.write("Package: ashlar-mine\nVersion: 1\nArchitecture: all\nMaintainer: me\nDescription: mine\n"

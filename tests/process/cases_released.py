@@ -16,6 +16,7 @@ from cases_backup import command_for
 from client import *  # noqa: F403
 from cluster import Cluster, Member
 from harness import ASHLARD, BUILD, PATIENCE_S, ROOT, SANITIZER, Cli, Workspace, plugin_directory, wait_until
+from monitoring import metrics
 
 DATA = os.path.join(ROOT, "tests", "released")
 RELEASED = os.path.join(DATA, "a5d4dc3")
@@ -347,19 +348,22 @@ class ReleasedWords(unittest.TestCase):
             found = [line for line in (done.stdout + done.stderr).splitlines() if line and "Constant API_VERSION has" not in line]
             self.assertEqual((found, done.returncode), ([], 0))
 
-    def serve_released_plugins(self, interfaces, generated):
-        """A node with the plugins of tests/released, compiled against these headers."""
+    def build_released_plugins(self, interfaces, *flags):
+        """Compiles the plugins of tests/released against these headers, and returns a directory with them and the bundled ones."""
         plugins = self.workspace.file("plugins")
         shutil.copytree(plugin_directory(), plugins)
         script = self.workspace.file("one_symbol.map", "{ global: ashlar_plugin; local: *; };")
         for release, module in (("a5d4dc3", "partitioner_first_byte.so"), ("db5f110", "storage_engine_notebook.so")):
             done = subprocess.run(
                 ["g++", "-std=c++20", "-fPIC", "-shared", "-fvisibility=hidden", "-Wl,--version-script=" + script, "-I", interfaces,
-                 "-I", generated, os.path.join(DATA, release, "plugin.cc"), "-o", os.path.join(plugins, module)],
+                 *flags, os.path.join(DATA, release, "plugin.cc"), "-o", os.path.join(plugins, module)],
                 capture_output=True, text=True, timeout=10 * PATIENCE_S)
             self.assertEqual(done.returncode, 0, done.stderr)
+        return plugins
+
+    def serve_with(self, plugins):
         daemon = self.workspace.daemon(plugins__directory=plugins, partitioner__use="first_byte", partitioner__first_byte__pieces=8,
-                                       storage_engine__use="notebook").start()
+                                       storage_engine__use="notebook", listen__http="127.0.0.1:0").start()
         self.assertIn("cuts keys by their first byte", daemon.log())
         self.assertIn("77 log records replayed (7700 bytes)", daemon.log())  # as the engine says among its facts
         with Store(daemon.client_port) as store:
@@ -367,38 +371,37 @@ class ReleasedWords(unittest.TestCase):
             self.assertEqual(store.get(GetRequest(table="default", key=b"cup")).values[0].value, b"tea")
             ring = store.ring(RingRequest())
             self.assertEqual((ring.partitioner, len(ring.claims)), ("first_byte", 8))
-        return plugins
+        self.assertIn(("ashlar_storage_damaged_files", ""), metrics(daemon))
 
     def test_plugins_compile_against_the_headers_of_today_and_serve(self):
-        self.serve_released_plugins(INTERFACES, os.path.join(BUILD, "interfaces", "generated"))
+        self.serve_with(self.build_released_plugins(INTERFACES))
 
     def test_modules_that_were_built_for_0_2_0_are_loaded(self):
-        self.serve_modules_built_for("db5f110", "0_2")
+        self.serve_with(self.build_released_plugins(self.headers_of("db5f110")))
 
     def test_modules_that_were_built_for_0_4_0_are_loaded(self):
-        self.serve_modules_built_for("f2ee9161", "0_4")
+        self.serve_with(self.build_released_plugins(self.headers_of("f2ee9161")))
 
     def test_modules_that_were_built_for_0_6_0_are_loaded(self):
-        self.serve_modules_built_for("6073c339", "0_6")
+        self.serve_with(self.build_released_plugins(self.headers_of("6073c339")))
 
-    def test_modules_that_were_built_for_the_last_release_are_loaded(self):
-        self.serve_modules_built_for("bcba4cb4", None)
+    def test_modules_that_were_built_for_0_8_0_are_loaded(self):
+        self.serve_with(self.build_released_plugins(self.headers_of("bcba4cb4")))
 
-    def serve_modules_built_for(self, commit, release):
-        """`release` names the earlier contract in fingerprint.h; None means that the contract is still today's."""
+    def test_an_earlier_module_with_another_abi_is_refused_by_name(self):
+        plugins = self.build_released_plugins(self.headers_of("bcba4cb4"), "-D_GLIBCXX_USE_CXX11_ABI=0")
+        daemon = self.workspace.daemon(plugins__directory=plugins, storage_engine__use="notebook")
+        daemon.launch()
+        self.assertGreater(daemon.process.wait(PATIENCE_S), 0)
+        self.assertIn("storage_engine_notebook.so was rejected: C++ ABI: the module has libstdc++ with _GLIBCXX_USE_CXX11_ABI=0", daemon.log())
+
+    def headers_of(self, commit):
         history = subprocess.run(["git", "-C", ROOT, "archive", commit, "interfaces"], capture_output=True)
         if history.returncode != 0:
             self.skipTest(f"commit {commit} is not in this clone: git fetch --unshallow")
         with tarfile.open(fileobj=io.BytesIO(history.stdout)) as archive:
             archive.extractall(self.workspace.path)
         then = self.workspace.file("interfaces")
-        with open(os.path.join(BUILD, "interfaces", "generated", "ashlar", "fingerprint.h"), encoding="utf-8") as today:
-            words = dict(re.findall(r'(\w+) = "(.+?)"', today.read()))
-        subprocess.run([sys.executable, then + "/fingerprint.py", then + "/ashlar", then + "/ashlar/fingerprint.h", words["compiler"]],
+        subprocess.run([sys.executable, then + "/fingerprint.py", then + "/ashlar", then + "/ashlar/fingerprint.h", "gcc 12 libstdc++"],
                        check=True, timeout=PATIENCE_S)
-        plugins = self.serve_released_plugins(then, then)
-        with open(os.path.join(plugins, "storage_engine_notebook.so"), "rb") as module:
-            built = module.read()
-        if release:
-            self.assertIn(words["storage_engine_" + release].encode(), built)
-        self.assertEqual(words["storage_engine"].encode() in built, release is None)
+        return then

@@ -295,7 +295,7 @@ class Plugins(unittest.TestCase):
         self.refused(daemon, "lsm")
 
     def test_a_module_of_another_contract_is_refused_field_by_field(self):
-        """Another kind's module under this kind's name: kind and fingerprint differ."""
+        """Another kind's module under this kind's name."""
         plugins = self.own_plugins()
         shutil.copyfile(os.path.join(plugins, "replicator_simple.so"), os.path.join(plugins, "storage_engine_lsm.so"))
         daemon = self.workspace.daemon(plugins__directory=plugins)

@@ -32,7 +32,9 @@ std::optional<std::string> GossipAudit::check(const member::Members& members, In
             if (life.is_reused || life.accusations.contains({members.heartbeat(accuser), entry.node})) continue;
             const std::pair accusation{accuser, entry.node};
             if ((observer.times_withdrawn[accusation] = before[accusation] + 1) == 3)
-                return kit::text("it counts an accusation of ", entry.name, " that ", author->name, " has withdrawn");
+                return kit::text("it counts an accusation of ", entry.name, " that ", author->name,
+                                 " has withdrawn; it has heard heartbeat ", members.heartbeat(accuser),
+                                 " and holds the entry of ", author->heartbeat, " with news age ", author->news_age);
         }
     }
     return std::nullopt;

@@ -37,7 +37,7 @@ std::string plan_of(const Manifest& manifest, const EntryStream::Wanted& wanted)
     const bool counts = !wanted.key && std::ranges::any_of(manifest.nodes, [](const BackupNode& node) {
         return node.entries.has_value();
     });
-    return out + (counts ? "end\ncount\n" : "end\n");
+    return out + (counts ? "end\ncount\nexactness\n" : "end\n");
 }
 
 void take_values(kit::Reader& reader, import::Record& record) {
@@ -77,13 +77,12 @@ Failure EntryStream::ended_early() {
                   " on this machine; specify its path with --ashlard");
 }
 
-void EntryStream::compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read) {
+void EntryStream::compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read,
+                                bool is_exact) {
     const auto node = std::ranges::find(manifest_->nodes, node_id, &BackupNode::id);
     if (node == manifest_->nodes.end() || !node->entries) return;
     counted_.insert(node_id);
     if (std::ranges::find(damage_, node_id, &Damage::node) != damage_.end()) return;
-    // Another engine may copy its files a moment after the node has counted, and so include later writes.
-    const bool is_exact = node->form == "entries" || node->engine == "lsm";
     std::string detail;
     for (const BackupTable& table : manifest_->tables) {
         const auto count_in = [&table](const std::map<std::int64_t, std::uint64_t>& counts) {
@@ -149,8 +148,10 @@ Result<bool> EntryStream::next(Position& at, import::Record& record) {
                 const auto table = static_cast<std::int64_t>(reader.varint());
                 read[table] = reader.varint();
             }
+            // An ashlard before 0.10.0 does not say.
+            const bool is_exact = !reader.done() && reader.u8() != 0;
             if (!reader.done()) return ended_early();
-            compare_count(node, read);
+            compare_count(node, read, is_exact);
             continue;
         }
         at.token = reader.u64();

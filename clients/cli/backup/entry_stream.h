@@ -55,7 +55,8 @@ public:
 private:
     Result<bool> fill(std::size_t bytes);
     Failure ended_early();
-    void compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read);
+    /// Unless `is_exact`, the engine may have copied writes that came after the node had counted its entries.
+    void compare_count(const std::string& node_id, const std::map<std::int64_t, std::uint64_t>& read, bool is_exact);
 
     const Manifest* manifest_ = nullptr;
     std::set<std::uint32_t> tables_;

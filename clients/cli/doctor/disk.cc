@@ -176,7 +176,7 @@ Check check_space(const NodeSettings& settings, const std::string& directory) {
     struct statvfs facts {};
     if (::statvfs(directory.c_str(), &facts) != 0) return {"disk space", std::strerror(errno)};
     const std::uint64_t free = static_cast<std::uint64_t>(facts.f_bavail) * facts.f_frsize;
-    const std::uint64_t reserve = settings.number("storage_engine.lsm.disk_reserve_bytes");
+    const std::uint64_t reserve = settings.disk_reserve_bytes;
     // Below this the node warns, too: State::little_room() of the storage engine.
     const std::uint64_t size = free + static_cast<std::uint64_t>(facts.f_blocks - facts.f_bfree) * facts.f_frsize;
     const std::uint64_t share = std::min(size / 10, std::uint64_t{100} << 30);

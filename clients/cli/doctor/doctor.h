@@ -35,6 +35,8 @@ struct NodeSettings {
     bool clustered = false;
     std::uint64_t descriptors = 0;   ///< that it may need
     std::uint64_t memory_bytes = 0;  ///< that it may take
+    std::string memory_remedy = "lower the size of the caches";
+    std::uint64_t disk_reserve_bytes = 0;  ///< of its storage engine
     /// For a node that is no service: of this container, or of the machine.
     struct MemoryLimit {
         std::uint64_t bytes = 0;  ///< 0: not known

@@ -95,7 +95,7 @@ Check check_memory(const NodeSettings& settings, const Service& service) {
               whose + mebibytes(allowed) + "; the node is configured to use up to " + mebibytes(settings.memory_bytes)};
     if (settings.memory_bytes <= allowed) return out;
     out.harm = "Under load, the node can run out of memory and be killed by the kernel.";
-    out.remedy = "lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes, or give the node more memory";
+    out.remedy = settings.memory_remedy + ", or give the node more memory";
     return out;
 }
 

@@ -33,6 +33,11 @@ NodeSettings settings_of(const json::object& read) {
     out.clustered = read.at("clustered").as_bool();
     out.descriptors = read.at("needs").at("descriptors").to_number<std::uint64_t>();
     out.memory_bytes = read.at("needs").at("memory_bytes").to_number<std::uint64_t>();
+    // Servers before 0.10.0 do not report these two.
+    if (const json::object& needs = read.at("needs").as_object(); needs.contains("memory_remedy")) {
+        out.memory_remedy = json::value_to<std::string>(needs.at("memory_remedy"));
+        out.disk_reserve_bytes = needs.at("disk_reserve_bytes").to_number<std::uint64_t>();
+    }
     // Not told before 0.4.0.
     if (const json::value* allowed = read.if_contains("memory_limit"))
         out.memory_limit = {allowed->at("bytes").to_number<std::uint64_t>(), allowed->at("is_of_cgroup").as_bool()};

@@ -40,9 +40,11 @@ Result<InstalledNode> read_node(const MachineFiles& files, unsigned node, std::u
     const std::string own = files.file_of(node) + ":";
     for (const auto& setting : read.at("settings").as_object()) {
         const auto origin = boost::json::value_to<std::string>(setting.value().at("origin"));
+        const bool is_memory = setting.key() == "limits.buffer_bytes" || setting.key() == "limits.scan_bytes" ||
+                               setting.value().as_object().contains("is_engine_memory");
         out.settings[setting.key()] = {boost::json::value_to<std::string>(setting.value().at("value")),
                                        setting.value().at("number").to_number<std::int64_t>(),
-                                       origin.starts_with("default"), origin.starts_with(own)};
+                                       origin.starts_with("default"), origin.starts_with(own), is_memory};
     }
     memory_bytes = read.at("memory_limit").at("bytes").to_number<std::uint64_t>();
     const std::string& directory = out.text("node.data_directory");

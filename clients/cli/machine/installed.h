@@ -15,7 +15,8 @@ struct SettingInForce {
     std::string text;
     std::int64_t number = 0;  ///< of a size, in bytes
     bool is_default = false;
-    bool is_own = false;  ///< it stands in the file of this node
+    bool is_own = false;     ///< it stands in the file of this node
+    bool is_memory = false;  ///< it limits a cache or a buffer
 };
 
 struct InstalledNode {

@@ -24,9 +24,6 @@ constexpr std::array address_settings{"listen.clients",
                                       "listen.advertise",
                                       "listen.advertise_peers",
                                       "listen.advertise_background"};
-/// Where people have set them, they meant the whole machine.
-constexpr std::array memory_settings{"limits.buffer_bytes", "limits.scan_bytes", "storage_engine.lsm.block_cache_bytes",
-                                     "storage_engine.lsm.memtable_bytes", "storage_engine.memory.capacity_bytes"};
 /// Also worked out anew each time, so that they follow the shared configuration and the number of nodes.
 constexpr std::array derived_settings{"node.name",     "node.cores",         "node.memory_bytes",
                                       "cluster.seeds", "security.bundle",    "security.certificate",
@@ -125,13 +122,11 @@ private:
             if (setting.is_own) node.settings[name] = setting.text;
         for (const char* name : address_settings) node.settings.erase(name);
         for (const char* name : derived_settings) node.settings.erase(name);
-        for (const char* name : memory_settings)
-            if (is_shared_out(name)) node.settings.erase(name);
+        for (const auto& [name, setting] : shared_.settings)
+            if (is_shared_out(setting)) node.settings.erase(name);
     }
-    bool is_shared_out(const std::string& name) const {
-        const auto found = shared_.settings.find(name);
-        return found != shared_.settings.end() && !found->second.is_default;
-    }
+    /// An amount of memory in the shared configuration is meant for the whole machine.
+    static bool is_shared_out(const SettingInForce& setting) { return setting.is_memory && !setting.is_default; }
 
     void identify(NodeFile& node) const {
         const InstalledNode& before = present(node.number);
@@ -180,9 +175,9 @@ private:
         if (std::string cores = cores_of(hardware_.processors, node.number - 1, count_); !cores.empty())
             node.settings["node.cores"] = std::move(cores);
         node.settings["node.memory_bytes"] = std::to_string(memory_each() / one_mebibyte) + " MiB";
-        for (const char* name : memory_settings) {
-            if (!is_shared_out(name)) continue;
-            const auto all = static_cast<std::uint64_t>(shared_.settings.at(name).number);
+        for (const auto& [name, setting] : shared_.settings) {
+            if (!is_shared_out(setting)) continue;
+            const auto all = static_cast<std::uint64_t>(setting.number);
             if (all > 4 * one_mebibyte)
                 node.settings[name] = std::to_string(std::max<std::uint64_t>(all / count_ / one_mebibyte, 4)) + " MiB";
         }

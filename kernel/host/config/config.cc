@@ -143,6 +143,8 @@ Result<Config> Config::make(const ConfigSchema& schema, const std::vector<Writte
             }
             settings.set(spec.name, *value);
             config.entries_.push_back(Entry{name, text, winner != nullptr ? winner->origin : "default"});
+            for (const Resource& resource : section.resources)
+                if (View(resource.setting) == spec.name) config.entries_.back().resource = &resource;
         }
     }
     if (!mistakes.empty()) return fail(Code::invalid_request, mistakes);
@@ -185,6 +187,20 @@ void Config::take(std::string_view name, const Config& from) {
     const std::string_view own = name.substr(dot + 1);
     found(name) = from.entry(name);
     set(name, Settings::Value{section.integer(own), section.text(own)});
+}
+
+std::int64_t Config::number(std::string_view name) const {
+    const std::size_t dot = name.rfind('.');
+    return section(name.substr(0, dot)).integer(name.substr(dot + 1));
+}
+
+std::vector<const Config::Entry*> Config::engine_resources(Resource::Kind kind) const {
+    const std::string prefix = kit::text("storage_engine.", section("storage_engine").text("use"), ".");
+    std::vector<const Entry*> out;
+    for (const Entry& entry : entries_)
+        if (entry.resource != nullptr && entry.resource->kind == kind && entry.name.starts_with(prefix))
+            out.push_back(&entry);
+    return out;
 }
 
 std::string Config::complaint(std::string_view name, std::string_view reason) const {

@@ -18,9 +18,10 @@ namespace ashlar::host {
 class Config {
 public:
     struct Entry {
-        std::string name;    ///< such as "limits.entry_bytes"
-        std::string text;    ///< the effective value, as an operator would write it
-        std::string origin;  ///< "default", "file:line", "environment NAME", "command line"
+        std::string name;                    ///< such as "limits.entry_bytes"
+        std::string text;                    ///< the effective value, as an operator would write it
+        std::string origin;                  ///< "default", "file:line", "environment NAME", "command line"
+        const Resource* resource = nullptr;  ///< set if a storage engine has declared it as memory or disk space
     };
 
     /// `written` in rising precedence: the last setting of a name wins. All names must be known and all values valid,
@@ -31,6 +32,10 @@ public:
     const Settings& section(std::string_view name) const;
     const std::vector<Entry>& entries() const { return entries_; }
     const Entry& entry(std::string_view name) const;
+    /// Returns the number of a setting, given its full name.
+    std::int64_t number(std::string_view name) const;
+    /// Returns the settings of this kind that the configured storage engine has declared.
+    std::vector<const Entry*> engine_resources(Resource::Kind kind) const;
     /// A complaint about a valid value, with the place where it was written.
     std::string complaint(std::string_view name, std::string_view reason) const;
     /// Lines about settings that were written by a former name.

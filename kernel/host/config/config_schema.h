@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "ashlar/plugin.h"
 #include "ashlar/settings.h"
 
 namespace ashlar::host {
@@ -18,6 +19,7 @@ struct ConfigSection {
     std::string sentence;
     std::span<const SettingSpec> settings;
     std::string formerly{};  ///< section of the settings' former names; empty: this one
+    Resources resources{};   ///< those of its settings that are amounts of memory or disk space
 };
 
 using ConfigSchema = std::vector<ConfigSection>;

@@ -16,14 +16,10 @@ constexpr Duration under_way_most = seconds(60);
 /// (host/api/reply_writer.cc).
 constexpr std::uint32_t page_bytes_most = 12 << 20;
 
-/// Twice what the engine keeps in reserve, and some more for what is being written. An engine of another maker counts
-/// if it uses the same name.
+/// Twice what the engine keeps in reserve, and some more for what is being written.
 std::uint64_t backup_room(const Config& config) {
-    const std::string engine = "storage_engine." + config.section("storage_engine").text("use");
-    for (const Config::Entry& entry : config.entries())
-        if (entry.name == engine + ".disk_reserve_bytes")
-            return 2 * static_cast<std::uint64_t>(config.section(engine).integer("disk_reserve_bytes")) + (64u << 20);
-    return 0;
+    const auto reserves = config.engine_resources(Resource::Kind::disk_reserve);
+    return reserves.empty() ? 0 : 2 * static_cast<std::uint64_t>(config.number(reserves.front()->name)) + (64u << 20);
 }
 
 }  // namespace

@@ -39,4 +39,13 @@ Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names) {
     return out;
 }
 
+Resources resources_of(const Descriptor& plugin) {
+    static constexpr Resource conventional[]{{"memtable_bytes", Resource::Kind::memory, 3},
+                                             {"block_cache_bytes", Resource::Kind::memory},
+                                             {"capacity_bytes", Resource::Kind::memory},
+                                             {"disk_reserve_bytes", Resource::Kind::disk_reserve}};
+    const bool is_undeclared = plugin.kind == PluginKind::storage_engine && plugin.resources.count == 0;
+    return is_undeclared ? resources_in(conventional) : plugin.resources;
+}
+
 }  // namespace ashlar::host

@@ -14,4 +14,8 @@ inline constexpr std::size_t earlier_descriptor_bytes = offsetof(Descriptor, res
 /// string table.
 Descriptor widen_descriptor(const Descriptor* earlier, View symbol_names);
 
+/// Returns the resources that a plugin declares. Storage engines that were written before revision 5 declare none, and
+/// could only mark their settings by giving them conventional names, so those names stand in.
+Resources resources_of(const Descriptor& plugin);
+
 }  // namespace ashlar::host

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "host/plugins/earlier_descriptor.h"
 #include "host/plugins/plugin_module.h"
 #include "kit/text.h"
 
@@ -78,7 +79,9 @@ ConfigSchema PluginRegistry::with_plugins(ConfigSchema kernel) const {
             if (item.descriptor == nullptr || item.kind != kind) continue;
             out.push_back(ConfigSection{kit::text(kind_name(kind), ".", item.name),
                                         item.descriptor->summary,
-                                        {item.descriptor->settings, item.descriptor->settings_count}});
+                                        {item.descriptor->settings, item.descriptor->settings_count},
+                                        {},
+                                        resources_of(*item.descriptor)});
         }
     }
     return out;

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <fstream>
 
 #include "host/config/limits.h"
@@ -24,18 +23,6 @@ constexpr std::uint64_t handshakes_bytes = 32 * mebibyte;
 /// What one of threads.io has received for the loop, in the three batches that they exchange (host/api/io_thread.h).
 constexpr std::uint64_t io_thread_bytes = 8 * mebibyte;
 
-/// Settings of storage engines that allow memory, and how many times. An engine of another maker counts if it uses the
-/// same names.
-struct EngineMemory {
-    std::string_view setting;
-    std::uint64_t times;
-};
-constexpr std::array engine_memory{
-    EngineMemory{"memtable_bytes", 3},  // one takes writes, one is written to disk, and one is kept for the next
-    EngineMemory{"block_cache_bytes", 1},
-    EngineMemory{"capacity_bytes", 1},
-};
-
 /// The number in the first line of a file; 0: there is none, as for a cgroup without a limit.
 std::uint64_t number_in(const std::string& path) {
     std::uint64_t out = 0;
@@ -55,11 +42,8 @@ std::uint64_t memory_needed(const Config& config, bool clustered) {
     if (clustered && nodes > 1) out += std::min<std::uint64_t>((nodes - 1) * peers.queue_bytes, peers.all_queues_bytes);
     if (config.section("security").text("mode") != "off")
         out += handshakes_bytes + bytes("connections") * tls_connection_bytes;
-    const std::string engine = "storage_engine." + config.section("storage_engine").text("use");
-    for (const Config::Entry& entry : config.entries())
-        for (const EngineMemory& one : engine_memory)
-            if (entry.name == kit::text(engine, ".", one.setting))
-                out += one.times * static_cast<std::uint64_t>(config.section(engine).integer(one.setting));
+    for (const Config::Entry* entry : config.engine_resources(Resource::Kind::memory))
+        out += entry->resource->copies * static_cast<std::uint64_t>(config.number(entry->name));
     return out;
 }
 
@@ -88,40 +72,38 @@ void fit_memory(Config& config, const MemoryLimit& limit) {
     constexpr std::uint64_t least = 32 * mebibyte;
     const std::uint64_t usable = limit.bytes / 10 * 9;
     const std::uint64_t room = std::max(least, usable - std::min(usable, 128 * mebibyte));
-    struct Share {
-        std::string_view setting;
-        std::uint64_t bytes;
+    const auto lower = [&](const Config::Entry& entry, std::uint64_t share) {
+        const std::uint64_t mebibytes = std::max<std::uint64_t>(share / mebibyte, 1);
+        const auto bytes = static_cast<std::int64_t>(mebibytes * mebibyte);
+        if (entry.origin == "default" && config.number(entry.name) > bytes)
+            config.lower(entry.name, bytes, kit::text("to fit ", limit.bytes / mebibyte, " MiB of memory"),
+                         kit::text(mebibytes, " MiB"));
     };
-    const std::array shares{
-        Share{"storage_engine.lsm.block_cache_bytes", room * 3 / 10},
-        Share{"storage_engine.lsm.memtable_bytes", room / 12},  // three of them
-        Share{"storage_engine.memory.capacity_bytes", room / 2},
-        Share{"limits.buffer_bytes", room * 3 / 10},
-        Share{"limits.scan_bytes", room / 16},
-        Share{"limits.peer_buffer_bytes", room / 5},
-    };
-    for (const Share& share : shares) {
-        const auto bytes = static_cast<std::int64_t>(share.bytes / mebibyte * mebibyte);
-        const std::size_t dot = share.setting.rfind('.');
-        const auto& all = config.entries();
-        const auto entry = std::ranges::find(all, share.setting, &Config::Entry::name);
-        if (entry == all.end() || entry->origin != "default") continue;
-        if (config.section(share.setting.substr(0, dot)).integer(share.setting.substr(dot + 1)) > bytes)
-            config.lower(share.setting, bytes, kit::text("to fit ", limit.bytes / mebibyte, " MiB of memory"),
-                         kit::text(share.bytes / mebibyte, " MiB"));
-    }
+    // Engines that are not in use are fitted too, because a restore or a conversion may open them.
+    for (const Config::Entry& entry : config.entries())
+        if (const Resource* use = entry.resource; use && use->kind == Resource::Kind::memory && use->percent != 0)
+            lower(entry, room * use->percent / 100 / use->copies);
+    lower(config.entry("limits.buffer_bytes"), room * 3 / 10);
+    lower(config.entry("limits.scan_bytes"), room / 16);
+    lower(config.entry("limits.peer_buffer_bytes"), room / 5);
 }
 
-std::string memory_note(std::uint64_t needed, const MemoryLimit& limit) {
+std::string memory_remedy(const Config& config) {
+    const auto settings = config.engine_resources(Resource::Kind::memory);
+    if (settings.empty()) return "lower limits.buffer_bytes";
+    const auto total = [&](const Config::Entry* entry) { return entry->resource->copies * config.number(entry->name); };
+    return kit::text("lower ", std::ranges::max(settings, {}, total)->name, " and limits.buffer_bytes");
+}
+
+std::string memory_note(std::uint64_t needed, const MemoryLimit& limit, const Config& config) {
     if (needed <= limit.bytes) return {};
     if (limit.is_share)
         return kit::text("the settings may use ", needed / mebibyte, " MiB of memory, but node.memory_bytes is ",
-                         limit.bytes / mebibyte,
-                         " MiB: lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes");
+                         limit.bytes / mebibyte, " MiB: ", memory_remedy(config));
     return kit::text("the settings may use ", needed / mebibyte, " MiB of memory, but ",
                      limit.is_of_cgroup ? "this process is limited to " : "this machine has ", limit.bytes / mebibyte,
                      " MiB: ", limit.is_of_cgroup ? "raise MemoryMax (systemctl edit ashlard), or " : "",
-                     "lower storage_engine.lsm.block_cache_bytes and limits.buffer_bytes");
+                     memory_remedy(config));
 }
 
 }  // namespace ashlar::host

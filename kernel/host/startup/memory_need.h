@@ -27,7 +27,10 @@ MemoryLimit memory_share(const Config& config);
 /// With less than 1 GiB, lowers caches and buffers that nobody has set, so that the kernel does not end the node.
 void fit_memory(Config& config, const MemoryLimit& limit);
 
+/// Names the settings to lower when the node has too little memory.
+std::string memory_remedy(const Config& config);
+
 /// A warning for the log; empty: there is enough.
-std::string memory_note(std::uint64_t needed, const MemoryLimit& limit);
+std::string memory_note(std::uint64_t needed, const MemoryLimit& limit, const Config& config);
 
 }  // namespace ashlar::host

@@ -1,6 +1,11 @@
 // A replicator module with the one defect that its build selects (none with ODD_NOTHING). Its functions must never be
 // called: they abort the process.
+#ifdef ODD_ABI
+#define _GLIBCXX_USE_CXX11_ABI 0
+#endif
+
 #include <array>
+#include <cstddef>
 #include <cstdlib>
 
 #include "ashlar/plugin.h"
@@ -15,6 +20,8 @@ using namespace ashlar;
     SettingSpec{"bad", SettingType::integer, "30", 1, 7, nullptr, "Its default is out of range."},
 #endif
 };
+
+[[maybe_unused]] constexpr Resource resources[]{{"spread", Resource::Kind::memory}};
 
 [[maybe_unused]] void* create(Host*, const Settings*, Error*) noexcept {
     std::abort();
@@ -41,35 +48,38 @@ constinit const ashlar::Descriptor ashlar_plugin{
     descriptor_magic,
 #endif
 #ifdef ODD_LAYOUT
-    descriptor_layout + 1,
+        descriptor_layout + 1,
 #else
-    descriptor_layout,
+        descriptor_layout,
 #endif
-    sizeof(ashlar::Descriptor),
-#ifdef ODD_KIND
-    PluginKind::storage_engine,
-#else
-    PluginKind::replicator,
-#endif
-    settings.size(),
 #ifdef ODD_CONTRACT
-    "0123456789abcdef",
-    "gcc 2 libg++",
+        offsetof(ashlar::Descriptor, resources),
 #else
-    ashlar::fingerprint::replicator,
-    ashlar::fingerprint::compiler,
+        sizeof(ashlar::Descriptor),
 #endif
-    "odd",
-    "1.0.0",
-    "For the loader's tests.",
-    deterministic,
-    settings.data(),
+#ifdef ODD_KIND
+        PluginKind::storage_engine,
+#else
+        PluginKind::replicator,
+#endif
+        settings.size(),
+#ifdef ODD_CONTRACT
+        "0123456789abcdef", "gcc 2 libg++",
+#else
+        ashlar::fingerprint::replicator, ashlar::fingerprint::compiler,
+#endif
+        "odd", "1.0.0", "For the loader's tests.", deterministic, settings.data(),
 #ifdef ODD_CREATE
-    nullptr,
+        nullptr,
 #else
-    &create,
+        &create,
 #endif
-    &destroy,
+        &destroy,
+#if defined(ODD_REVISION)
+        {}, revision::replicator + 1,
+#elif defined(ODD_RESOURCE)
+        resources_in(resources),
+#endif
 };
 #endif
 }

@@ -49,16 +49,27 @@ TEST_F(Shelf, TakesAModuleThatFits) {
     EXPECT_TRUE(says(default_config(schema), "\n  odd:\n"));
 }
 
-TEST_F(Shelf, NamesEveryMismatchWithBothValues) {
-    put("contract");
-    std::string why = failure();
-    EXPECT_TRUE(says(why, scratch_ / "replicator_odd.so")) << why;
-    EXPECT_TRUE(says(why, std::string("contract: the module has 0123456789abcdef, but this ashlard requires ") +
-                              fingerprint::replicator))
-        << why;
-    EXPECT_TRUE(says(
-        why, std::string("compiler: the module has gcc 2 libg++, but this ashlard requires ") + fingerprint::compiler))
-        << why;
+TEST_F(Shelf, NamesEveryMismatch) {
+    put("contract", "replicator_even.so");
+    const std::string why = failure();
+    EXPECT_TRUE(says(why, scratch_ / "replicator_even.so")) << why;
+    EXPECT_TRUE(says(why, "contract: the module has 0123456789abcdef, which is not a supported revision")) << why;
+    EXPECT_TRUE(says(why, "name: the module has odd")) << why;
+}
+
+TEST_F(Shelf, RefusesALaterRevision) {
+    put("revision");
+    EXPECT_TRUE(says(failure(), "revision: the module has " + std::to_string(revision::replicator + 1))) << failure();
+}
+
+TEST_F(Shelf, RefusesAnotherAbi) {
+    put("abi");
+    EXPECT_TRUE(says(failure(), "C++ ABI: the module has libstdc++ with _GLIBCXX_USE_CXX11_ABI=0")) << failure();
+}
+
+TEST_F(Shelf, RefusesAResourceThatIsNotAnAmountOfBytes) {
+    put("resource");
+    EXPECT_TRUE(says(failure(), "resource 'spread': must name a setting of type bytes")) << failure();
 }
 
 TEST_F(Shelf, RefusesOtherLayoutsBeforeReadingThem) {

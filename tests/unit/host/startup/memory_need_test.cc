@@ -47,10 +47,10 @@ TEST(MemoryNeed, TheSettingsAddUp) {
     auto secured = Config::make(kernel_schema(), {{"security.mode", "both", "command line", false},
                                                   {"limits.connections", "1024", "command line", false}});
     EXPECT_EQ(memory_needed(*secured, false) - memory_needed(*plain, false), 54 * mib) << "22 KiB each, and handshakes";
-    EXPECT_EQ(memory_note(mib, {mib, true}), "");
-    EXPECT_NE(
-        memory_note(200 * mib, {100 * mib, true}).find("200 MiB of memory, but this process is limited to 100 MiB"),
-        std::string::npos);
+    EXPECT_EQ(memory_note(mib, {mib, true}, *plain), "");
+    EXPECT_NE(memory_note(200 * mib, {100 * mib, true}, *plain)
+                  .find("200 MiB of memory, but this process is limited to 100 MiB"),
+              std::string::npos);
 }
 
 TEST(MemoryNeed, SixteenNodesOnEachOfTwentyMachinesGetNoWarning) {
@@ -62,8 +62,26 @@ TEST(MemoryNeed, SixteenNodesOnEachOfTwentyMachinesGetNoWarning) {
         fit_memory(*config, limit);
         // This schema lacks the engine's settings, whose defaults allow 448 MiB, or 55% of a smaller share.
         const std::uint64_t engine = std::min(448 * mib, (limit.bytes / 10 * 9 - 128 * mib) / 100 * 55);
-        EXPECT_EQ(memory_note(memory_needed(*config, true) + engine, limit), "") << mode << " " << share;
+        EXPECT_EQ(memory_note(memory_needed(*config, true) + engine, limit, *config), "") << mode << " " << share;
     }
+}
+
+TEST(MemoryNeed, AnEngineDeclaresWhichOfItsSettingsAreMemory) {
+    static constexpr SettingSpec settings[]{{"pool", SettingType::bytes, "100 MiB", 1, 1 << 30, nullptr, "A pool."},
+                                            {"pages", SettingType::bytes, "200 MiB", 1, 1 << 30, nullptr, "A cache."},
+                                            {"file", SettingType::bytes, "900 MiB", 1, 1 << 30, nullptr, "A file."}};
+    static constexpr Resource resources[]{{"pool", Resource::Kind::memory, 4, 40}, {"pages", Resource::Kind::memory}};
+    ConfigSchema schema = kernel_schema();
+    schema.push_back({"storage_engine.mine", "An engine.", settings, {}, resources_in(resources)});
+    auto unused = Config::make(schema, {});
+    auto used = Config::make(schema, {{"storage_engine.use", "mine", "command line", false}});
+    ASSERT_TRUE(unused && used);
+    EXPECT_EQ(memory_needed(*used, false) - memory_needed(*unused, false), 600 * mib);
+    EXPECT_EQ(memory_remedy(*used), "lower storage_engine.mine.pool and limits.buffer_bytes");
+    EXPECT_EQ(memory_remedy(*unused), "lower limits.buffer_bytes");
+    fit_memory(*used, {256 * mib, true});
+    EXPECT_EQ(used->entry("storage_engine.mine.pool").text, "10 MiB");
+    EXPECT_EQ(used->entry("storage_engine.mine.pages").origin, "default");
 }
 
 TEST(MemoryNeed, WhatNobodyHasSetFitsTheLimit) {
