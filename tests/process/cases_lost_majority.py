@@ -10,7 +10,7 @@ import unittest
 import seats
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from harness import PATIENCE_S, ROOT, Cli, Workspace, wait_until
+from harness import ROOT, Cli, Workspace, wait_until
 from traffic import ALL, lost, value_of
 
 sys.path.insert(0, os.path.join(ROOT, "clients", "python"))
@@ -77,7 +77,7 @@ class LostMajority(Recovering, unittest.TestCase):
             self.fill_table(cluster, table)
         table = seats.create(cluster, "seats", "--replicas", "5")
         taken = table.put_if(b"seat", b"Ada")
-        application = self.enterContext(ashlar.connect(cluster.daemons[4].endpoint, timeout=PATIENCE_S)).table("wide")
+        application = self.enterContext(ashlar.connect(cluster.daemons[4].endpoint, timeout=60)).table("wide")
         self.assertEqual(application.get(KEYS[0]).value, value_of(KEYS[0]))
         plan = self.lose(cluster, 2)
         self.assertIn("--dead n3", self.refusal(cluster, *plan[:3], "--allow", "few-nodes"))
