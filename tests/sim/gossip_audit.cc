@@ -9,6 +9,9 @@ namespace ashlar::sim {
 void GossipAudit::record(const wire::RosterEntry& self) {
     Life& life = lives_[{self.node, self.incarnation}];
     life.is_reused = life.is_reused || self.heartbeat < life.last;
+    // A step in which a gossip round and a report of progress coincide sends two heartbeats.
+    if (self.heartbeat == life.last + 2)
+        for (NodeId accused : self.accuses) life.accusations.insert({life.last + 1, accused});
     life.last = self.heartbeat;
     life.highest = std::max(life.highest, self.heartbeat);
     for (NodeId accused : self.accuses) life.accusations.insert({self.heartbeat, accused});
