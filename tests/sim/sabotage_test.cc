@@ -112,19 +112,19 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInCluster,
                                          Planted{Sabotage::lose_silently, "lose_silently", 98},
                                          Planted{Sabotage::cancel_tables, "cancel_tables", 1},
                                          Planted{Sabotage::count_returned, "count_returned", 16},
-                                         Planted{Sabotage::forget_actors_unproven, "forget_actors_unproven", 9},
+                                         Planted{Sabotage::forget_actors_unproven, "forget_actors_unproven", 23},
                                          Planted{Sabotage::keep_old_lists, "keep_old_lists", 3},
-                                         Planted{Sabotage::miss_rack, "miss_rack", 12},
-                                         Planted{Sabotage::shift_halves, "shift_halves", 7},
-                                         Planted{Sabotage::overwrite_unread, "overwrite_unread", 9},
-                                         Planted{Sabotage::forget_past_sums, "forget_past_sums", 103},
+                                         Planted{Sabotage::miss_rack, "miss_rack", 9},
+                                         Planted{Sabotage::shift_halves, "shift_halves", 1},
+                                         Planted{Sabotage::overwrite_unread, "overwrite_unread", 49},
+                                         Planted{Sabotage::forget_past_sums, "forget_past_sums", 55},
                                          Planted{Sabotage::forget_request_records, "forget_request_records", 135},
                                          Planted{Sabotage::skip_first_write, "skip_first_write", 1},
-                                         Planted{Sabotage::restore_old_trees, "restore_old_trees", 13},
+                                         Planted{Sabotage::restore_old_trees, "restore_old_trees", 63},
                                          Planted{Sabotage::revive_by_old_mark, "revive_by_old_mark", 5},
                                          Planted{Sabotage::keep_withdrawn_accusation, "keep_withdrawn_accusation", 5},
-                                         Planted{Sabotage::leave_out_member, "leave_out_member", 14},
-                                         Planted{Sabotage::clear_in_other_ring, "clear_in_other_ring", 38},
+                                         Planted{Sabotage::leave_out_member, "leave_out_member", 20},
+                                         Planted{Sabotage::clear_in_other_ring, "clear_in_other_ring", 47},
                                          Planted{Sabotage::ignore_overflow, "ignore_overflow", 20}),
                          [](const auto& param) { return std::string(param.param.name); });
 
@@ -192,7 +192,7 @@ TEST_P(PlantedInMachines, IsCaughtByASeedThatIsCleanWithoutIt) {
 
 INSTANTIATE_TEST_SUITE_P(All, PlantedInMachines,
                          testing::Values(Planted{Sabotage::forget_machines, "forget_machines", 4},
-                                         Planted{Sabotage::leave_one_of_machine, "leave_one_of_machine", 8}),
+                                         Planted{Sabotage::leave_one_of_machine, "leave_one_of_machine", 13}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 class PlantedInGroups : public testing::TestWithParam<Planted> {};
@@ -214,7 +214,7 @@ TEST_P(PlantedInGroups, IsCaughtByASeedThatIsCleanWithoutIt) {
 
 INSTANTIATE_TEST_SUITE_P(All, PlantedInGroups,
                          testing::Values(Planted{Sabotage::expired_beats_touch, "expired_beats_touch", 4},
-                                         Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 1},
+                                         Planted{Sabotage::touch_told_unstored, "touch_told_unstored", 6},
                                          Planted{Sabotage::touch_makes_version, "touch_makes_version", 6},
                                          Planted{Sabotage::list_misses_first, "list_misses_first", 2},
                                          Planted{Sabotage::list_includes_end, "list_includes_end", 2},
@@ -243,7 +243,7 @@ INSTANTIATE_TEST_SUITE_P(All, PlantedInSerial,
                          testing::Values(Planted{Sabotage::acknowledge_before_sync, "acknowledge_before_sync", 2},
                                          Planted{Sabotage::forget_tombstones_early, "forget_tombstones_early", 1},
                                          Planted{Sabotage::forget_promises, "forget_promises", 7},
-                                         Planted{Sabotage::read_without_promise, "read_without_promise", 12},
+                                         Planted{Sabotage::read_without_promise, "read_without_promise", 2},
                                          Planted{Sabotage::answer_alone, "answer_alone", 5},
                                          Planted{Sabotage::read_nothing_first, "read_nothing_first", 1},
                                          Planted{Sabotage::show_minority, "show_minority", 84},
@@ -281,8 +281,8 @@ TEST_P(PlantedWithWrongClocks, IsCaughtByASeedThatIsCleanWithoutIt) {
 INSTANTIATE_TEST_SUITE_P(All, PlantedWithWrongClocks,
                          testing::Values(Planted{Sabotage::trust_purge_time, "trust_purge_time", 6},
                                          Planted{Sabotage::clock_stays_ahead, "clock_stays_ahead", 13},
-                                         Planted{Sabotage::forget_distant_ids, "forget_distant_ids", 30},
-                                         Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 60}),
+                                         Planted{Sabotage::forget_distant_ids, "forget_distant_ids", 12},
+                                         Planted{Sabotage::one_mark_for_ids, "one_mark_for_ids", 43}),
                          [](const auto& param) { return std::string(param.param.name); });
 
 struct Stopped {
