@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Makes a source tree that packages are built from: the tracked files, with debian/ and ashlar.spec.
 
-    packaging/layout.py TARGET VERSION
+    packaging/layout.py TARGET VERSION [BUILD]
     packaging/layout.py --remove-own DIRECTORY     takes plugins that are packages of their own out of an unpacked ashlar-server
 
-packaging/plugins.txt names the plugins that are packages of their own.
+packaging/plugins.txt names the plugins that are packages of their own. With BUILD, those that it has not built are left out.
 """
 import pathlib
 import shutil
@@ -27,8 +27,12 @@ class Plugin(NamedTuple):
         return f"ashlar-{self.kind}-{self.name}".replace("_", "-")
 
     @property
+    def stem(self) -> str:
+        return f"{self.kind}_{self.name}"
+
+    @property
     def module(self) -> str:
-        return f"{self.kind}_{self.name}.so"
+        return self.stem + ".so"
 
     @property
     def summary(self) -> str:
@@ -59,11 +63,11 @@ def copy_source(target: pathlib.Path) -> None:
             shutil.copy2(root / name, target / name)
 
 
-def add_debian(tree: pathlib.Path, version: str, seconds: int) -> None:
+def add_debian(tree: pathlib.Path, version: str, seconds: int, plugins: list[Plugin]) -> None:
     target = tree / "debian"
     shutil.copytree(PACKAGING / "debian", target)
     control = (target / "control").read_text().replace("@MAINTAINER@", MAINTAINER)
-    for plugin in own_plugins():
+    for plugin in plugins:
         control += f"""
 Package: {plugin.package}
 Architecture: any
@@ -80,14 +84,15 @@ Description: {plugin.summary}
                                       f"  * See CHANGELOG.md.\n\n -- {MAINTAINER}  {date}\n")
 
 
-def add_spec(tree: pathlib.Path, version: str, seconds: int) -> None:
+def add_spec(tree: pathlib.Path, version: str, seconds: int, plugins: list[Plugin]) -> None:
     packages = subprocess.run([sys.executable, "interfaces/revisions.py", "provided", "%(gcc -dumpversion | cut -d. -f1)"], cwd=tree,
                               capture_output=True, text=True, check=True).stdout
     contracts = [f"Provides: {line}" for line in packages.splitlines()]
-    files = ["%{plugins}/*.so", *(f"%exclude %{{plugins}}/{plugin.module}" for plugin in own_plugins())]
+    files = ["%{plugins}/*.so", *(f"%exclude %{{plugins}}/{plugin.module}" for plugin in plugins)]
     own = [f"""
 %package -n {plugin.package}
 Summary: {plugin.summary[0].upper() + plugin.summary[1:]}
+Group: Productivity/Databases/Servers
 Requires: ashlar-server%{{?_isa}} = %{{version}}-%{{release}}
 
 %description -n {plugin.package}
@@ -97,10 +102,15 @@ Requires: ashlar-server%{{?_isa}} = %{{version}}-%{{release}}
 
 %files -n {plugin.package}
 %license LICENSE
-%{{plugins}}/{plugin.module}""" for plugin in own_plugins()]
+%{{plugins}}/{plugin.module}
+%if 0%{{?ashlar_build:1}}
+%license licenses-{plugin.stem}/*
+%{{own_libraries}}-{plugin.stem}
+%endif""" for plugin in plugins]
     text = (PACKAGING / "rpm" / "ashlar.spec").read_text()
     for name, value in (("VERSION", version), ("MAINTAINER", MAINTAINER), ("CONTRACTS", "\n".join(contracts)),
                         ("PLUGIN_FILES", "\n".join(files)), ("OWN_PLUGINS", "\n".join(own)),
+                        ("OWN_MODULES", " ".join(plugin.stem for plugin in plugins)),
                         ("DATE", time.strftime("%a %b %d %Y", time.gmtime(seconds)))):
         text = text.replace(f"@{name}@", value)
     (tree / "ashlar.spec").write_text(text)
@@ -115,8 +125,14 @@ def main() -> None:
     tree, version = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2]
     seconds = int(subprocess.run(["git", "log", "-1", "--format=%ct"], cwd=PACKAGING, capture_output=True, text=True, check=True).stdout)
     copy_source(tree)
-    add_debian(tree, version, seconds)
-    add_spec(tree, version, seconds)
+    plugins = own_plugins()
+    if len(sys.argv) > 3:
+        rules = pathlib.Path(sys.argv[3], "build.ninja").read_text()
+        for plugin in [one for one in plugins if one.module not in rules]:
+            print(f"{plugin.package} is left out, because its library is not installed", file=sys.stderr)
+            plugins.remove(plugin)
+    add_debian(tree, version, seconds, plugins)
+    add_spec(tree, version, seconds, plugins)
 
 
 main()

@@ -5,8 +5,8 @@
 %{?ashlar_build:%global plugins /usr/lib/%{ashlar_triplet}/ashlar/plugins}
 %{?ashlar_build:%global own_libraries /usr/lib/%{ashlar_triplet}/ashlar/private}
 # Neither is for other packages.
-%global __provides_exclude_from ^(%{plugins}%{?own_libraries:|%{own_libraries}})/.*$
-%{?ashlar_build:%global __requires_exclude ^lib(boost_|fmt|spdlog|thrift|yaml-cpp)}
+%global __provides_exclude_from ^(%{plugins}%{?own_libraries:|%{own_libraries}.*})/.*$
+%{?ashlar_build:%global __requires_exclude ^lib(boost_|bz2|fmt|gflags|rocksdb|spdlog|thrift|yaml-cpp)}
 %{?ashlar_build:%global needs_libraries Requires: ashlar-libs%{?_isa} = %{version}-%{release}}
 %{!?_unitdir:%global _unitdir /usr/lib/systemd/system}
 %{!?_sysusersdir:%global _sysusersdir /usr/lib/sysusers.d}
@@ -24,7 +24,7 @@ Source0: %{name}-%{version}.tar.gz
 BuildRequires: gcc-c++ >= 12, meson >= 1.0, python3, thrift
 BuildRequires: boost-devel >= 1.81, cppzmq-devel, gtest-devel, cli11-devel
 BuildRequires: pkgconfig(liblz4), pkgconfig(libxxhash), pkgconfig(libzmq), pkgconfig(libzstd), pkgconfig(spdlog)
-BuildRequires: pkgconfig(libsystemd), pkgconfig(openssl) >= 3, pkgconfig(thrift), pkgconfig(yaml-cpp), pkgconfig(zlib)
+BuildRequires: pkgconfig(libsystemd), pkgconfig(openssl) >= 3, pkgconfig(rocksdb) >= 7.8, pkgconfig(thrift), pkgconfig(yaml-cpp), pkgconfig(zlib)
 %endif
 
 %description
@@ -97,7 +97,7 @@ distributions. They are installed in a directory that only Ashlar uses.
 %install
 %if 0%{?ashlar_build:1}
 packaging/stage %{ashlar_build} %{buildroot}
-packaging/rpm/own_libraries %{buildroot} %{own_libraries}
+packaging/rpm/own_libraries %{buildroot} %{own_libraries} @OWN_MODULES@
 # Compilers, pkg-config and CMake do not search Debian's library directory on other distributions.
 debian_lib=%{buildroot}/usr/lib/%{ashlar_triplet}
 mkdir -p %{buildroot}%{_libdir}/pkgconfig

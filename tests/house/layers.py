@@ -44,6 +44,8 @@ PLUGIN_LIBRARIES = {"storage_engine/lsm": r"<lz4\w*\.h>"}
 ALLOWED_WORLD = {
     "plugins/storage_engine/lsm/block_cache.h": {"<mutex>"},
     "plugins/storage_engine/lsm/block_cache.cc": {"<mutex>"},
+    # RocksDB calls these from whichever thread uses it.
+    **{f"plugins/storage_engine/rocksdb/{name}.h": {"<mutex>"} for name in ("commit_log", "database", "deferred_disk", "job_queue")},
     "interfaces/kit/invariant.h": {"<cstdio>"},  # prints the name of a failed check before the process stops
 }
 FORBIDDEN_SYMBOLS = re.compile(

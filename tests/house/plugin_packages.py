@@ -19,7 +19,12 @@ def main() -> int:
     own = {line.split()[0].replace("/", "_") for line in listed.splitlines() if line.strip() and not line.startswith("#")}
     names = {pathlib.Path(module).stem: module for module in modules}
     usual = needed(daemon) | needed(names["storage_engine_lsm"])
-    bad = [f"packaging/plugins.txt names {name}, which is no plugin" for name in sorted(own - set(names))]
+    # Such a plugin is built only if its library is installed, so it is looked for among the sources.
+    sources = {f"{path.parent.name}_{path.name}" for path in pathlib.Path(sys.argv[1]).resolve().parents[1].glob("plugins/*/*")}
+    bad = [f"packaging/plugins.txt names {name}, which is no plugin" for name in sorted(own - sources)]
+    for name in sorted(own & set(names)):
+        if any(name.rpartition("_")[2] in library for library in usual):
+            bad.append(f"the server links the library of {name}")
     for name, module in sorted(names.items()):
         if name not in own and needed(module) - usual:
             bad.append(f"{name} needs {', '.join(sorted(needed(module) - usual))}: name it in packaging/plugins.txt")

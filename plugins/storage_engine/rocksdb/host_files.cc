@@ -1,0 +1,223 @@
+#include "host_files.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "errors.h"
+#include "manifest_check.h"
+#include "seals.h"
+
+namespace ashlar::rocks {
+namespace {
+
+using rocksdb::IOStatus;
+using rocksdb::Slice;
+using Io = HostFiles::Io;
+using Debug = HostFiles::Debug;
+
+std::string file_name(const std::string& path) {
+    const std::size_t begin = path.find_first_not_of('/', database_path.size());
+    return begin == std::string::npos ? std::string() : path.substr(begin);
+}
+
+IOStatus read_into(const ReadFile& file, std::uint64_t offset, std::size_t length, Slice* out, char* scratch) {
+    Bytes bytes;
+    if (NonBlockingReads::is_active()) {
+        if (!NonBlockingReads::take_read() || !file.read_now(offset, length, bytes))
+            return IOStatus::Busy("the block is not in memory");
+    } else if (auto read = file.read(offset, length, bytes); !read) {
+        return status_of(read);
+    }
+    std::memcpy(scratch, bytes.data(), bytes.size());
+    *out = Slice(scratch, bytes.size());
+    return IOStatus::OK();
+}
+
+class TableInput final : public rocksdb::FSRandomAccessFile {
+public:
+    TableInput(std::unique_ptr<ReadFile> file, std::atomic<std::uint64_t>& block_reads)
+        : file_(std::move(file)), block_reads_(block_reads) {}
+    IOStatus Read(std::uint64_t offset, std::size_t length, Io, Slice* out, char* scratch, Debug) const override {
+        IOStatus status = read_into(*file_, offset, length, out, scratch);
+        if (status.ok() && length < HostFiles::compaction_read_bytes)
+            block_reads_.fetch_add(1, std::memory_order_relaxed);
+        return status;
+    }
+
+private:
+    std::unique_ptr<ReadFile> file_;
+    std::atomic<std::uint64_t>& block_reads_;
+};
+
+class SequentialInput final : public rocksdb::FSSequentialFile {
+public:
+    SequentialInput(std::unique_ptr<ReadFile> file, std::uint64_t end) : file_(std::move(file)), end_(end) {}
+    IOStatus Read(std::size_t length, Io, Slice* out, char* scratch, Debug) override {
+        length = std::min<std::uint64_t>(length, end_ - std::min(at_, end_));
+        IOStatus status = read_into(*file_, at_, length, out, scratch);
+        if (status.ok()) at_ += out->size();
+        return status;
+    }
+    IOStatus Skip(std::uint64_t bytes) override {
+        at_ += bytes;
+        return IOStatus::OK();
+    }
+
+private:
+    std::unique_ptr<ReadFile> file_;
+    std::uint64_t at_ = 0, end_;
+};
+
+class UnbufferedOutput : public rocksdb::FSWritableFile {
+public:
+    IOStatus Flush(Io, Debug) override { return IOStatus::OK(); }
+    IOStatus Close(Io, Debug) override { return IOStatus::OK(); }
+};
+
+class PlainOutput final : public UnbufferedOutput {
+public:
+    PlainOutput(std::unique_ptr<AppendFile> file, std::function<void()> on_write)
+        : file_(std::move(file)), on_write_(std::move(on_write)) {}
+    using FSWritableFile::Append;
+    IOStatus Append(const Slice& bytes, Io, Debug) override {
+        if (on_write_) on_write_();
+        return status_of(file_->append(bytes.ToStringView()));
+    }
+    IOStatus Sync(Io, Debug) override { return status_of(file_->sync()); }
+    std::uint64_t GetFileSize(Io, Debug) override { return file_->size(); }
+
+private:
+    std::unique_ptr<AppendFile> file_;
+    std::function<void()> on_write_;
+};
+
+/// The seal is durable before RocksDB relies on an edit, so a start can ignore whatever follows the sealed bytes.
+class ManifestOutput final : public UnbufferedOutput {
+public:
+    ManifestOutput(Disk& disk, std::string name, std::unique_ptr<AppendFile> file)
+        : disk_(disk), file_(disk, std::move(name), std::move(file)) {}
+    using FSWritableFile::Append;
+    IOStatus Append(const Slice& bytes, Io, Debug) override { return status_of(file_.append(bytes.ToStringView())); }
+    IOStatus Sync(Io, Debug) override {
+        Result<void> done = file_.sync();
+        if (done) done = file_.seal();
+        return status_of(done ? disk_.sync_directory("") : done);
+    }
+    std::uint64_t GetFileSize(Io, Debug) override { return file_.size(); }
+
+private:
+    Disk& disk_;
+    SealedFile file_;
+};
+
+class HostDirectory final : public rocksdb::FSDirectory {
+public:
+    explicit HostDirectory(Disk& disk) : disk_(disk) {}
+    IOStatus Fsync(Io, Debug) override { return status_of(disk_.sync_directory("")); }
+    IOStatus Close(Io, Debug) override { return IOStatus::OK(); }
+
+private:
+    Disk& disk_;
+};
+
+}  // namespace
+
+IOStatus HostFiles::NewSequentialFile(Path path, Options, std::unique_ptr<rocksdb::FSSequentialFile>* out, Debug) {
+    const std::string name = file_name(path);
+    std::uint64_t sealed = 0;
+    if (is_manifest(name)) {
+        const auto seals = list_seals(metadata_, name);
+        if (!seals) return status_of(seals);
+        for (const Seal& seal : *seals) sealed = std::max(sealed, seal.bytes);
+    }
+    auto file = metadata_.open(name);
+    if (file) *out = std::make_unique<SequentialInput>(std::move(*file), sealed != 0 ? sealed : ~std::uint64_t{0});
+    return status_of(file);
+}
+
+IOStatus HostFiles::NewRandomAccessFile(Path path, Options, std::unique_ptr<rocksdb::FSRandomAccessFile>* out, Debug) {
+    if (NonBlockingReads::is_active()) return IOStatus::Busy("the file is not open");
+    auto file = metadata_.open(file_name(path));
+    if (file) *out = std::make_unique<TableInput>(std::move(*file), block_reads_);
+    return status_of(file);
+}
+
+IOStatus HostFiles::NewWritableFile(Path path, Options, std::unique_ptr<rocksdb::FSWritableFile>* out, Debug) {
+    const std::string name = file_name(path);
+    if (log_number(name) != 0) {
+        *out = log_.create(name);
+        return IOStatus::OK();
+    }
+    // RocksDB carries on without a copy of its options, which it never reads.
+    if (name.starts_with("OPTIONS")) return IOStatus::NotSupported();
+    // RocksDB expects to overwrite a file that a crash has left behind, but a Disk only creates new files.
+    if (const auto old = metadata_.open(name); old || old.error().code != Code::not_found) {
+        if (!old) return status_of(old);
+        if (auto removed = remove_sealed_file(metadata_, name); !removed) return status_of(removed);
+    }
+    const bool is_direct = name.ends_with(".sst") && !is_recovering_;
+    auto file = (is_direct ? disk_ : metadata_).create(name);
+    if (file && is_manifest(name))
+        *out = std::make_unique<ManifestOutput>(metadata_, name, std::move(*file));
+    else if (file)
+        *out = std::make_unique<PlainOutput>(std::move(*file), is_direct ? on_table_write_ : nullptr);
+    return status_of(file);
+}
+
+IOStatus HostFiles::NewDirectory(Path, Io, std::unique_ptr<rocksdb::FSDirectory>* out, Debug) {
+    *out = std::make_unique<HostDirectory>(metadata_);
+    return IOStatus::OK();
+}
+
+IOStatus HostFiles::FileExists(Path path, Io, Debug) {
+    const std::string name = file_name(path);
+    if (name.empty()) return IOStatus::OK();
+    const auto file = metadata_.open(name);
+    return !file && file.error().code == Code::not_found ? IOStatus::NotFound() : status_of(file);
+}
+
+IOStatus HostFiles::GetChildren(Path path, Io, std::vector<std::string>* out, Debug) {
+    auto names = metadata_.list(file_name(path));
+    if (names) *out = std::move(*names);
+    return status_of(names);
+}
+
+IOStatus HostFiles::DeleteFile(Path path, Io, Debug) {
+    const std::string name = file_name(path);
+    if (log_number(name) != 0) return status_of(log_.remove(name));
+    return status_of(is_manifest(name) ? remove_sealed_file(metadata_, name) : metadata_.remove(name));
+}
+
+IOStatus HostFiles::GetFileSize(Path path, Io, std::uint64_t* out, Debug) {
+    const auto file = metadata_.open(file_name(path));
+    if (file) *out = (*file)->size();
+    return status_of(file);
+}
+
+IOStatus HostFiles::RenameFile(Path from, Path to, Io, Debug) {
+    // This file has no checksum and is not needed, so it is not kept.
+    if (file_name(to) == "IDENTITY") return status_of(metadata_.remove(file_name(from)));
+    return status_of(metadata_.rename(file_name(from), file_name(to)));
+}
+
+IOStatus HostFiles::GetAbsolutePath(Path path, Io, std::string* out, Debug) {
+    *out = path;
+    return IOStatus::OK();
+}
+
+IOStatus HostFiles::IsDirectory(Path path, Io, bool* is_directory, Debug) {
+    *is_directory = file_name(path).empty();
+    return IOStatus::OK();
+}
+
+IOStatus HostFiles::LockFile(Path, Io, rocksdb::FileLock** lock, Debug) {
+    *lock = new rocksdb::FileLock;
+    return IOStatus::OK();
+}
+
+IOStatus HostFiles::UnlockFile(rocksdb::FileLock* lock, Io, Debug) {
+    delete lock;
+    return IOStatus::OK();
+}
+
+}  // namespace ashlar::rocks

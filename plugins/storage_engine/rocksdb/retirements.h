@@ -1,0 +1,64 @@
+// The retirements that maintenance has yet to act on. Each takes effect once all earlier snapshots have been released.
+//
+// They are kept only in memory. After a restart the node issues its purge permits again, and ordinary compactions free
+// the space of deleted ranges. Event loop only.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "ashlar/storage_engine.h"
+
+namespace ashlar::rocks {
+
+/// For each token of a table, the time before which tombstones may be purged.
+class PurgePermits {
+public:
+    WallTime at(Token token) const { return std::prev(steps_.upper_bound(token))->second; }
+    void raise(TokenRange tokens, WallTime before) { change(tokens, before, true); }
+    void withdraw(TokenRange tokens) { change(tokens, WallTime{0}, false); }
+
+private:
+    void change(TokenRange tokens, WallTime before, bool only_raises);
+    std::map<Token, WallTime> steps_{{0, WallTime{0}}};  ///< each time holds up to the next token in the map
+};
+
+class Retirements {
+public:
+    struct Deletion {
+        TableId table;
+        TokenRange tokens;
+        std::uint64_t era = 0;      ///< the last one whose snapshots can see the deleted entries
+        bool is_rewritten = false;  ///< the range has new entries, so its files must not be removed unread
+    };
+
+    /// Each snapshot holds the era in which it was taken.
+    std::shared_ptr<const void> era() const { return era_; }
+
+    /// The retirement must name a single table.
+    void add(const Retirement& retirement);
+    void note_write(const EntryKey& key);
+    /// Lets those retirements take effect that no snapshot precedes any more.
+    void advance();
+
+    PurgePermits permits(TableId table) const;
+    /// The oldest deletions, as far as their space can be reclaimed now. They stay until they are forgotten.
+    std::vector<Deletion> ready_deletions() const;
+    void forget_deletions(std::size_t count);
+
+private:
+    /// Returns the number of the era that has ended.
+    std::uint64_t end_era();
+
+    std::shared_ptr<const void> era_ = std::make_shared<char>();
+    std::deque<std::weak_ptr<const void>> ended_eras_;
+    std::uint64_t released_eras_ = 0;  ///< the number of the first era in ended_eras_
+    std::deque<std::pair<std::uint64_t, Retirement>> waiting_permits_;
+    std::map<TableId, PurgePermits> permits_;
+    std::deque<Deletion> deletions_;
+};
+
+}  // namespace ashlar::rocks

@@ -1,0 +1,55 @@
+// A seal records how many bytes of a log or manifest have been synced, and their hash, in the name of an empty file.
+//
+// RocksDB cannot tell a tail that a power failure has torn from synced bytes that were damaged or truncated later. It
+// would either refuse to start after the former, or silently serve older data after the latter.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "ashlar/disk.h"
+#include "kit/hash.h"
+
+namespace ashlar::rocks {
+
+struct Seal {
+    std::string file;
+    std::uint64_t bytes = 0;
+    /// 0 for a manifest, whose records are verified instead. It contains random IDs, and the simulator needs file names
+    /// that are the same in every run.
+    std::uint64_t hash = 0;
+
+    std::string name() const;
+    /// Fails with corrupt if the file does not begin with the sealed bytes.
+    Result<void> verify(Disk& disk) const;
+};
+
+/// The seals of one file, or of all files if `file` is empty. A crash can leave several for a file, and all are true.
+Result<std::vector<Seal>> list_seals(Disk& disk, const std::string& file = {});
+
+/// Removes a file and its seals in such an order that a crash cannot leave a seal without its file.
+Result<void> remove_sealed_file(Disk& disk, const std::string& file);
+
+class SealedFile {
+public:
+    SealedFile(Disk& disk, std::string name, std::unique_ptr<AppendFile> file)
+        : disk_(disk), name_(std::move(name)), file_(std::move(file)) {}
+
+    Result<void> append(View bytes);
+    std::uint64_t size() const { return file_->size(); }
+    /// Makes the bytes and the name of the file durable.
+    Result<void> sync();
+    /// Call this after sync(). Until the directory is synced, a crash may leave an earlier seal or none.
+    Result<void> seal();
+
+private:
+    Disk& disk_;
+    std::string name_, seal_name_;
+    std::unique_ptr<AppendFile> file_;
+    kit::Hasher hasher_;
+    bool is_name_synced_ = false;
+};
+
+}  // namespace ashlar::rocks

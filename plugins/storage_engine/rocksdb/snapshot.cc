@@ -1,0 +1,172 @@
+#include "snapshot.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace ashlar::rocks {
+namespace {
+
+constexpr int max_loop_entries = 256;
+constexpr std::size_t max_loop_tables = 8;
+
+/// Without a snapshot, the cursor is one for the event loop.
+class TableCursor final : public Cursor {
+public:
+    TableCursor(Database& database, const rocksdb::Snapshot* snapshot, std::shared_ptr<const void> owner, KeyRange keys,
+                const ScanRange& range)
+        : owner_(std::move(owner)),
+          database_(database),
+          keys_(std::move(keys)),
+          first_(keys_.first),
+          end_(keys_.end),
+          token_(range.reverse ? range.tokens.last : decode_key(keys_.first).token),
+          is_reverse_(range.reverse) {
+        if (range.reverse && range.resume) token_ = std::min(token_, range.after_token);
+        rocksdb::ReadOptions options;
+        options.snapshot = snapshot;
+        options.fill_cache = snapshot == nullptr;
+        options.iterate_lower_bound = &first_;
+        options.iterate_upper_bound = &end_;
+        if (snapshot == nullptr) options.max_skippable_internal_keys = max_loop_entries;
+        iterator_.reset(database.db().NewIterator(options));
+    }
+
+    Result<bool> next() noexcept override {
+        if (!std::exchange(has_begun_, true))
+            is_reverse_ ? iterator_->SeekToLast() : iterator_->SeekToFirst();
+        else if (iterator_->Valid())
+            is_reverse_ ? iterator_->Prev() : iterator_->Next();
+        else if (iterator_->status().ok() || !skip_damage())
+            return false;
+        if (!iterator_->status().ok()) return database_.note_failure(iterator_->status());
+        if (iterator_->Valid()) token_ = key().token;
+        return iterator_->Valid();
+    }
+    EntryKey key() const noexcept override { return decode_key(iterator_->key().ToStringView()); }
+    View entry() const noexcept override { return iterator_->value().ToStringView(); }
+
+private:
+    /// RocksDB does not say where a damaged block ends, so this doubles its step until a seek succeeds.
+    bool skip_damage() {
+        const TableId table = decode_key(keys_.first).table;
+        for (Token step = 1; step != 0 && step <= (is_reverse_ ? token_ : ~token_); step <<= 1) {
+            if (is_reverse_)
+                iterator_->SeekForPrev(encode_key({token_ - step + 1, table, {}}));
+            else
+                iterator_->Seek(encode_key({token_ + step, table, {}}));
+            if (iterator_->status().ok()) return true;
+        }
+        return false;
+    }
+
+    std::shared_ptr<const void> owner_;
+    Database& database_;
+    KeyRange keys_;
+    rocksdb::Slice first_, end_;
+    std::unique_ptr<rocksdb::Iterator> iterator_;
+    Token token_;
+    bool is_reverse_, has_begun_ = false;
+};
+
+/// Merges the cursors of several tables into the order of the contract.
+class MergingCursor final : public Cursor {
+public:
+    MergingCursor(std::vector<std::unique_ptr<Cursor>> parts, bool is_reverse)
+        : to_advance_(std::move(parts)), is_reverse_(is_reverse) {}
+
+    Result<bool> next() noexcept override {
+        const auto comes_later = [this](const auto& a, const auto& b) {
+            return is_reverse_ ? a->key() < b->key() : a->key() > b->key();
+        };
+        if (current_) to_advance_.push_back(std::move(current_));
+        for (; !to_advance_.empty(); to_advance_.pop_back()) {
+            const Result<bool> has_entry = to_advance_.back()->next();
+            if (!has_entry) return has_entry;
+            if (!*has_entry) continue;
+            heap_.push_back(std::move(to_advance_.back()));
+            std::ranges::push_heap(heap_, comes_later);
+        }
+        if (heap_.empty()) return false;
+        std::ranges::pop_heap(heap_, comes_later);
+        current_ = std::move(heap_.back());
+        heap_.pop_back();
+        return true;
+    }
+    EntryKey key() const noexcept override { return current_->key(); }
+    View entry() const noexcept override { return current_->entry(); }
+
+private:
+    std::vector<std::unique_ptr<Cursor>> to_advance_, heap_;
+    std::unique_ptr<Cursor> current_;
+    bool is_reverse_;
+};
+
+std::unique_ptr<Cursor> open_cursor(Database& database, const Tables& tables, const ScanRange& range,
+                                    const rocksdb::Snapshot* snapshot, const std::shared_ptr<const void>& owner) {
+    std::vector<std::unique_ptr<Cursor>> parts;
+    const auto [first, last] =
+        range.table.value == 0 ? std::pair(tables.begin(), tables.end()) : tables.equal_range(range.table);
+    for (auto table = first; table != last; ++table)
+        if (KeyRange keys = key_range(*table, range); keys.first < keys.end)
+            parts.push_back(std::make_unique<TableCursor>(database, snapshot, owner, std::move(keys), range));
+    if (parts.size() == 1) return std::move(parts.front());
+    return std::make_unique<MergingCursor>(std::move(parts), range.reverse);
+}
+
+class LoopCursor final : public Cursor {
+public:
+    explicit LoopCursor(std::unique_ptr<Cursor> cursor) : cursor_(std::move(cursor)) {}
+
+    Result<bool> next() noexcept override {
+        if (entries_left_ == 0) return fail(Code::overloaded, "the scan cannot continue on the event loop");
+        const NonBlockingReads non_blocking(reads_left_);
+        Result<bool> has_entry = cursor_->next();
+        entries_left_ = has_entry ? entries_left_ - 1 : 0;
+        return has_entry;
+    }
+    EntryKey key() const noexcept override { return cursor_->key(); }
+    View entry() const noexcept override { return cursor_->entry(); }
+
+private:
+    std::unique_ptr<Cursor> cursor_;
+    int entries_left_ = max_loop_entries, reads_left_ = max_loop_reads;
+};
+
+class DatabaseSnapshot final : public Snapshot, public std::enable_shared_from_this<DatabaseSnapshot> {
+public:
+    DatabaseSnapshot(std::shared_ptr<Database> database, std::shared_ptr<const Tables> tables,
+                     std::shared_ptr<const void> era)
+        : database_(std::move(database)),
+          tables_(std::move(tables)),
+          era_(std::move(era)),
+          snapshot_(database_->db().GetSnapshot()) {}
+    ~DatabaseSnapshot() override { database_->db().ReleaseSnapshot(snapshot_); }
+
+    Result<Found> get(const EntryKey& key) const noexcept override {
+        return database_->get(encode_key(key), snapshot_);
+    }
+    Result<std::unique_ptr<Cursor>> scan(const ScanRange& range) const noexcept override {
+        return open_cursor(*database_, *tables_, range, snapshot_, shared_from_this());
+    }
+
+private:
+    std::shared_ptr<Database> database_;
+    std::shared_ptr<const Tables> tables_;
+    std::shared_ptr<const void> era_;
+    const rocksdb::Snapshot* snapshot_;
+};
+
+}  // namespace
+
+std::shared_ptr<const Snapshot> make_snapshot(std::shared_ptr<Database> database, std::shared_ptr<const Tables> tables,
+                                              std::shared_ptr<const void> era) {
+    return std::make_shared<DatabaseSnapshot>(std::move(database), std::move(tables), std::move(era));
+}
+
+std::unique_ptr<Cursor> scan_without_blocking(Database& database, const Tables& tables, const ScanRange& range) {
+    if (range.table.value == 0 && tables.size() > max_loop_tables) return nullptr;
+    return std::make_unique<LoopCursor>(open_cursor(database, tables, range, nullptr, nullptr));
+}
+
+}  // namespace ashlar::rocks
