@@ -102,7 +102,7 @@ class Choice(Folder):
 
     @unittest.skipUnless(shutil.which("dpkg-checkbuilddeps"), "needs dpkg-dev")
     def test_the_source_package_accepts_each_choice(self) -> None:
-        others = COMMON | {"build-essential"}
+        others = COMMON | {"build-essential", "librocksdb-dev=7.8.3"}
         self.write("debian/control", (ROOT / "packaging/debian/control").read_text())
         for installed, code in (boost("1.81"), 0), (boost("1.83"), 0), (default_boost("1.90"), 0), (default_boost("1.75"), 1):
             self.write("dpkg/status", stanzas(others | installed, "Status: install ok installed") +

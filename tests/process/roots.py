@@ -107,7 +107,7 @@ def pack_released():
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")
-    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0")
+    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0", os.path.join(ROOT, "build-released-latest"))
     # The tests of plugins are not built, and there was no C++ library, so there are no development packages.
     with open(source + "/debian/control") as control:
         stanzas = control.read().split("\n\n")
@@ -134,6 +134,7 @@ def main():
     make_base(debs(PACKAGES, "ashlar", "ashlar-server"))
     make_layer("released", *needed(debs(RELEASED)))
     make_layer("systemd", "systemd", "dbus", *needed(debs(RELEASED)))
+    make_layer("rocksdb", *needed(debs(PACKAGES, "ashlar-storage-engine-rocksdb")))
     make_layer("curl", "curl")
     make_layer("author", "build-essential", "meson", "debhelper", *needed(debs(PACKAGES, "ashlar-dev")))
     make_layer("application", "g++", "cmake", "ninja-build", *needed(debs(PACKAGES, "libashlar-client-dev")))
