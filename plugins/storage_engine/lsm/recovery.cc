@@ -102,6 +102,8 @@ Result<Recovered> Recovery::run() {
     auto done = replay(true);
     if (done) done = settle_on_disk();
     if (!done) {
+        // A new manifest that was not taken back may be the current one, so the tables that it names must stay.
+        if (out_.manifest != nullptr && out_.manifest->number() != 0) return done.error();
         drop_outputs();
         if (!is_transient(done.error()) || !listing_.current) return done.error();
         context_.log.write(LogLevel::warn,
