@@ -393,7 +393,8 @@ conflict_resolver:
 
 # The storage engine stores the data of this node.
 storage_engine:
-  # Name of the storage engine plugin. It cannot be changed once the node has data. (text)
+  # Name of the storage engine plugin. Once the node has data, a change needs `ashlard --convert-engine`.
+  # (text)
   use: lsm
 
   # A log-structured merge tree with a commit log, memtables, SSTables and levelled compaction.

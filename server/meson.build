@@ -33,7 +33,7 @@ server_library = static_library('ashlar-server',
   'monitoring/node_pages.cc', 'monitoring/process_figures.cc', 'monitoring/starting_pages.cc', 'offline/backup_reader.cc', 'offline/hand_over.cc',
   'offline/reading_plan.cc', 'offline/ring_simulator.cc', 'offline/setup_json.cc', 'status/cluster_health.cc', 'status/machine_health.cc',
   'status/node_info.cc', 'systemd/service_manager.cc', 'systemd/service_report.cc', 'systemd/start_progress.cc',
-  'admin_api/slow_requests.cc', 'console/slow_json.cc',
+  'admin_api/slow_requests.cc', 'console/slow_json.cc', 'offline/convert_command.cc', 'offline/engine_conversion.cc', 'offline/entry_copy.cc',
   cpp_args: program_args, dependencies: server_needs)
 server = declare_dependency(link_with: server_library, dependencies: server_needs)
 subdir('main')

@@ -18,7 +18,7 @@ endif
 alias_target('threaded', engine_suite, host_server_test, host_security_test, server_test, host_machine_test, peers_test,
   thrift_python)
 # What the process tests need.
-alias_target('daemons', ashlard, ashlar_command, plugin_modules, thrift_python, go_program, cpp_program,
+alias_target('daemons', ashlard, ashlar_command, plugin_modules, second_engine, thrift_python, go_program, cpp_program,
   get_option('b_sanitize') == 'none' ? [cpp_client_archive] : [])
 if get_option('fuzz')
   subdir('fuzz')

@@ -30,9 +30,9 @@ inline constexpr std::uint32_t last_with_fields = 300;
 /// When a setting may be said, and where it goes along.
 enum class Use : std::uint8_t {
     any,
-    fixed,       ///< only when the table is made
-    local,       ///< it means nothing in another cluster, so no export has it
-    fixed_local  ///< both
+    fixed,    ///< only when the table is made
+    local,    ///< it means nothing in another cluster, so no export has it
+    obsolete  ///< It has no effect, and is accepted and stored only for the sake of earlier releases.
 };
 
 template <class Owner>
@@ -48,8 +48,8 @@ struct Setting {
 
     bool is_switch() const { return std::holds_alternative<bool Owner::*>(member); }
     bool is_list() const { return std::holds_alternative<Names Owner::*>(member); }
-    bool is_fixed() const { return use == Use::fixed || use == Use::fixed_local; }
-    bool is_local() const { return use == Use::local || use == Use::fixed_local; }
+    bool is_fixed() const { return use == Use::fixed || use == Use::obsolete; }
+    bool is_local() const { return use == Use::local || use == Use::obsolete; }
     /// Calls act(value) with what it is in `owner`.
     auto with(auto& owner, auto act) const {
         return std::visit([&](auto at) { return act(owner.*at); }, member);

@@ -194,6 +194,7 @@ struct TableDescription {
   /** If not empty, this applies instead of `replicas`. */
   4: list<ReplicationEntry> per_datacentre
   5: string resolver
+  /** The storage engine of the responding node, which holds all its tables. Other nodes may use another one. */
   6: string engine
   /** The default TTL in seconds; 0 means that values never expire. */
   7: i64 ttl_s
@@ -236,6 +237,7 @@ struct CreateTableRequest {
   2: i32 replicas = 0
   3: optional list<ReplicationEntry> per_datacentre
   4: optional string resolver
+  /** Ignored since 0.10.0, because each node stores all tables in its own storage engine. */
   5: optional string engine
   6: optional i64 ttl_s
   7: optional ashlar.Consistency read_consistency
@@ -563,6 +565,17 @@ struct DropTableRequest {
 struct DropTableResponse {
   1: i32 status
   2: i32 id
+}
+/** The table keeps its ID, data, settings and permissions. A retry of a rename that has taken effect fails. */
+struct RenameTableRequest {
+  1: string name
+  2: string new_name
+  /** The table that is called `new_name` now gets this third name in the same atomic step. */
+  3: optional string move_existing_to
+  /** Take the name of a table that has different permissions or deletion protection (--force). */
+  4: bool force
+  /** As in CreateTableRequest. */
+  5: optional i32 timeout_ms
 }
 
 /** One member's share of a table. */
@@ -1029,6 +1042,8 @@ service AshlarAdmin {
   ChangeRingResponse change_ring(1: ChangeRingRequest request) throws (1: ashlar.StoreError failure)
   DescribeTablesResponse describe_tables(1: DescribeTablesRequest request) throws (1: ashlar.StoreError failure)
   DropTableResponse drop_table(1: DropTableRequest request) throws (1: ashlar.StoreError failure)
+  /** Nodes before 0.10.0 do not have this call. */
+  CreateTableResponse rename_table(1: RenameTableRequest request) throws (1: ashlar.StoreError failure)
   OwnershipResponse ownership(1: OwnershipRequest request) throws (1: ashlar.StoreError failure)
   ConfigResponse config(1: ConfigRequest request) throws (1: ashlar.StoreError failure)
   PluginsResponse plugins(1: PluginsRequest request) throws (1: ashlar.StoreError failure)

@@ -1,4 +1,4 @@
-// The methods about tables: create_table, alter_table, set_table, drop_table, describe_tables, ownership.
+// The methods about tables: create_table, alter_table, set_table, rename_table, drop_table, describe_tables, ownership.
 #include <algorithm>
 
 #include "access/rights.h"
@@ -11,7 +11,8 @@
 namespace ashlar::host {
 namespace {
 
-thrift::TableDescription described(const port::Table& table) {
+/// `engine` is this node's storage engine.
+thrift::TableDescription described(const port::Table& table, const std::string& engine) {
     thrift::TableDescription out;
     out.name = table.name;
     out.id = static_cast<std::int32_t>(table.id.value);
@@ -22,7 +23,7 @@ thrift::TableDescription described(const port::Table& table) {
         entry.replicas = static_cast<std::int32_t>(replicas);
     }
     out.resolver = table.resolver;
-    out.engine = table.engine;
+    out.engine = engine;
     out.ttl_s = table.ttl.us / 1'000'000;
     out.read_level = static_cast<std::int32_t>(table.read.level);
     out.read_replicas = static_cast<std::int32_t>(table.read.count);
@@ -105,12 +106,16 @@ Result<port::AdminCall> set_table_call(const thrift::SetTableRequest& asked) {
     return port::AdminCall(std::move(out));
 }
 
+Result<port::AdminCall> rename_call(const thrift::RenameTableRequest& asked) {
+    return port::AdminCall(port::RenameTable{asked.name, asked.new_name, asked.move_existing_to, asked.force});
+}
+
 Result<port::AdminCall> drop_call(const thrift::DropTableRequest& asked) {
     return port::AdminCall(port::DropTable{asked.name});
 }
 
 void tell_table(const port::TableChanged& changed, thrift::CreateTableResponse& answer) {
-    answer.table = described(changed.table);
+    answer.table = described(changed.table, changed.table.engine);
     tell_confirmation(changed.confirmation, answer);
 }
 
@@ -131,7 +136,7 @@ Result<void> tell_tables(const Asking& asking, const thrift::DescribeTablesReque
             if (asked.name.empty()) continue;
             return asking.node.admit(asking.user, {kit::right::read, kit::text("read '", table.name, "'"), table.name});
         }
-        thrift::TableDescription& one = answer.tables.emplace_back(described(table));
+        thrift::TableDescription& one = answer.tables.emplace_back(described(table, asking.node.state().engine));
         if (const auto used = asking.node.table_usage().of(table.id))
             one.__set_used_bytes(static_cast<std::int64_t>(*used));
         if (!sizes) continue;
@@ -153,7 +158,7 @@ Result<void> tell_ownership(const Asking& asking, const thrift::OwnershipRequest
     answer.epoch = static_cast<std::int64_t>(facts.ring->epoch.value);
     answer.partitioner = facts.partitioner;
     answer.partitions = static_cast<std::int32_t>(facts.ring->claims.size());
-    answer.table = described(*facts.table);
+    answer.table = described(*facts.table, asking.node.state().engine);
     for (std::size_t i = 0; i < facts.shares.size(); ++i) {
         const Member& member = facts.ring->members[i];
         thrift::OwnershipShare& share = answer.shares.emplace_back();
@@ -173,13 +178,14 @@ Result<void> tell_ownership(const Asking& asking, const thrift::OwnershipRequest
 constexpr AskedOfNode create_method{"create_table", &Api::create_table, &create_call, &tell_table};
 constexpr AskedOfNode alter_method{"alter_table", &Api::alter_table, &alter_call, &tell_table};
 constexpr AskedOfNode set_table_method{"set_table", &Api::set_table, &set_table_call, &tell_table};
+constexpr AskedOfNode rename_method{"rename_table", &Api::rename_table, &rename_call, &tell_table};
 constexpr AskedOfNode drop_method{"drop_table", &Api::drop_table, &drop_call, &tell_dropped};
 constexpr AnsweredHere describe_method{"describe_tables", &Api::describe_tables, kit::right::none, "list tables",
                                        &tell_tables};
 constexpr AnsweredHere ownership_method{"ownership", &Api::ownership, kit::right::status, "view the ring",
                                         &tell_ownership};
-constexpr const AdminMethod* table_list[] = {&create_method, &alter_method,    &set_table_method,
-                                             &drop_method,   &describe_method, &ownership_method};
+constexpr const AdminMethod* table_list[] = {&create_method,   &alter_method,     &set_table_method, &drop_method,
+                                             &describe_method, &ownership_method, &rename_method};
 
 }  // namespace
 

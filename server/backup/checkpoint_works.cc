@@ -12,7 +12,6 @@
 namespace ashlar::backup {
 namespace {
 
-constexpr std::string_view last_backup_prefix = "last-backup-";
 constexpr std::uint64_t end_bytes = 64 * 1024;
 constexpr std::uint64_t step_bytes = 1024 * 1024;
 constexpr std::uint64_t count_slice_entries = 4096;

@@ -15,6 +15,8 @@ namespace ashlar::backup {
 
 /// Names of the directories of checkpoints begin with it.
 inline constexpr std::string_view directory_prefix = "backup-";
+/// An empty file among the engine's, whose name ends with the time of the last backup.
+inline constexpr std::string_view last_backup_prefix = "last-backup-";
 
 /// Writes the entries of a snapshot, for an engine without files of its own.
 std::unique_ptr<Work> write_entries(Disk& disk, const std::string& directory, std::shared_ptr<const Snapshot> snapshot,

@@ -31,6 +31,7 @@
 #include "server/main/ready_file.h"
 #include "server/main/running_node.h"
 #include "server/offline/backup_reader.h"
+#include "server/offline/convert_command.h"
 #include "server/offline/hand_over.h"
 #include "server/offline/ring_simulator.h"
 #include "server/offline/setup_json.h"
@@ -175,6 +176,8 @@ int main(int count, char** arguments) {
             return print_setup(*flags);
         case Flags::Act::give_to:
             return give(*flags);
+        case Flags::Act::convert_engine:
+            return run_convert_command(*flags, random_seed());
         case Flags::Act::serve:
         case Flags::Act::check_config:
             break;

@@ -19,6 +19,7 @@
 #include "server/admin_api/admin_handler.h"
 #include "server/main/startup_report.h"
 #include "server/monitoring/monitoring_port.h"
+#include "server/offline/engine_conversion.h"
 #include "server/status/node_info.h"
 #include "server/systemd/service_report.h"
 #include "server/systemd/start_progress.h"
@@ -67,6 +68,11 @@ Result<void> StartingNode::open() {
     auto read = ledger::Ledger::open(*directory.own);
     if (!read) return read.error();
     ledger = std::move(*read);
+    if (const auto discarded = discard_unfinished_copy(*ledger, *directory.engine); !discarded)
+        process.log.write(LogLevel::warn,
+                          "cannot delete the files of an interrupted engine conversion: " + discarded.error().detail);
+    else if (*discarded)
+        process.log.write(LogLevel::info, "deleted the files that an interrupted engine conversion had left behind");
     return {};
 }
 

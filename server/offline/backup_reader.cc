@@ -228,6 +228,8 @@ bool BackupReader::write_key(const Cursor& cursor, const Reading& reading, Frame
 
 Result<void> BackupReader::run(FrameWriter& out) {
     if (auto loaded = load_resolvers(); !loaded) return loaded;
+    // A node before 0.8.0 that had no tables did not name its engine, and has nothing to read.
+    if (plan_.resolvers.empty()) std::erase_if(plan_.nodes, [](const auto& node) { return node.engine == "unknown"; });
     // An engine must exist before what cannot be read of its files is told apart from a missing plugin.
     for (const ReadingPlan::Node& wanted : plan_.nodes)
         if (auto found = setup_.registry.find(PluginKind::storage_engine, wanted.engine); !wanted.entries && !found)

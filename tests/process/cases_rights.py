@@ -107,7 +107,7 @@ class EachCall(WithUsers):
             "read_checkpoint": (admin.ReadCheckpointRequest(checkpoint=9, file="f", offset=0, bytes=1), ["backup"]),
             "create_table": (admin.CreateTableRequest(name="t"), []), "alter_table": (admin.CreateTableRequest(name="t"), []),
             "set_table": (admin.SetTableRequest(name="t"), []), "drop_table": (admin.DropTableRequest(name="t"), []),
-            "set_cluster": (admin.SetClusterRequest(), [])}
+            "rename_table": (admin.RenameTableRequest(name="t", new_name="u"), []), "set_cluster": (admin.SetClusterRequest(), [])}
         for kind, port, service, calls in ((Store, daemon.client_port, Ashlar, of_clients),
                                            (Operator, daemon.admin_port, AshlarAdmin, of_operators)):
             self.assertEqual(set(calls), {name for name in vars(service.Iface) if not name.startswith("_")})

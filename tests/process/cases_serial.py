@@ -153,7 +153,7 @@ class Calls(WithSeats):
         self.assertEqual(self.seats.get(b"firm").values, before)
 
     def test_a_table_that_could_not_keep_its_word_is_not_made(self):
-        for words, said in (("--engine", "memory"), "memory"), (("--read", "one"), "quorum|majority"), (("--write", "any"), "quorum|majority"):
+        for words, said in (("--read", "one"), "quorum|majority"), (("--write", "any"), "quorum|majority"):
             self.assertRegex(self.ok("table", "create", "weak", "--resolver", "serial", *words, code=1), said)
         self.assertRegex(self.ok("table", "alter", "seats", "--read", "one", code=1), "quorum|majority")
         self.assertFalse(self.cluster.knows(0, "weak"))

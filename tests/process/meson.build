@@ -1,6 +1,8 @@
 # Real daemons and a Python client (Debian's python3-thrift serves /usr/bin/python3 only). By hand:
 # tests/process/run.py [PATTERN]
 process_python = find_program('/usr/bin/python3')
+# A persistent engine that nodes can be converted to.
+second_engine = get_option('b_sanitize') == 'none' ? [others['engine'][0]] : []
 # ThreadSanitizer looks at what threads share: the loop and the lanes of an engine (calls, crowds, crashes, full disks and
 # damaged ones), the two roads and the threads of ZeroMQ and of names (clusters that serve, fail and meet strangers), TLS handshakes, threads.io, healing
 # beside all that, and the command's import. What is one thread's business runs in the other builds only: words
@@ -32,7 +34,7 @@ if get_option('b_sanitize') == 'thread'
 endif
 test('process', process_python, args: [files('run.py'), '--tap', '--build', meson.project_build_root(), process_cases],
   env: {'ASHLAR_SANITIZER': get_option('b_sanitize'), 'ASHLAR_RELEASED': 'later'}, suite: 'process', protocol: 'tap', timeout: 1800,
-  is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules])
+  is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules, second_engine])
 # Nodes of the released state beside today's; tools/released builds them, and this suite is run after it.
 if get_option('b_sanitize') == 'none'
   test('mixed', process_python, args: [files('run.py'), '--tap', '--build', meson.project_build_root(), 'cases_mixed', 'cases_libraries.Released'],

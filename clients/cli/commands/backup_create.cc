@@ -255,11 +255,8 @@ Result<Done> Creation::look_at_nodes() {
         auto tables = nodes_.nodes()[i].link->ask(Repeat::never, &Client::describe_tables);
         if (!tables) return tables.failure();
         into.engine = checkpoints_[i].engine();
-        // For an older node this is a guess, which the reader of the backup corrects.
-        if (into.engine.empty()) {
-            into.engine = tables->tables.empty() ? "lsm" : tables->tables.front().engine;
-            if (into.engine == "memory" && into.form == "engine") into.engine = "lsm";
-        }
+        // Nodes before 0.8.0 name an engine only in their tables. The reader of the backup corrects a wrong guess.
+        if (into.engine.empty()) into.engine = tables->tables.empty() ? "unknown" : tables->tables.front().engine;
         for (const thrift::TableDescription& table : tables->tables) {
             known = known && table.__isset.bytes_here;
             bytes[table.id] += static_cast<std::uint64_t>(std::max<std::int64_t>(table.bytes_here, 0));

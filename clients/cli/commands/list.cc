@@ -59,6 +59,8 @@ void add_data_examples(Verb& ashlar) {
         "ashlar table create counters --resolver crdt", "ashlar table create orders --group-by /"};
     table.verb("alter").examples = {"ashlar table alter sessions --read one --rate-limit 5000",
                                     "ashlar table alter carts --restricted"};
+    table.verb("rename").examples = {"ashlar table rename basket carts",
+                                     "ashlar table rename carts-new carts --move-existing-to carts-old"};
     table.verb("grant").examples = {"ashlar table grant carts web read,write"};
     table.verb("revoke").examples = {"ashlar table revoke carts web write"};
 

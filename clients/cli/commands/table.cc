@@ -1,4 +1,4 @@
-// table create, alter, list, describe, drop; ring: how a table is divided between the nodes.
+// table create, alter, list, describe, rename, drop; ring: how a table is divided between the nodes.
 #include <algorithm>
 #include <iostream>
 
@@ -98,7 +98,8 @@ void print_tables(const std::vector<thrift::TableDescription>& tables, const std
     }
     grid.print(session.out);
     if (std::any_of(tables.begin(), tables.end(), [](const auto& table) { return table.__isset.keys_here; }))
-        session.out.remark("(local keys and size are estimates for the node at " + session.admin.where().text() + ")");
+        session.out.remark("(the engine and the estimates of local keys and size are those of the node at " +
+                           session.admin.where().text() + ")");
 }
 
 Exit show(const thrift::TableDescription& table, Session& session, const thrift::Confirmation& confirmation = {}) {
@@ -208,6 +209,23 @@ Exit run(const RingShow& wanted, Session& session) {
     return Exit::ok;
 }
 
+Exit run(const thrift::RenameTableRequest& request, Session& session) {
+    auto answer = session.admin.ask(Repeat::never, &Client::rename_table, request);
+    if (!answer) {
+        Failure failure = answer.failure();
+        if (failure.unknown_call)
+            failure.sentence = "renaming a table requires version 0.10.0 or later, but " +
+                               session.admin.where().text() +
+                               " runs an older version: upgrade it, or name a newer node with --admin";
+        return session.fail(failure);
+    }
+    if (session.json) return show(answer->table, session, answer->confirmation);
+    if (!request.move_existing_to.empty())
+        session.out.line("renamed " + escape(request.new_name) + " to " + escape(request.move_existing_to));
+    session.out.line("renamed " + escape(request.name) + " to " + escape(request.new_name));
+    return tell_confirmed(answer->confirmation, session);
+}
+
 Exit run(const TableDrop& drop, Session& session) {
     const std::string& name = drop.request.name;
     if (!drop.sure && !agreed(name, session)) {
@@ -235,7 +253,7 @@ void add_table(Verb& ashlar) {
         "OWNS is the share of the keys for which a node is the first replica; STORES counts all its replicas.\n"
         "To find the replicas of one key, run ashlar key explain KEY.";
 
-    Verb& table = ashlar.verb("table", "Create, list, alter and drop tables");
+    Verb& table = ashlar.verb("table", "Create, list, alter, rename and drop tables");
     table.verb("list", "List all tables and their settings").does<TableList>(run);
 
     Verb& describe = table.verb("describe", "Show the settings of one table, and how much of its quota it uses");
@@ -255,6 +273,22 @@ void add_table(Verb& ashlar) {
         return std::nullopt;
     });
 
+    Verb& rename = table.verb("rename", "Rename a table, or let it take the name of another one");
+    auto& renamed = rename.does<thrift::RenameTableRequest>(run);
+    rename.option("name", &renamed.name, "Table name").required().offers(Offers::tables);
+    rename.option("new-name", &renamed.new_name, "New name: up to 48 characters from a-z, 0-9, _ and -").required();
+    rename
+        .option("--move-existing-to", &renamed.move_existing_to,
+                "In the same step, give this name to the table that has the new name now")
+        .called("NAME");
+    rename.option("--force", &renamed.force,
+                  "Take the name of a table with different permissions or deletion protection");
+    rename.check([&renamed](const Common& common) {
+        renamed.__isset.move_existing_to = !renamed.move_existing_to.empty();
+        renamed.__set_timeout_ms(static_cast<std::int32_t>(std::min<std::int64_t>(common.admin.timeout_ms, 60'000)));
+        return std::nullopt;
+    });
+
     Verb& alter = table.verb("alter", "Change a table's replication, consistency levels or other settings");
     auto& altered = alter.does<TableChange>(run);
     alter.option("name", &altered.name, "Table name").required().offers(Offers::tables);
@@ -266,7 +300,7 @@ void add_table(Verb& ashlar) {
     made.create = true;
     create.option("name", &made.name, "Table name: up to 48 characters from a-z, 0-9, _ and -").required();
     setting_options(create, kit::table_settings, Sets::of_new_one, made.settings);
-    drop.timeout_ms = alter.timeout_ms = create.timeout_ms = agreement_ms;
+    drop.timeout_ms = rename.timeout_ms = alter.timeout_ms = create.timeout_ms = agreement_ms;
 }
 
 }  // namespace ashlar::cli

@@ -71,7 +71,6 @@ kit::TableSettings new_table_defaults(const ledger::Agreed& state) {
     if (const port::Table* model = table_named(state, "default")) {
         out.replication = model->replication;
         out.resolver = model->resolver;
-        out.engine = model->engine;
         out.read = model->read;
         out.write = model->write;
     }
@@ -79,20 +78,22 @@ kit::TableSettings new_table_defaults(const ledger::Agreed& state) {
 }
 
 void add_table_changes(DifferenceLines& out, const ledger::Agreed& before, const ledger::Agreed& next) {
-    const auto same_in = [](const ledger::Agreed& state, const port::Table& table) {
-        const port::Table* found = table_named(state, table.name);
-        return found != nullptr && found->id == table.id ? found : nullptr;
-    };
-    for (const port::Table& table : before.tables)
-        if (same_in(next, table) == nullptr) out.add("drop table " + kit::quoted_name(table.name));
+    for (const port::Table& table : before.tables) {
+        const port::Table* later = same_table(next, table);
+        if (later == nullptr)
+            out.add("drop table " + kit::quoted_name(table.name));
+        else if (later->name != table.name)
+            out.add(kit::text("rename table ", kit::quoted_name(table.name), " to ", kit::quoted_name(later->name)));
+    }
     const kit::TableSettings defaults = new_table_defaults(before);
     for (const port::Table& table : next.tables) {
-        const kit::TableSettings* old = same_in(before, table);
+        const kit::TableSettings* old = same_table(before, table);
         if (old != nullptr && *old == static_cast<const kit::TableSettings&>(table)) continue;
         const std::string action = (old == nullptr ? "create table " : "alter table ") + kit::quoted_name(table.name);
         if (old == nullptr) out.add(action);
         for (const auto& row : kit::table_settings)
-            add_setting_change(out, action, row, old == nullptr ? defaults : *old, table, old != nullptr);
+            if (row.use != kit::Use::obsolete)
+                add_setting_change(out, action, row, old == nullptr ? defaults : *old, table, old != nullptr);
     }
 }
 

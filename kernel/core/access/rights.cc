@@ -69,6 +69,13 @@ const port::Table* table_named(const ledger::Agreed& state, View name) {
     return at == state.tables.end() || at->name != name ? nullptr : &*at;
 }
 
+const port::Table* same_table(const ledger::Agreed& state, const port::Table& table) {
+    if (const port::Table* named = table_named(state, table.name); named != nullptr && named->id == table.id)
+        return named;
+    const auto renamed = std::ranges::find(state.tables, table.id, &port::Table::id);
+    return renamed == state.tables.end() ? nullptr : &*renamed;
+}
+
 Result<void> tidy_names(ledger::Agreed& state, WallTime now) {
     kit::Names kept;
     for (const std::string& entry : state.settings.revoked) {

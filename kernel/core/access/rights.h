@@ -26,6 +26,8 @@ kit::Names named_users(const ledger::Agreed& state);
 bool has_rules(const ledger::Agreed& state);
 /// nullptr: there is none.
 const port::Table* table_named(const ledger::Agreed& state, View name);
+/// Finds a table of another epoch in `state`, even if it was renamed in between. Returns nullptr if it does not exist.
+const port::Table* same_table(const ledger::Agreed& state, const port::Table& table);
 /// Leaves out revocations of certificates that have long ended. Fails with invalid_request on an entry that is none,
 /// and if all names together are too many.
 Result<void> tidy_names(ledger::Agreed& state, WallTime now);

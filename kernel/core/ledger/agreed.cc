@@ -107,10 +107,11 @@ bool rest_on_one_ring(const Agreed& a, const Agreed& b) {
            a.replicator == b.replicator;
 }
 
-/// Whether every key has the same owners in both, and none is on its way.
+/// Whether every key has the same owners in both, and none is on its way. The names count too, because clients learn
+/// with the ring which tables are grouped or serial.
 bool places_alike(const Agreed& a, const Agreed& b) {
     const auto is_same = [](const port::Table& one, const port::Table& other) {
-        return one.id == other.id && one.replication == other.replication;
+        return one.id == other.id && one.name == other.name && one.replication == other.replication;
     };
     return rest_on_one_ring(a, b) && a.named_from == b.named_from && std::ranges::equal(a.tables, b.tables, is_same);
 }

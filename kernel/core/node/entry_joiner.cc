@@ -9,6 +9,12 @@
 
 namespace ashlar::node {
 
+DroppedTables DroppedTables::of(const ledger::Agreed& agreed) {
+    DroppedTables dropped{agreed.last_table, {}};
+    for (const port::Table& table : agreed.tables) dropped.remaining.push_back(table.id);
+    return dropped;
+}
+
 bool DroppedTables::contains(TableId table) const {
     return table.value != 0 && table.value <= last_created && std::ranges::find(remaining, table) == remaining.end();
 }

@@ -13,6 +13,7 @@
 
 #include "ashlar/conflict_resolver.h"
 #include "ashlar/host.h"
+#include "ledger/agreed.h"
 #include "tables/deduplicating_resolver.h"
 
 namespace ashlar::node {
@@ -22,6 +23,7 @@ struct DroppedTables {
     std::uint32_t last_created = 0;  ///< The highest ID that any table has had.
     std::vector<TableId> remaining;  ///< The tables that still exist.
 
+    static DroppedTables of(const ledger::Agreed& agreed);
     bool contains(TableId table) const;
 };
 

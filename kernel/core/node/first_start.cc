@@ -4,6 +4,7 @@
 
 #include "kit/text.h"
 #include "ledger/agreed_machines.h"
+#include "ledger/stored_engine.h"
 #include "port/machine.h"
 #include "ring/rack_plan.h"
 
@@ -31,6 +32,17 @@ Result<void> check_replicators(const ledger::State& state, const Identity& wante
     return {};
 }
 
+Result<void> check_same_engine(const ledger::State& state, const Identity& wanted) {
+    if (const auto stored = ledger::StoredEngine::parse(state.engine); stored.is_converting())
+        return fail(Code::unsupported,
+                    kit::text("the conversion of this node's data to storage engine '", stored.name,
+                              "' was interrupted: finish it with `ashlard --convert-engine ", stored.name, "`"));
+    if (state.engine == wanted.engine) return {};
+    return another("storage engine", state.engine, wanted.engine,
+                   kit::text("set storage_engine.use to ", state.engine,
+                             ", or convert the data with `ashlard --convert-engine ", wanted.engine, "`"));
+}
+
 Result<void> check_same(const ledger::State& state, const Identity& wanted) {
     constexpr View place = "point node.data_directory at this node's own data, or restore the previous setting";
     constexpr View cluster =
@@ -41,7 +53,7 @@ Result<void> check_same(const ledger::State& state, const Identity& wanted) {
     // Before there is a ring, no other node knows this name, and nothing is stored.
     if (state.name != wanted.name && state.agreed.epoch().value != 0)
         return another("node.name", state.name, wanted.name, place);
-    if (state.engine != wanted.engine) return another("storage engine", state.engine, wanted.engine, choice);
+    if (auto same = check_same_engine(state, wanted); !same) return same;
     if (state.partitioner != wanted.partitioner) {
         return another("partitioner", state.partitioner, wanted.partitioner, choice);
     }
@@ -56,10 +68,10 @@ Result<void> check_same(const ledger::State& state, const Identity& wanted) {
     return {};
 }
 
-/// The resolver of the default table can only be chosen on an empty data directory.
+/// The setting cannot change the resolver of the table `default` that the first start created.
 Result<void> check_default_resolver(const ledger::State& state, const Identity& wanted) {
     for (const port::Table& table : state.agreed.tables) {
-        if (table.id.value != 1 || table.resolver == wanted.default_resolver) continue;
+        if (table.id.value != 1 || table.name != "default" || table.resolver == wanted.default_resolver) continue;
         return another("conflict resolver (table 'default')", table.resolver, wanted.default_resolver,
                        "restore the previous setting, or create a new table with the other resolver");
     }

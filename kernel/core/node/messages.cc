@@ -168,6 +168,7 @@ void Node::Components::administer(const port::Turn& turn, const port::AdminReque
                    [&](const port::CreateTable& call) { table_changes.create(turn, request, call); },
                    [&](const port::AlterTable& call) { table_changes.alter(turn, request, call); },
                    [&](const port::DropTable& call) { table_changes.drop(turn, request, call); },
+                   [&](const port::RenameTable& call) { table_changes.rename(turn, request, call); },
                    [&](const port::AlterCluster& call) { setting_changes.alter_cluster(turn, request, call); },
                    [&](const port::AskUnnamed&) { setting_changes.tell_unnamed(turn, request); },
                    [&](const auto&) {

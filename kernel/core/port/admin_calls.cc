@@ -38,6 +38,11 @@ Need AlterTable::need() const {
     return {kit::right::admin, kit::text("alter ", table_words(name), ": ", kit::listed(settings))};
 }
 
+Need RenameTable::need() const {
+    return {kit::right::admin,
+            kit::text("rename ", table_words(name), " to ", kit::quoted_name(View(new_name).substr(0, 64)))};
+}
+
 Need ExplainKey::need() const {
     return {kit::right::read, "read " + table_words(table), table};
 }

@@ -32,6 +32,13 @@ struct AlterTable {
     bool anyway = false;  ///< although somebody would be refused from then on
     Need need() const;
 };
+struct RenameTable {
+    std::string name;
+    std::string new_name;
+    std::string move_existing_to{};  ///< If not empty, the table that is called `new_name` gets this name.
+    bool force = false;              ///< The two tables may differ in their permissions and deletion protection.
+    Need need() const;
+};
 struct ExplainKey {
     std::string table;
     Bytes key;
@@ -98,8 +105,9 @@ struct AskSlow {
     Need need() const;
 };
 
-using AdminCall = std::variant<CreateTable, DropTable, AlterTable, ExplainKey, Scrub, Repair, CancelJob, ChangeRing,
-                               AskCheckpoint, ReadCheckpoint, AlterCluster, AskUnnamed, CheckStop, AskSlow>;
+using AdminCall =
+    std::variant<CreateTable, DropTable, AlterTable, ExplainKey, Scrub, Repair, CancelJob, ChangeRing, AskCheckpoint,
+                 ReadCheckpoint, AlterCluster, AskUnnamed, CheckStop, AskSlow, RenameTable>;
 
 struct AdminRequest {
     AdminCall call;
@@ -114,7 +122,7 @@ struct Confirmation {
     std::vector<std::string> unconfirmed;  ///< of them, by name
     std::vector<std::string> notes;
 };
-/// Made, altered or dropped.
+/// Created, altered, renamed or dropped.
 struct TableChanged {
     Table table;
     Confirmation confirmation{};

@@ -14,4 +14,5 @@ kernel_sources += files(
   'serial/counter.cc', 'serial/forgotten_ids.cc', 'serial/key_changes.cc', 'serial/promises.cc',
   'serial/record_history.cc', 'serial/serial_leader.cc', 'serial/serial_owner.cc', 'serial/serial_round.cc',
   'versions/client_context.cc', 'versions/common_protocol.cc', 'versions/dot_counters.cc', 'versions/record_keeping.cc',
+  'admin/table_rename.cc',
 )

@@ -309,7 +309,7 @@ constexpr std::array conflict_resolver{
 };
 constexpr std::array storage_engine{
     SettingSpec{"use", text, "lsm", 0, 0, nullptr,
-                "Name of the storage engine plugin. It cannot be changed once the node has data."},
+                "Name of the storage engine plugin. Once the node has data, a change needs `ashlard --convert-engine`."},
 };
 
 }  // namespace

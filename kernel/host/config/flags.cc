@@ -17,6 +17,7 @@ const char* const usage =
     "  --check-config [FILE]    print ok, or print every error as file:line: reason and exit with 2\n"
     "  --config-json            print the effective settings and their resource requirements as JSON\n"
     "  --give-to USER           as root: create the data directory and make USER own it and the TLS files\n"
+    "  --convert-engine NAME    convert the data of a stopped node to the storage engine NAME\n"
     "  --explain                describe every setting, including those of the installed plugins\n"
     "  --print-default-config   print a configuration file with every default\n"
     "  --read-backup DIR        write the entries of a backup to standard output (used by `ashlar backup`)\n"
@@ -36,11 +37,13 @@ Result<Flags> parse_flags(const std::vector<std::string>& arguments) {
                                                  {"--check-config", Act::check_config},
                                                  {"--read-backup", Act::read_backup},
                                                  {"--simulate-ring", Act::simulate_ring},
-                                                 {"--give-to", Act::give_to}};
+                                                 {"--give-to", Act::give_to},
+                                                 {"--convert-engine", Act::convert_engine}};
     static const std::map<std::string, std::string Flags::*> texts{
         {"--config", &Flags::config_file},      {"--check-config", &Flags::config_file},
         {"--ready-file", &Flags::ready_file},   {"--read-backup", &Flags::backup_directory},
-        {"--simulate-ring", &Flags::described}, {"--give-to", &Flags::user}};
+        {"--simulate-ring", &Flags::described}, {"--give-to", &Flags::user},
+        {"--convert-engine", &Flags::engine}};
     Flags flags;
     for (std::size_t i = 0; i < arguments.size(); ++i) {
         std::string name = arguments[i];

@@ -14,6 +14,7 @@ struct Flags {
         check_config,
         config_json,
         give_to,
+        convert_engine,
         explain,
         print_default_config,
         read_backup,
@@ -29,6 +30,7 @@ struct Flags {
     std::string backup_directory;  ///< read_backup
     std::string described;         ///< simulate_ring
     std::string user;              ///< give_to
+    std::string engine;            ///< convert_engine
 };
 
 inline constexpr const char* default_config_file = "/etc/ashlar/ashlar.yaml";

@@ -68,9 +68,7 @@ Result<void> PluginSet::make_policies() {
 Result<void> PluginSet::make_engine(Disk& disk, const ledger::Agreed& agreed) {
     std::map<std::string, ConflictResolver*> resolvers;
     for (const auto& [name, resolver] : resolvers_) resolvers[name] = resolver.get();
-    node::DroppedTables dropped{agreed.last_table, {}};
-    for (const port::Table& table : agreed.tables) dropped.remaining.push_back(table.id);
-    joiner_ = std::make_unique<node::EntryJoiner>(resolvers, std::move(dropped));
+    joiner_ = std::make_unique<node::EntryJoiner>(resolvers, node::DroppedTables::of(agreed));
 
     // Facts that mean the same whichever engine reports them, and that the alerts use.
     meter_.describe("disk_free_bytes", "ashlar_disk_free_bytes", "Free space on the data disk.", {});

@@ -110,6 +110,27 @@ TEST_F(Rights, ATouchReadsAndWrites) {
     }
 }
 
+TEST_F(Rights, GrantsStayWithATableThatIsRenamed) {
+    ASSERT_TRUE(alter({{"readers", "web"}, {"named-only", "true"}}).ok());
+    ASSERT_TRUE(ask(user_of("web"), port::Call::get).ok());
+    ASSERT_TRUE(administer(port::RenameTable{"carts", "zebras"}).ok());
+    for (std::uint32_t node = 1; node <= 3; ++node) {
+        EXPECT_TRUE(ask(user_of("web"), port::Call::get, node, "zebras").ok());
+        EXPECT_TRUE(is_refused(ask(user_of("other"), port::Call::get, node, "zebras")));
+        EXPECT_TRUE(ask(user_of("other"), port::Call::get, node, "default").ok());
+        EXPECT_EQ(logged(node, ": rename table 'carts' to 'zebras'"), 1u);
+    }
+    EXPECT_EQ(agreed().history.back().what, "rename table 'carts' to 'zebras'");
+
+    ASSERT_TRUE(administer(new_table("open")).ok());
+    EXPECT_NE(administer(port::RenameTable{"open", "zebras", "old"}).value().find("differ in --readers, --restricted"),
+              std::string::npos);
+    ASSERT_TRUE(administer(port::RenameTable{"open", "zebras", "old", true}).ok());
+    EXPECT_EQ(agreed().history.back().what, "rename table 'open' to 'zebras'; rename table 'zebras' to 'old'");
+    EXPECT_TRUE(ask(user_of("other"), port::Call::get, 2, "zebras").ok());
+    EXPECT_TRUE(is_refused(ask(user_of("other"), port::Call::get, 2, "old")));
+}
+
 TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
     ASSERT_TRUE(alter_cluster({{"status", "status"},
                                {"operate", "operate"},
@@ -124,6 +145,7 @@ TEST_F(Rights, EachCallOfOperatorsNeedsItsOwn) {
     const std::pair<port::AdminCall, std::set<std::string>> calls[] = {
         {new_table("more"), {}},
         {port::AlterTable{"more", {{"ttl", "1h"}}}, {}},
+        {port::RenameTable{"more", "most"}, {}},
         {port::DropTable{"more"}, {}},
         {port::AlterCluster{{{"status", "+more"}}}, {}},
         {port::ExplainKey{"carts", "key"}, {"read"}},

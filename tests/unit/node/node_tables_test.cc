@@ -91,6 +91,64 @@ TEST(NodeTables, ATableThatIsReadOnlyKeepsItsValues) {
     EXPECT_TRUE(stage.remove("key").ok());
 }
 
+TEST(NodeTables, ARenamedTableKeepsItsDataAndItsContexts) {
+    TestNode stage;
+    ASSERT_TRUE(create(stage, "baskets").ok());
+    ASSERT_TRUE(put_in(stage, "baskets", "ann", "tea").ok());
+    const Answer read = get_in(stage, "baskets", "ann");
+    ASSERT_TRUE(stage.administer({port::AlterTable{"baskets", {{"slow-ms", "20"}}}}).ok());
+    const Epoch ring = stage.ledger->state().agreed.ring_epoch();
+    ASSERT_TRUE(stage.administer({port::RenameTable{"baskets", "carts"}}).ok());
+    EXPECT_LT(ring, stage.ledger->state().agreed.ring_epoch()) << "clients must fetch the ring again";
+    stage.restart();
+    EXPECT_EQ(get_in(stage, "baskets", "ann").failure->error.code, Code::not_found);
+    EXPECT_EQ(get_in(stage, "carts", "ann").value(), "tea");
+    port::Request update = TestNode::order_of(port::Call::put, "ann", "coffee", read.item.context);
+    update.table = "carts";
+    ASSERT_TRUE(stage.call(update).ok());
+    EXPECT_EQ(get_in(stage, "carts", "ann").value(), "coffee");
+}
+
+TEST(NodeTables, ATableTakesTheNameOfAnotherOnlyOnce) {
+    TestNode stage;
+    ASSERT_TRUE(create(stage, "next").ok());
+    ASSERT_TRUE(stage.put("key", "old").ok());
+    ASSERT_TRUE(put_in(stage, "next", "key", "new").ok());
+    const Answer read = stage.get("key");
+    const port::RenameTable call{"next", "default", "previous"};
+    ASSERT_TRUE(stage.administer({call}).ok());
+    EXPECT_NE(stage.administer({call}).value().find("an earlier attempt"), std::string::npos);
+    EXPECT_EQ(stage.get("key").value(), "new");
+    EXPECT_EQ(get_in(stage, "previous", "key").value(), "old");
+    const Answer stale = stage.call(TestNode::order_of(port::Call::put, "key", "stale", read.item.context));
+    EXPECT_NE(stale.value().find("belongs to a different table"), std::string::npos);
+}
+
+TEST(NodeTables, ARenameThatIsRefusedChangesNothing) {
+    TestNode stage;
+    for (const char* name : {"a", "b", "kept"}) ASSERT_TRUE(create(stage, name).ok());
+    ASSERT_TRUE(stage.administer({port::AlterTable{"kept", {{"deletion-protection", "true"}}}}).ok());
+    const ledger::Agreed before = stage.ledger->state().agreed;
+    const std::pair<port::RenameTable, const char*> refusals[] = {
+        {{"none", "c"}, "there is no table 'none'"},
+        {{"a", "b"}, "--move-existing-to b-old"},
+        {{"a", "a"}, "same as the old one"},
+        {{"a", ""}, "invalid table name"},
+        {{"a", std::string(49, 'x')}, "invalid table name"},
+        {{"a", "b", "Old"}, "invalid table name"},
+        {{"a", "b", "a"}, "third name"},
+        {{"a", "b", "b"}, "third name"},
+        {{"a", "b", "kept"}, "table 'kept' already exists"},
+        {{"a", "c", "d"}, "there is no table 'c' to move"},
+        {{"kept", "c", "", true}, "has deletion protection"},
+        {{"a", "kept", "old"}, "differ in --deletion-protection"}};
+    for (const auto& [call, words] : refusals) {
+        const std::string said = stage.administer({call}).value();
+        EXPECT_NE(said.find(words), std::string::npos) << said;
+    }
+    EXPECT_TRUE(stage.ledger->state().agreed == before);
+}
+
 TEST(NodeBatch, EachItemStandsForItself) {
     TestNode stage;
     std::vector<port::Item> items(3);

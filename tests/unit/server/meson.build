@@ -4,3 +4,7 @@ server_test = executable('server_test', 'console/console_test.cc', 'http/http_se
 test('unit server', server_test, suite: ['unit', 'threads'], protocol: 'gtest', timeout: 120)
 test('unit slow log', executable('slow_log_test', 'slow_log/slow_log_test.cc', dependencies: [operator_modules, gtest]),
   suite: 'unit', protocol: 'gtest')
+test('unit engine conversion', executable('engine_conversion_test', 'offline/engine_conversion_test.cc', '../../contract/engine/plain_log.cc',
+  include_directories: include_directories('../../contract/engine'),
+  dependencies: [server, all_static_plugins, plugin_cores['storage_engine/memory'], faulty_disk, gtest]),
+  suite: 'unit', protocol: 'gtest', timeout: 120)

@@ -28,7 +28,7 @@ bool closes_any(const RightsChange& change) {
     if (change.next.settings.named_only && !change.before.settings.named_only) return true;
     if (change.next.settings.tables_named_only && !change.before.settings.tables_named_only) return true;
     return std::ranges::any_of(change.before.tables, [&](const port::Table& table) {
-        const port::Table* next = access::table_named(change.next, table.name);
+        const port::Table* next = access::same_table(change.next, table);
         return next != nullptr && access::is_closed(change.next, next) && !access::is_closed(change.before, &table);
     });
 }
@@ -37,7 +37,7 @@ bool closes_any(const RightsChange& change) {
 std::vector<const port::Table*> newly_named_only(const RightsChange& change) {
     std::vector<const port::Table*> out;
     for (const port::Table& table : change.next.tables) {
-        const port::Table* before = access::table_named(change.before, table.name);
+        const port::Table* before = access::same_table(change.before, table);
         if (table.named_only && (before == nullptr || !before->named_only)) out.push_back(&table);
     }
     return out;

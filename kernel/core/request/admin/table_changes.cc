@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kit/setting_text.h"
+#include "request/admin/table_rename.h"
 #include "ring/table_rules.h"
 
 namespace ashlar::request {
@@ -93,14 +94,14 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
     port::Table table = asked;
     const tables::ServedTable* model = catalogue_.find("default");
     if (table.resolver.empty()) table.resolver = defaults_.resolver;
-    if (table.engine.empty()) table.engine = defaults_.engine;
+    table.engine = defaults_.engine;  // Only earlier releases read it.
     if (table.is_serial()) {
         for (Consistency* level : {&table.read, &table.write})
             if (level->level == Level::table_default) *level = Consistency{Level::quorum, 0};
         if (!engine_is_persistent_)
-            return fail(Code::invalid_request,
-                        kit::text("a serial table needs a durable storage engine, such as lsm, but this node uses ",
-                                  defaults_.engine));
+            return fail(
+                Code::invalid_request,
+                kit::text("a serial table needs a durable storage engine, but this node uses ", defaults_.engine));
     }
     fill_unsaid(table, model != nullptr ? *model->table : defaults_);
     std::sort(table.replication.per_datacentre.begin(), table.replication.per_datacentre.end());
@@ -117,10 +118,6 @@ Result<port::Table> TableChanges::complete(const port::Table& asked) const {
                                                      "' is not loaded; install it in plugins.directory"));
     }
     if (auto good = check_ttl(catalogue_, table); !good) return good.error();
-    if (table.engine != defaults_.engine) {
-        return fail(Code::invalid_request, kit::text("storage engine '", table.engine,
-                                                     "' is not available: this node uses '", defaults_.engine, "'"));
-    }
     if (auto good = catalogue_.replicator().check(table.replication); !good) return good.error();
     if (auto good = check_against_ring(table); !good) return good.error();
     return table;
@@ -146,6 +143,12 @@ Result<void> TableChanges::check_against_ring(const port::Table& table) const {
     return {};
 }
 
+/// Reports this node's storage engine instead of the one that was stored when the table was created.
+port::TableChanged TableChanges::changed(port::Table table, port::Confirmation confirmation) const {
+    table.engine = defaults_.engine;
+    return {std::move(table), std::move(confirmation)};
+}
+
 void TableChanges::create(const port::Turn& turn, const port::AdminRequest& request, const port::CreateTable& call) {
     auto completed = complete(call.table);
     if (!completed) return port::refuse(turn, request.ticket, completed.error());
@@ -154,7 +157,8 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
         if (auto placed = catalogue_.check_placed(state, table->replication); !placed) return placed;
         return add_table(state, *table);
     };
-    const auto done = [this, table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+    const auto done = [this, table, ticket = request.ticket, engine = call.table.engine](const port::Turn& later,
+                                                                                         port::Confirmation known) {
         log_.write_fields(LogLevel::info, kit::text("table '", table->name, "' created, id ", table->id.value),
                           {{"table", table->name}});
         const ledger::Agreed& state = changes_.state().agreed;
@@ -164,7 +168,12 @@ void TableChanges::create(const port::Turn& turn, const port::AdminRequest& requ
                                             "' yet. To grant it: ashlar table grant ", table->name,
                                             " USER read,write"));
         if (table->is_serial()) note_what_stops(*table, *catalogue_.ring(), known.notes);
-        later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
+        if (!engine.empty() && engine != defaults_.engine)
+            known.notes.push_back(
+                kit::text("the table's engine setting was ignored: each node stores all tables in its own storage "
+                          "engine, which is ",
+                          defaults_.engine, " on this node"));
+        later.effects.answer(ticket, changed(*table, std::move(known)));
     };
     // Groups are no matter of rights. A member that could not read them is named when the change is put to the vote.
     kit::TableSettings rights = *table;
@@ -209,11 +218,26 @@ void TableChanges::alter(const port::Turn& turn, const port::AdminRequest& reque
     }
     const auto table = std::make_shared<port::Table>();
     const auto edit = [this, call, table](ledger::Agreed& state) { return apply(call, state, *table); };
-    const auto done = [table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
-        later.effects.answer(ticket, port::TableChanged{*table, std::move(known)});
+    const auto done = [this, table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+        later.effects.answer(ticket, changed(*table, std::move(known)));
     };
     if (is_later) return settings_.change_rights(turn, request, call.anyway, edit, done);
     settings_.change(turn, request, edit, done);
+}
+
+void TableChanges::rename(const port::Turn& turn, const port::AdminRequest& request, const port::RenameTable& call) {
+    const auto table = std::make_shared<port::Table>();
+    const auto edit = [call, table](ledger::Agreed& state) { return rename_table(call, state, *table); };
+    const auto done = [this, call, table, ticket = request.ticket](const port::Turn& later, port::Confirmation known) {
+        log_.write_fields(LogLevel::info,
+                          kit::text("table '", call.name, "' renamed to '", table->name, "', id ", table->id.value),
+                          {{"table", table->name}});
+        if (call.name == "default")
+            known.notes.emplace_back("commands that name no table will fail until a table is called 'default' again");
+        later.effects.answer(ticket, changed(*table, std::move(known)));
+    };
+    // The members confirm the change, so that the operator knows when every node resolves the names alike.
+    settings_.change_rights(turn, request, false, edit, done);
 }
 
 void TableChanges::drop(const port::Turn& turn, const port::AdminRequest& request, const port::DropTable& call) {

@@ -1,5 +1,5 @@
-// Creates, alters and drops tables for operators. The members agree on a change (setting_changes.h), and it is durable
-// here before it is used.
+// Creates, alters, renames and drops tables for operators. The members agree on a change (setting_changes.h), and it is
+// durable here before it is used.
 //
 // A table's id is used once. The same store of the ledger removes a dropped table's name and adds it to `dropped`. Then
 // the engine drops its entries. When that is durable, the table leaves the ledger. After a crash in between, the next
@@ -36,6 +36,7 @@ public:
 
     void create(const port::Turn& turn, const port::AdminRequest& request, const port::CreateTable& call);
     void alter(const port::Turn& turn, const port::AdminRequest& request, const port::AlterTable& call);
+    void rename(const port::Turn& turn, const port::AdminRequest& request, const port::RenameTable& call);
     void drop(const port::Turn& turn, const port::AdminRequest& request, const port::DropTable& call);
     /// A newer state is durable here, whoever proposed it. From now on it is used.
     void decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now);
@@ -46,6 +47,7 @@ private:
     Result<void> check_against_ring(const port::Table& table) const;
     Result<port::Table> complete(const port::Table& asked) const;
     Result<void> apply(const port::AlterTable& call, ledger::Agreed& state, port::Table& altered) const;
+    port::TableChanged changed(port::Table table, port::Confirmation confirmation) const;
     void retire(const port::Turn& turn, TableId table);
 
     tables::Catalogue& catalogue_;

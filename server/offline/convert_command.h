@@ -1,0 +1,14 @@
+// `ashlard --convert-engine NAME`: runs a conversion (engine_conversion.h) with the node's configuration and plugins.
+#pragma once
+
+#include <cstdint>
+
+#include "host/config/flags.h"
+
+namespace ashlar::host {
+
+/// Prints the progress to standard error and the result to standard output, and returns the exit code. `seed` is for
+/// the engines' random numbers.
+int run_convert_command(const Flags& flags, std::uint64_t seed);
+
+}  // namespace ashlar::host

@@ -1,0 +1,59 @@
+"""Engine conversions and renamed tables beside nodes of the last release (cases_mixed.py)."""
+
+from cases_mixed import NEW, OLD, load_tests  # noqa: F401
+from cases_mixed_latest import BesideTheLastRelease
+from conversion import OTHER, convert, fill, plugins_with
+from harness import Cli, wait_until
+from traffic import ALL, lost
+
+KEYS = [b"key-%d" % number for number in range(300)]
+
+
+class Migrations(BesideTheLastRelease):
+    old = OLD
+
+    def test_released_nodes_follow_a_rename(self):
+        cluster = self.cluster(NEW, OLD, OLD)
+        new, old = Cli(cluster.daemons[0]), Cli(cluster.daemons[1], build=OLD)
+        self.ok(old, "table", "create", "carts")
+        self.ok(old, "table", "create", "next", "--resolver", "serial", "--group-by", "/")
+        cluster.wait_table("next")
+        for table, value in ("carts", "old"), ("next", "new"):
+            self.ok(old, "put", "-t", table, "ann/tea", value)
+        self.assertIn(b"requires version 0.10.0 or later", Cli(cluster.daemons[1])("table", "rename", "carts", "baskets").stderr)
+        self.assertIn("confirmed by all 3 nodes", self.ok(new, "table", "rename", "next", "carts", "--move-existing-to", "previous"))
+        self.assertEqual(self.ok(old, "get", "-t", "carts", "ann/tea"), "new")
+        self.assertIn("rename table 'next' to 'carts'", self.ok(old, "cluster", "history"))
+
+        cluster.kill(2)
+        self.ok(new, "table", "rename", "previous", "archive")
+        cluster.heal().wait_table("archive")
+        self.switch(cluster, 0, OLD)
+        for daemon in cluster.daemons:
+            cli = Cli(daemon, build=OLD)
+            self.assertEqual(self.ok(cli, "get", "-t", "archive", "ann/tea", "--level", "all"), "old")
+            self.assertEqual(self.ok(cli, "get", "-t", "carts", "ann/tea"), "new")
+        self.equal(cluster)
+
+    def test_a_node_is_converted_beside_released_ones_and_downgraded_again(self):
+        cluster = self.cluster(OLD, OLD, OLD)
+        daemon = cluster.daemons[0]
+        with cluster.store(0) as store:
+            fill(store, KEYS, options=ALL)
+        self.assertEqual(cluster.terminate(0), 0)
+        daemon.run_by(NEW)
+        daemon.environment["ASHLAR_PLUGINS_DIRECTORY"] = plugins_with(cluster.workspace, OTHER)
+        self.assertIn("converted 300 entries", convert(daemon, "other")[1])
+        cluster.restart(0)
+        cluster.wait_settled()
+        self.ok(Cli(daemon, build=OLD), "table", "create", "by-the-released-command", "--engine", "lsm")
+        self.serves(cluster)
+
+        self.assertEqual(cluster.terminate(0), 0)
+        self.assertEqual(convert(daemon, "lsm")[0], 0)
+        daemon.run_by(OLD)
+        cluster.restart(0)
+        cluster.wait_settled()
+        with cluster.store(0) as store:
+            self.assertEqual(lost(store, KEYS, ALL), [])
+        wait_until("equal replicas", lambda: Cli(daemon)("verify").returncode == 0)
