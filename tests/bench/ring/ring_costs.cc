@@ -44,7 +44,10 @@ public:
         for (std::size_t i = 0; nth != 0 && i < ring.members.size(); i += nth) down.insert(ring.members[i].node);
     }
     PeerState state(NodeId node) const override { return down.contains(node) ? PeerState::down : PeerState::alive; }
-    View datacentre(NodeId node) const override { return ring_.member(node)->datacentre; }
+    View datacentre(NodeId node) const override {
+        const Member* member = ring_.member(node);
+        return member == nullptr ? View() : View(member->datacentre);
+    }
 
     std::set<NodeId> down;
 
