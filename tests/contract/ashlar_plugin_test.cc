@@ -38,6 +38,7 @@ Loads a plugin with the same checks as ashlard, and runs the contract suite for 
                          chosen           1 if neighbouring ranges have different owners (0)
                          loads            1 if measured load is moved away from busy nodes (0)
       conflict_resolver  numbers          1 if the resolver accepts only integer values (0)
+      storage_engine     revision         check only the rules of this earlier revision of the contract (the module's)
   GTEST OPTION           a GoogleTest option, such as --gtest_filter='*Crash*' or --gtest_brief=1
 
 ASHLAR_DEEP=1 makes the randomised tests run longer, and ASHLAR_BRIEF=1 makes them shorter.
@@ -53,7 +54,7 @@ const std::vector<Suite> suites = {
     {PluginKind::replicator, "replicator_suite", {}},
     {PluginKind::failure_detector, "detector_suite", {"down_within_ms"}},
     {PluginKind::conflict_resolver, "resolver_suite", {"numbers"}},
-    {PluginKind::storage_engine, "engine_suite", {}},
+    {PluginKind::storage_engine, "engine_suite", {"revision"}},
 };
 
 [[noreturn]] void give_up(std::string_view why) {
@@ -111,6 +112,16 @@ void check_promises(const Suite& suite, const std::vector<std::string>& promises
     }
 }
 
+/// The suite cannot work out the revision of an older module, because only the loader knows their hashes.
+std::uint32_t revision_to_check(const Descriptor& plugin, const std::vector<std::string>& promises) {
+    std::uint32_t revision = plugin.revision;
+    for (const std::string& given : promises)
+        if (given.starts_with("revision=")) revision = std::stoul(given.substr(given.find('=') + 1));
+    if (revision == 0 || revision > plugin.revision)
+        give_up(kit::text("revision must be between 1 and ", plugin.revision, ", the revision of the module"));
+    return revision;
+}
+
 std::string lines(const std::vector<std::string>& items) {
     std::string out;
     for (const std::string& item : items) out += item + "\n";
@@ -120,11 +131,12 @@ std::string lines(const std::vector<std::string>& items) {
 }  // namespace
 
 int main(int count, char** words) {
-    const Given given = read_words(count, words);
+    Given given = read_words(count, words);
     const auto file = contract::open_plugin(given.rest.front(), given.settings);
     if (!file) give_up(file.error().detail);
     const auto suite = std::ranges::find(suites, file->plugin->kind, &Suite::kind);
     check_promises(*suite, given.promises);
+    given.promises.push_back(kit::text("revision=", revision_to_check(*file->plugin, given.promises)));
 
     ::setenv("ASHLAR_PLUGIN_MODULE", file->path.c_str(), 1);
     ::setenv("ASHLAR_PLUGIN_SETTINGS", lines(given.settings).c_str(), 1);

@@ -6,9 +6,11 @@
 
 #include <dlfcn.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,22 +18,6 @@
 #include "ashlar/plugin.h"
 
 namespace ashlar::contract {
-
-/// The module's descriptor; nullptr: the suite runs on the plugins that are linked into it.
-inline const Descriptor* outside_plugin() {
-    static const Descriptor* const found = []() -> const Descriptor* {
-        const char* path = std::getenv("ASHLAR_PLUGIN_MODULE");
-        if (path == nullptr) return nullptr;
-        void* module = ::dlopen(path, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
-        const void* symbol = module == nullptr ? nullptr : ::dlsym(module, "ashlar_plugin");
-        if (symbol == nullptr) {
-            std::fprintf(stderr, "%s\n", ::dlerror());
-            std::exit(2);
-        }
-        return static_cast<const Descriptor*>(symbol);
-    }();
-    return found;
-}
 
 /// Lines NAME=VALUE of a variable.
 inline std::map<std::string, std::string> named_values(const char* variable) {
@@ -56,6 +42,28 @@ inline std::uint64_t outside_promise(const std::string& name, std::uint64_t usua
     const auto promises = named_values("ASHLAR_PLUGIN_PROMISES");
     const auto found = promises.find(name);
     return found == promises.end() ? usual : std::strtoull(found->second.c_str(), nullptr, 10);
+}
+
+/// The module's descriptor, or nullptr if the suite runs on the plugins that are linked into it. As in the server, it
+/// is a copy with all current fields. Its revision is the one whose rules the plugin is checked against.
+inline const Descriptor* outside_plugin() {
+    static const Descriptor* const found = []() -> const Descriptor* {
+        const char* path = std::getenv("ASHLAR_PLUGIN_MODULE");
+        if (path == nullptr) return nullptr;
+        void* module = ::dlopen(path, RTLD_NOW | RTLD_LOCAL | RTLD_NODELETE);
+        const void* symbol = module == nullptr ? nullptr : ::dlsym(module, "ashlar_plugin");
+        if (symbol == nullptr) {
+            std::fprintf(stderr, "%s\n", ::dlerror());
+            std::exit(2);
+        }
+        static Descriptor copy{};
+        const std::size_t size = static_cast<const Descriptor*>(symbol)->size;
+        std::memcpy(static_cast<void*>(&copy), symbol, std::min(size, sizeof copy));
+        copy.size = sizeof copy;
+        copy.revision = static_cast<std::uint32_t>(outside_promise("revision", copy.revision));
+        return &copy;
+    }();
+    return found;
 }
 
 }  // namespace ashlar::contract

@@ -50,8 +50,12 @@ void Machine::harm(const Call& call) {
 bool Machine::writes_stopped() const {
     if (engine_.get() == nullptr) return false;
     EngineHealth health;
-    engine_->health(health);
-    return health.is_stopped;
+    veil_->health(health);
+    if (health.is_stopped || !is_outside(PluginKind::storage_engine, recipe_.engine)) return health.is_stopped;
+    // An engine that was written before health() existed shows it only by how it rejects a write.
+    if (engine_->stats().writable) return false;
+    const Result<Sequence> applied = engine_->apply({});
+    return !applied && applied.error().code == Code::closed;
 }
 
 node::Identity Machine::identity() const {
@@ -96,6 +100,7 @@ void Machine::go_down(Loss loss) {
     trees_.reset();
     bent_tracking_.reset();
     veil_.reset();
+    earlier_engine_.reset();
     engine_ = {};
     lanes_.clear();
     turn_pending_ = false;

@@ -126,18 +126,18 @@ struct Seat {
     std::uint32_t machine_nodes = 0;
     std::vector<std::string> founders_machines;
     Replication replication;
-    std::uint32_t expect = 1;         ///< nodes of the first ring
-    NodeId node;                      ///< its name for life; drawn by itself where a vote makes the first ring
-    std::vector<Member> founders;     ///< given: epoch 1 is of these, without a vote
+    std::uint32_t expect = 1;                  ///< nodes of the first ring
+    NodeId node;                               ///< its name for life; drawn by itself where a vote makes the first ring
+    std::vector<Member> founders;              ///< given: epoch 1 is of these, without a vote
     std::vector<std::size_t> founders_places;  ///< none: the first places, in the same order
-    std::uint64_t founding_seed = 0;  ///< the same at all of them
+    std::uint64_t founding_seed = 0;           ///< the same at all of them
     Duration replace_dead_node_after{0};
     std::uint8_t protocol = wire::protocol_max;  ///< the newest it speaks
     /// It encodes and paces the cluster metadata as only the nodes of a large cluster otherwise do.
     bool acts_large = false;
     /// It gossips and surveys the members for purges as only the nodes of a large cluster otherwise do.
     bool gossips_large = false;
-    bool joins = false;                          ///< it founds no ring, and is taken into one later
+    bool joins = false;  ///< it founds no ring, and is taken into one later
 };
 
 /// How the machine tells the world.
@@ -440,6 +440,7 @@ private:
     std::unique_ptr<Joiner> engine_joiner_;
     std::unique_ptr<PlainHost> engine_host_;
     Made<StorageEngine> engine_;
+    std::unique_ptr<StorageEngine> earlier_engine_;  ///< adapts a module of an earlier revision
     std::unique_ptr<VeiledEngine> veil_;
     std::unique_ptr<BentTracking> bent_tracking_;
     std::unique_ptr<ledger::Ledger> ledger_;

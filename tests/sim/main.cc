@@ -32,7 +32,8 @@ const char* usage =
     "usage: ashlar-sim [--plugin KIND_NAME.so [--set NAME=VALUE]...]\n"
     "                  [--seed N] [--seeds N] [--jobs N] [--engine NAME] [--resolver NAME] [--partitioner NAME|any]\n"
     "                  [--nodes N|any] [--scales] [--days N] [--rights] [--serial] [--without FAULT] [--seconds N]\n"
-    "                  [--counters] [--machines] [--groups] [--quotas] [--sabotage N] [--twice] [--shrink] [--verbose]\n"
+    "                  [--counters] [--machines] [--groups] [--quotas] [--sabotage N] [--twice] [--shrink] "
+    "[--verbose]\n"
     "Runs a deterministic simulation of 60 virtual seconds for each seed: of one node, or of a cluster with --nodes.\n"
     "  --plugin    uses this plugin instead of the built-in one of its kind; --set gives it a setting\n"
     "  --scales    simulates autoscaling under a load that rises and falls, --days times\n"
@@ -42,7 +43,8 @@ const char* usage =
     "  --counters  does the same, and lets crowds of clients increment counters\n"
     "  --machines  runs two nodes on each machine, which fail together\n"
     "  --groups    uses key groups, prefix scans and touches\n"
-    "  --jobs      runs the seeds in this many processes; a seed that fails, crashes or hangs does not stop the others\n"
+    "  --jobs      runs the seeds in this many processes; a seed that fails, crashes or hangs does not stop the "
+    "others\n"
     "  --twice     runs each seed again and compares the traces\n"
     "  --shrink    looks for a smaller configuration in which the seed still fails\n"
     "ASHLAR_SIM_HALF=1 or 2 runs only that half of the seeds.\n"
@@ -82,6 +84,10 @@ ashlar::Result<void> take_plugin(Plan& plan) {
         return ashlar::fail(ashlar::Code::invalid_request, "--set is a setting of the plugin that --plugin names");
     const auto file = ashlar::contract::open_plugin(plan.plugin, plan.settings);
     if (!file) return file.error();
+    if ((file->plugin->capabilities & ashlar::own_threads) != 0)
+        return ashlar::fail(ashlar::Code::unsupported,
+                            std::string("the plugin ") + file->plugin->name +
+                                " declares own_threads, and the simulator cannot control or replay threads");
     std::map<std::string, std::string> settings;
     for (const std::string& given : plan.settings)
         settings[given.substr(0, given.find('='))] = given.substr(given.find('=') + 1);

@@ -101,6 +101,8 @@ public:
         stats.synced = std::max(stats.synced, pretended_);
         return stats;
     }
+    EngineFigures figures() const noexcept override { return engine_.figures(); }
+    void health(EngineHealth& out) const noexcept override { engine_.health(out); }
     /// Grows with every write and retirement. Not every engine counts the latter as applied.
     std::uint64_t changes() const { return engine_.applied() + retirements_; }
 

@@ -21,12 +21,30 @@ TEST_P(EngineBasics, DescriptorIsWhole) {
     fill_settings(d, {});  // stops if a default does not pass its own check
 }
 
+TEST_P(EngineBasics, DeclaresOnlyItsOwnSettingsAsResources) {
+    const Descriptor& d = *GetParam().descriptor;
+    const std::span settings(d.settings, d.settings_count);
+    std::uint32_t percent = 0;
+    for (const Resource& resource : d.resources) {
+        const auto spec =
+            std::ranges::find_if(settings, [&](const SettingSpec& one) { return View(one.name) == resource.setting; });
+        EXPECT_TRUE(spec != settings.end() && spec->type == SettingType::bytes)
+            << resource.setting << " is not a setting of type bytes";
+        EXPECT_GE(resource.copies, 1u) << resource.setting;
+        percent += resource.percent;
+    }
+    EXPECT_LT(percent, 100u) << "the shares of the engine leave no memory for the rest of the node";
+}
+
 TEST_P(EngineBasics, HoldsNothingAtFirst) {
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();
     EXPECT_EQ(taken(rig.get(key_of(1))), "");
     EXPECT_TRUE(taken(rig.content()).empty());
     EXPECT_TRUE(rig->stats().writable);
+    EXPECT_FALSE(rig.health().is_stopped);
+    EXPECT_FALSE(rig.health().is_disk_full);
+    EXPECT_EQ(rig.health().damaged_files, 0u);
     EXPECT_EQ(rig->stats().applied, 0u);
     EXPECT_EQ(rig->sync(SyncDepth::synced), nullptr);
 }

@@ -53,6 +53,8 @@ std::vector<std::uint64_t> cuts_of(EngineCase engine, const Script& script) {
     std::vector<std::uint64_t> cuts;
     for (const sim::Call& call : disk->trace())
         if (call.changes()) cuts.push_back(call.number);
+    EXPECT_GE(cuts.size(), script.batches / 4)
+        << "the engine made too few disk calls for a crash test to mean anything";
     return cuts;
 }
 
@@ -114,6 +116,7 @@ TEST_P(EngineCrash, AtEveryCallOfARecovery) {
     Script script;
     script.seed = 99;
     auto cuts = cuts_of(GetParam(), script);
+    ASSERT_FALSE(cuts.empty());
     sim::SeededRandom random(1);
     for (std::uint64_t i = 0; i < scaled(6, 60); ++i) {
         std::uint64_t cut = cuts[cuts.size() / 3 + random.below(cuts.size() * 2 / 3)];
@@ -192,6 +195,37 @@ TEST_P(EngineCrash, ManyTimesInALife) {
                 }
             }
             disk = rig.crash(random.next());
+        }
+    }
+}
+
+/// Hints store sequence numbers, so a number must never be given to a second write while the first one exists.
+TEST_P(EngineCrash, KeepsAPrefixOfTheWritesAndNumbersNewOnesAfterIt) {
+    for (std::uint64_t seed = 1; seed <= scaled(12, 200); ++seed) {
+        SCOPED_TRACE(kit::text("seed ", seed));
+        sim::SeededRandom random(seed);
+        Rig rig(GetParam(), std::make_shared<sim::FaultyDisk>());
+        ASSERT_TRUE(rig.open()) << rig.log();
+        std::vector<Sequence> sequences;
+        for (std::uint64_t n = 0, count = 20 + random.below(150); n < count; ++n) {
+            sequences.push_back(taken(rig.put_patiently({{key_of(n), slot_of(n + 1, 900)}})));
+            if (random.one_in(10)) {
+                ASSERT_OK(rig.sync(random.one_in(4) ? SyncDepth::synced : SyncDepth::written));
+                ASSERT_OK(rig.maintain(WallTime{0}, 1));
+            }
+        }
+        rig.disk().cut_power_at(rig.disk().calls() + 1 + random.below(3));
+        (void)rig.sync();
+        for (std::uint64_t crash = 0; crash < 4; ++crash) {
+            Rig after(GetParam(), rig.crash(random.next()));
+            ASSERT_TRUE(after.open()) << after.log();
+            const Content found = taken(after.content());
+            for (std::uint64_t n = 0; n < found.size(); ++n)
+                ASSERT_TRUE(found.contains(key_of(n))) << "writes must become durable in order, but write " << n + 1
+                                                       << " was lost and a later one was not";
+            const Sequence survived = found.empty() ? 0 : sequences[found.size() - 1];
+            ASSERT_GT(taken(after.put_patiently({{key_of(1000), slot_of(1000)}})), survived)
+                << "a new write must have a higher sequence number than every write that survived";
         }
     }
 }

@@ -2,6 +2,24 @@
 
 namespace ashlar::contract {
 
+void PersistentEngineTest::SetUp() {
+    const auto disk = std::make_shared<sim::FaultyDisk>();
+    Rig rig(GetParam(), disk);
+    ASSERT_TRUE(rig.open()) << rig.log();
+    disk->record(true);
+    // A third of each value is random, so no compression gets these 40,000 bytes below 10,000.
+    for (std::uint64_t n = 0; n < 40; ++n) ASSERT_OK(rig.put_patiently({{key_of(n), slot_of(n + 1, 1000)}}));
+    ASSERT_OK(rig.sync());
+    std::uint64_t appended = 0, syncs = 0;
+    for (const sim::Call& call : disk->trace()) {
+        appended += call.kind == sim::CallKind::append ? call.bytes : 0;
+        syncs += call.syncs() ? 1 : 0;
+    }
+    ASSERT_TRUE(appended >= 10'000 && syncs != 0)
+        << "a persistent engine must keep its data on the Disk of its Host, but syncing 40,000 bytes appended "
+        << appended << " bytes to that disk and made " << syncs << " sync calls";
+}
+
 void join_into(Content& model, const Key& key, const Slot& slot) {
     auto [held, fresh] = model.try_emplace(key, encode(slot));
     if (!fresh) held->second = SlotJoiner().join(TableId{key.table}, held->second, encode(slot)).value();

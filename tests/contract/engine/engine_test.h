@@ -18,7 +18,12 @@ class EngineTest : public testing::TestWithParam<EngineCase> {
 protected:
     std::shared_ptr<sim::FaultyDisk> disk_ = std::make_shared<sim::FaultyDisk>();
 };
-using PersistentEngineTest = EngineTest;
+
+/// Crashes and faults of the test's disk would prove nothing about an engine whose files are somewhere else.
+class PersistentEngineTest : public EngineTest {
+protected:
+    void SetUp() override;
+};
 
 inline std::string case_name(const testing::TestParamInfo<EngineCase>& param) {
     return name_of(param.param);
@@ -29,13 +34,16 @@ inline std::string case_name(const testing::TestParamInfo<EngineCase>& param) {
     class suite : public EngineTest {}; \
     INSTANTIATE_TEST_SUITE_P(Engines, suite, testing::ValuesIn(all_engines()), case_name)
 #define ON_PERSISTENT_ENGINES(suite)                      \
-    class suite : public EngineTest {};                   \
+    class suite : public PersistentEngineTest {};         \
     GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(suite); \
     INSTANTIATE_TEST_SUITE_P(Engines, suite, testing::ValuesIn(persistent_engines()), case_name)
 
-#define ON_CRASH_ENGINES(suite)         \
-    class suite : public EngineTest {}; \
+#define ON_CRASH_ENGINES(suite)                   \
+    class suite : public PersistentEngineTest {}; \
     INSTANTIATE_TEST_SUITE_P(Engines, suite, testing::ValuesIn(crash_engines()), case_name)
+
+#define SKIP_BEFORE_REVISION_5() \
+    if (!GetParam().has_revision_5()) GTEST_SKIP() << "this rule is newer than the engine's revision of the contract"
 
 /// The n-th key: its token from few, the ends of the ring among them, so that tokens are shared and ordered unlike
 /// keys.

@@ -59,6 +59,8 @@ void fail_every_sync(const EngineCase& engine) {
             ++stopped;
             EXPECT_FALSE(rig->stats().writable);
             EXPECT_NE(rig->stats().why_not, "");
+            EXPECT_TRUE(rig.health().is_stopped || !engine.has_revision_5())
+                << "health() must report is_stopped after a failed sync";
             EXPECT_EQ(code_of(rig.put(key_of(1), slot_of(900'000))), static_cast<int>(Code::closed));
             Result<void> retried = rig.sync();
             EXPECT_FALSE(retried.has_value() && rig->stats().synced == rig->stats().applied)
@@ -95,8 +97,13 @@ TEST_P(EngineFault, AnyCallMayFailOnce) {
                 ASSERT_TRUE(rig.reopen()) << "the engine must open after an earlier attempt failed\n" << rig.log();
             }
             Witness witness;
-            play(script, rig, witness);
+            const Outcome outcome = play(script, rig, witness);
             disk->heal();
+            if (!outcome.sync && GetParam().has_revision_5()) {
+                const bool is_passing = outcome.sync.error().code == Code::no_space;
+                EXPECT_NE(rig.health().is_stopped, is_passing)
+                    << "a failed sync must stop writes unless it fails with no_space: " << outcome.sync.error().detail;
+            }
             judge_running(GetParam(), rig, witness, numbers[i]);
             if (HasFatalFailure()) return;
         }

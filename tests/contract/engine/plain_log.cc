@@ -101,6 +101,7 @@ public:
         if (stopped_) stats.why_not = stopped_->detail;
         return stats;
     }
+    void health(EngineHealth& out) const noexcept override { out.is_stopped = stopped_.has_value(); }
 
 private:
     class SyncWork;
@@ -171,10 +172,12 @@ Result<void> PlainLog::replay(const std::string& name, std::uint64_t number) {
         std::uint64_t checksum = head.u64();
         if (length == 0 || length > all.size() - at - header) break;
         View payload = View(all).substr(at + header, length);
-        if (kit::hash64(payload, number) != checksum && flaw_ != Flaw::tail_is_trusted) break;
+        at += header + length;
+        const bool is_torn = kit::hash64(payload, number) != checksum;
+        if (is_torn && flaw_ == Flaw::replays_past_a_gap) continue;
+        if (is_torn && flaw_ != Flaw::tail_is_trusted) break;
         kit::Reader record(payload);
         if (auto taken = take(record); !taken) return taken;
-        at += header + length;
     }
     return {};
 }
@@ -319,7 +322,7 @@ std::unique_ptr<ScrubWork> PlainLog::scrub() noexcept {
     return std::make_unique<CheckWork>(*this);
 }
 
-const std::array<SettingSpec, 1> plain_settings = {{{"flaw", SettingType::integer, "0", 0, 6, nullptr,
+const std::array<SettingSpec, 1> plain_settings = {{{"flaw", SettingType::integer, "0", 0, 7, nullptr,
                                                      "Which mistake it shall make, so that the suite can be tested."}}};
 
 Result<std::unique_ptr<StorageEngine>> make_plain(Host& host, const Settings& settings) noexcept {

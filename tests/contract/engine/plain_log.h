@@ -20,6 +20,7 @@ enum class Flaw : std::uint8_t {
     batch_in_pieces,         ///< logs each write of a batch by itself
     retires_in_memory_only,  ///< forgets to log a retirement
     retries_a_failed_sync,   ///< goes on writing behind a failed sync
+    replays_past_a_gap,      ///< skips a torn record and replays the following ones
 };
 
 extern const Descriptor plain_log;

@@ -154,6 +154,59 @@ TEST_P(EngineRetire, ForgetsTombstonesOnlyWithTheirValues) {
     }
 }
 
+/// Like a node, this test repeats its permit.
+TEST_P(EngineRetire, EventuallyPurgesEveryTombstoneThatItMay) {
+    SKIP_BEFORE_REVISION_5();
+    Rig rig(GetParam(), disk_);
+    ASSERT_TRUE(rig.open()) << rig.log();
+    Content model;
+    fill(rig, model, 200, 3, 400);
+    for (std::uint64_t n = 0; n < 200; n += 2) {
+        for (std::uint8_t slot = 0; slot < 3; ++slot)
+            ASSERT_OK(rig.put_patiently({{key_of(n), tombstone_of(5000 + n, WallTime{day}, slot)}}));
+        model.erase(key_of(n));
+    }
+    ScanRange table;
+    table.table = TableId{1};
+    Slot filler = slot_of(0, 16 << 10);
+    std::shared_ptr<const Snapshot> recent;
+    for (std::int64_t days = 10; days < 40 && taken(rig.content(table)) != model; ++days) {
+        ASSERT_OK(rig->retire(forget(WallTime{(days - 8) * day})));
+        // A node that is being written always holds a recent snapshot. The template in memory cannot purge then.
+        if (GetParam().persistent()) recent = rig->snapshot();
+        // An engine may purge only when it flushes, so the last ten days write 160 MiB to another table.
+        for (int n = 0; days >= 30 && n < 1024; ++n) {
+            ++filler.stamp;
+            ASSERT_OK(rig.put_patiently({{key_of(filler.stamp % 8, 2), filler}}));
+        }
+        ASSERT_OK(rig.sync());
+        ASSERT_OK(rig.maintain(WallTime{days * day}));
+    }
+    EXPECT_TRUE(same_content(model, taken(rig.content(table))))
+        << "30 days of maintenance did not purge the tombstones that a Retirement allowed to be purged";
+}
+
+TEST_P(EngineRetire, EventuallyFreesTheSpaceOfADroppedTable) {
+    SKIP_BEFORE_REVISION_5();
+    Rig rig(GetParam(), disk_);
+    ASSERT_TRUE(rig.open()) << rig.log();
+    Content model;
+    fill(rig, model, 100, 1, 30'000);
+    const auto used = [&] { return GetParam().persistent() ? rig.disk().used() : rig->stats().memory_bytes; };
+    const std::uint64_t before = used();
+    ASSERT_OK(rig->retire(whole(TokenRange{}, 1)));
+    for (std::int64_t days = 1; days <= 30 && used() > before / 2; ++days) {
+        ASSERT_OK(rig.sync());
+        ASSERT_OK(rig.maintain(WallTime{days * day}));
+        // The entries may still be in a log that the engine replaces only when it is full, or at a start.
+        if (days == 20 && GetParam().persistent()) {
+            ASSERT_TRUE(rig.reopen()) << rig.log();
+        }
+    }
+    EXPECT_LE(used(), before / 2) << "30 days of maintenance did not free the space of a dropped table";
+    EXPECT_TRUE(taken(rig.content()).empty());
+}
+
 TEST_P(EngineRetire, ForgetsNothingWhileASnapshotHoldsIt) {
     Rig rig(GetParam(), disk_);
     ASSERT_TRUE(rig.open()) << rig.log();

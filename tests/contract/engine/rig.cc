@@ -3,6 +3,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include "host/plugins/earlier_engine.h"
+
 namespace ashlar::contract {
 
 Rig::Rig(EngineCase engine, std::shared_ptr<sim::FaultyDisk> disk, Overrides overrides,
@@ -21,8 +23,9 @@ Rig::Rig(EngineCase engine, std::shared_ptr<Disk> disk, Overrides overrides, std
 }
 
 void Rig::close() {
-    if (engine_) engine_case_.descriptor->destroy(engine_);
-    engine_ = nullptr;
+    adapter_.reset();
+    if (instance_) engine_case_.descriptor->destroy(instance_);
+    engine_ = instance_ = nullptr;
 }
 
 bool Rig::reopen() {
@@ -32,7 +35,11 @@ bool Rig::reopen() {
     overrides.insert(overrides_.begin(), overrides_.end());
     Settings settings = fill_settings(*engine_case_.descriptor, overrides);
     error_ = {};
-    engine_ = static_cast<StorageEngine*>(engine_case_.descriptor->create(host_.get(), &settings, &error_));
+    const Descriptor& module = *engine_case_.descriptor;
+    instance_ = static_cast<StorageEngine*>(module.create(host_.get(), &settings, &error_));
+    if (instance_ && host::EarlierEngine::is_needed(module))
+        adapter_ = std::make_unique<host::EarlierEngine>(*instance_, module);
+    engine_ = adapter_ ? adapter_.get() : instance_;
     return open();
 }
 
@@ -106,6 +113,12 @@ Result<Bytes> Rig::get(const Key& key) {
 
 Result<Content> Rig::content(ScanRange range) {
     return content_of(*engine_->snapshot(), range);
+}
+
+EngineHealth Rig::health() const {
+    EngineHealth out;
+    engine_->health(out);
+    return out;
 }
 
 Result<void> carry_out(std::unique_ptr<Work> work) {

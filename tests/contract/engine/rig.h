@@ -29,6 +29,8 @@ struct EngineCase {
     const Descriptor* descriptor;
     Overrides always;  ///< win over what a test asks for
     bool persistent() const { return (descriptor->capabilities & Capability::persistent) != 0; }
+    /// Revision 5 of the contract added health() and the rules about purging and a full disk.
+    bool has_revision_5() const { return descriptor->revision >= 5; }
 };
 std::vector<EngineCase> all_engines();
 std::vector<EngineCase> persistent_engines();
@@ -98,6 +100,7 @@ public:
     /// Memory first, then the disk, as the kernel does. Empty: absent.
     Result<Bytes> get(const Key& key);
     Result<Content> content(ScanRange range = {});
+    EngineHealth health() const;
 
 private:
     EngineCase engine_case_;
@@ -106,6 +109,8 @@ private:
     Overrides overrides_;
     std::shared_ptr<const Joiner> joiner_;
     std::unique_ptr<sim::PlainHost> host_;
+    StorageEngine* instance_ = nullptr;
+    std::unique_ptr<StorageEngine> adapter_;  ///< for a module of an earlier revision
     StorageEngine* engine_ = nullptr;
     Error error_;
 };

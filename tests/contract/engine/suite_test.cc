@@ -35,6 +35,10 @@ TEST_P(EngineSuiteFinds, TheFlaw) {
     EXPECT_GT(complaints([] { crash_at_every_call(with(GetParam()), Script{}, 3); }), 0);
 }
 
+TEST(EngineSuite, FindsWritesThatBecomeDurableOutOfOrder) {
+    EXPECT_GT(complaints([] { crash_at_every_call(with(Flaw::replays_past_a_gap), Script{}, 12); }), 0);
+}
+
 TEST(EngineSuite, FindsASyncThatIsTriedAgain) {
     EXPECT_GT(complaints([] { fail_every_sync(with(Flaw::retries_a_failed_sync)); }), 0);
 }

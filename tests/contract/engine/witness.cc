@@ -1,6 +1,7 @@
 #include "witness.h"
 
 #include <algorithm>
+#include <optional>
 
 namespace ashlar::contract {
 
@@ -95,13 +96,16 @@ std::string Witness::judge_place(const Place& place, const std::vector<Written>&
 }
 
 std::string Witness::judge_batches(const Seen& seen) const {
-    for (std::size_t i = 0; i < events_.size(); ++i) {
+    std::optional<std::size_t> latest;
+    for (std::size_t i = events_.size(); i-- > 0;) {
         const Batch& batch = events_[i].batch;
-        bool some = std::any_of(batch.begin(), batch.end(), [&](const auto& w) { return seen.is(w.first, w.second); });
-        if (!some) continue;
+        if (!latest && std::ranges::any_of(batch, [&](const auto& w) { return seen.is(w.first, w.second); }))
+            latest = i;
+        if (!latest) continue;
         for (const auto& [key, slot] : batch)
             if (!covered_later(key, i, false) && !seen.has(key, slot) && !forgotten(key, slot, seen))
-                return kit::text("torn: event ", i, " was applied except for stamp ", slot.stamp, " of ", show(key));
+                return kit::text(i == latest ? "torn" : "out of order", ": event ", *latest,
+                                 " survived, but not stamp ", slot.stamp, " of ", show(key), " in event ", i);
     }
     return "";
 }

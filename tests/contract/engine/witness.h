@@ -3,7 +3,8 @@
 // Events are batches and whole retirements, in the order the engine took them; promised() says that all so far are
 // durable. judge() allows everything the contract allows and nothing else: promised writes are there unless a later
 // one or a retirement took their place, nothing stands there that was never written, a batch came whole or not at
-// all, a promised retirement brings nothing back, an unpromised one worked everywhere or nowhere.
+// all and only with every earlier one, a promised retirement brings nothing back, an unpromised one worked everywhere
+// or nowhere.
 #pragma once
 
 #include <cstdint>

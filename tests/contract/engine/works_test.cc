@@ -162,6 +162,38 @@ TEST_P(EngineWorks, ReadNothingThatTheLoopChanges) {
     EXPECT_TRUE(same_content(model, taken(rig.content()))) << "background work undid concurrent writes";
 }
 
+TEST_P(EngineStores, OnlyInsideItsWork) {
+    SKIP_BEFORE_REVISION_5();
+    Rig rig(GetParam(), disk_);
+    ASSERT_TRUE(rig.open()) << rig.log();
+    const bool has_threads = (GetParam().descriptor->capabilities & own_threads) != 0;
+    auto misplaced = std::make_shared<std::string>();
+    auto is_running = std::make_shared<std::atomic<bool>>(false);
+    disk_->judge([=, loop = std::this_thread::get_id()](const sim::Call& call) -> std::optional<Code> {
+        const bool is_loop = std::this_thread::get_id() == loop;
+        // The judge cannot tell read() from read_now().
+        const bool may_block = call.kind != sim::CallKind::free_bytes && call.kind != sim::CallKind::read;
+        if (is_loop ? may_block && !*is_running : !has_threads)
+            *misplaced = kit::text(sim::name_of(call.kind), " ", call.path,
+                                   is_loop ? " on the event loop" : " on a thread, without declaring own_threads");
+        return std::nullopt;
+    });
+    for (std::uint64_t n = 0; n < 400; ++n) {
+        (void)rig.put(key_of(n % 150), slot_of(n + 1, 800));
+        ASSERT_OK(rig->get(key_of(n / 2).at()));
+        for (const bool syncs : {true, false}) {
+            const auto work = syncs ? rig->sync(SyncDepth::synced) : rig->maintain(64 << 10, WallTime{0});
+            if (!work) continue;
+            *is_running = true;
+            work->run();
+            *is_running = false;
+            ASSERT_OK(work->finish());
+        }
+    }
+    disk_->heal();
+    EXPECT_TRUE(misplaced->empty()) << "the engine called " << *misplaced;
+}
+
 TEST_P(EngineStores, WholeEntriesWhileTheLoopWritesThem) {
     constexpr std::uint64_t keys = 12;
     Rig rig(GetParam(), disk_);

@@ -51,9 +51,10 @@ Result<void> write_whole(Disk& disk, const std::string& directory, const Snapsho
     auto file = disk.create(directory + next_name);
     if (!file) return file.error();
     if (auto done = (*file)->append(all); !done) return done;
-    if (auto done = (*file)->sync(); !done) return done;
-    if (auto done = disk.rename(directory + next_name, directory + file_name); !done) return done;
-    return disk.sync_directory(directory.empty() ? "" : directory.substr(0, directory.size() - 1));
+    Result<void> done = (*file)->sync();
+    if (done) done = disk.rename(directory + next_name, directory + file_name);
+    if (done) done = disk.sync_directory(directory.empty() ? "" : directory.substr(0, directory.size() - 1));
+    return done ? done : fail(Code::io, done.error().detail);  // Only a failed append may be retried.
 }
 
 Settings unbounded() {
@@ -90,9 +91,9 @@ public:
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
         if (stopped_) return *stopped_;
-        // A sync that fails stops writes for good, so there must be room for all entries once more.
         const auto room = disk_.free_bytes();
-        if (room && *room < 2 * entries_.stats().memory_bytes + (64 << 10))
+        lacks_room_ = room && *room < 2 * entries_.stats().memory_bytes + (64 << 10);
+        if (lacks_room_ || is_retrying_)
             return fail(Code::no_space, "the disk has no room for another copy of all entries");
         const Result<Sequence> done = entries_.apply(batch);
         if (!done) return done;
@@ -120,9 +121,14 @@ public:
         EngineStats out = entries_.stats();
         out.applied = before_ + entries_.applied();
         out.synced = synced_;
+        out.disk_bytes = out.memory_bytes * 3 / 4;
         out.writable = !stopped_;
         if (stopped_) out.why_not = stopped_->detail;
         return out;
+    }
+    void health(EngineHealth& out) const noexcept override {
+        out.is_stopped = stopped_.has_value();
+        out.is_disk_full = lacks_room_ || is_retrying_;
     }
 
 private:
@@ -141,6 +147,8 @@ private:
         }
         Result<void> finish() noexcept override {
             if (!directory_.empty()) return done_;
+            engine_.is_retrying_ = !done_ && done_.error().code == Code::no_space;
+            if (engine_.is_retrying_) return done_;
             if (!done_)
                 engine_.stopped_ = fail(Code::closed, "a sync failed: " + done_.error().detail);
             else
@@ -178,6 +186,7 @@ private:
     Sequence synced_ = 0;
     std::uint64_t changes_ = 0, written_ = 0;
     std::optional<Error> stopped_;
+    bool lacks_room_ = false, is_retrying_ = false;
 };
 
 /// Names as our engines have them, with other meanings and bounds.

@@ -4,6 +4,8 @@ others = {}
 foreach other : [
     ['engine', 'storage_engine_other', 'engine.cc', []],
     ['engine', 'storage_engine_in_place', 'engine_in_place.cc', []],
+    ['engine', 'storage_engine_flawed', 'flawed_engine.cc', []],
+    ['engine', 'storage_engine_threaded', 'threaded_engine.cc', []],
     ['resolver', 'conflict_resolver_other', 'resolver.cc', []],
     ['resolver', 'conflict_resolver_replacing', 'resolver.cc', ['-DOTHER_MERGES']],
     ['examples', 'partitioner_by_prefix', template / 'kinds' / 'partitioner.cc', []],
@@ -17,11 +19,11 @@ foreach other : [
   ]
   others += {other[0]: others.get(other[0], []) + shared_module(other[1], other[2], name_prefix: '', cpp_args: other[3],
     include_directories: kernel_folders,
-    dependencies: [interfaces, plugin_cores['partitioner/equal_partitions'], plugin_cores['storage_engine/lsm'], plugin_cores['storage_engine/memory']], link_args: '-Wl,--version-script=' + version_script, link_depends: version_script)}
+    dependencies: [interfaces, faulty_disk, plugin_cores['partitioner/equal_partitions'], plugin_cores['storage_engine/lsm'], plugin_cores['storage_engine/memory']], link_args: '-Wl,--version-script=' + version_script, link_depends: version_script)}
 endforeach
 foreach kind, modules : others
   test(kind == 'examples' ? 'contract examples' : 'contract suite of ' + kind, house_python, args: [files('suites.py'), kind, plugin_test, modules], suite: 'contract',
     depends: contract_suites, timeout: 600)
 endforeach
-test('sim plugins of others', house_python, args: [files('suites.py'), 'simulated', ashlar_sim, others['resolver'][0]], suite: 'sim',
+test('sim plugins of others', house_python, args: [files('suites.py'), 'simulated', ashlar_sim, others['resolver'][0], others['engine'][3]], suite: 'sim',
   timeout: 600)

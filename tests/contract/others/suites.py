@@ -26,6 +26,7 @@ CASES: dict[str, list[Case]] = {
         ("other", "--seeds 12 --set shows=greatest --nodes any", None),
         ("other", "--seeds 12 --set shows=greatest --set flaw=replaces_unseen", "lost: an acknowledged value is missing"),
         ("other", "--seeds 12 --set shows=sum", "only whole numbers can be added up"),
+        ("threaded", "--seeds 2", "declares own_threads"),
     ],
     "resolver": [
         *((module, "--set shows=" + way, None) for module in ("other", "replacing")
@@ -68,6 +69,25 @@ CASES: dict[str, list[Case]] = {
         ("other", "", None),
         ("other", SMALL, None),
         ("other", SMALL + " --set flaw=reads_live_map", "ReadNothingThatTheLoopChanges"),
+        ("flawed", "--set flaw=none_but_no_checkpoints --gtest_filter=*Backup*:*Checkpoint*/flawed", None),
+        ("flawed", "--set flaw=hides_stop --promise revision=4 --gtest_filter=*AFailedSync*/flawed", None),
+        ("flawed", "--set flaw=counts_log_twice", "DiskBytesAndLogBytesAddUpToItsFiles"),
+        *(("flawed", f"{SMALL} --set flaw={flaw}", found) for flaw, found in (
+            ("files_elsewhere", "AtEveryCall"),
+            ("files_elsewhere", "AfterACleanStopLosesNothing"),
+            ("files_elsewhere", "AFlippedBitIsNeverServed"),
+            ("never_purges", "EventuallyPurgesEveryTombstoneThatItMay"),
+            ("never_frees", "EventuallyFreesTheSpaceOfADroppedTable"),
+            ("reads_back_at_start", "IsReadTheWayARestoreReadsIt"),
+            ("nested_checkpoint", "IsReadTheWayARestoreReadsIt"),
+            ("late_checkpoint", "HasLaterWritesOnlyIfItIsNotDeclaredExact"),
+            ("restarts_sequence", "KeepsAPrefixOfTheWritesAndNumbersNewOnesAfterIt"),
+            ("hides_stop", "AFailedSyncStopsWritesForGood"),
+            ("hides_full_disk", "WritesResumeWhenAFullDiskHasSpaceAgain"),
+            ("stops_on_full_disk", "ASyncThatCannotAppendIsRetried"),
+            ("stays_full", "WritesResumeWhenAFullDiskHasSpaceAgain"),
+            ("needs_space_to_start", "AStartOnAFullDiskRecoversWithoutARestart"),
+            ("lists_on_the_loop", "OnlyInsideItsWork"))),
     ],
     "partitioner": [
         ("other", "--promise chosen=1", None),
@@ -103,7 +123,7 @@ def run(program: str, module: str, options: str, found: str | None) -> str:
     """What is wrong with the suite's verdict; empty if nothing is."""
     # A flaw is looked for with the one test that must find it.
     only = [] if found is None else [f"--gtest_filter=*.{found}/*"]
-    done = subprocess.run([program, *options.split(), module, "--gtest_brief=1", *only], stdin=subprocess.DEVNULL, text=True,
+    done = subprocess.run([program, module, *options.split(), "--gtest_brief=1", *only], stdin=subprocess.DEVNULL, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600, check=False,
                           env={**os.environ, "ASHLAR_BRIEF": "1"})
     wanted = "[  FAILED  ] " if found else "[  PASSED  ] "
@@ -121,7 +141,7 @@ def simulate(program: str, module: str, options: str, found: str | None) -> str:
     """The same of the simulator."""
     done = subprocess.run([program, "--plugin", module, "--jobs", "2", *options.split()], stdin=subprocess.DEVNULL, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600, check=False)
-    if done.returncode == (1 if found else 0) and (found or " 0 failed; ") in done.stdout:
+    if done.returncode in ((1, 2) if found else (0,)) and (found or " 0 failed; ") in done.stdout:
         return ""
     return f"{done.stdout}\n{module} {options}: ended with {done.returncode}, but it should {'say: ' + found if found else 'pass'}"
 

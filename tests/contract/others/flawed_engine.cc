@@ -1,0 +1,132 @@
+// The engine lsm with one broken rule of the contract, which the setting `flaw` selects. The suite must notice each.
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "ashlar/plugin.h"
+#include "base/forwarding_engine.h"
+#include "faulty_disk.h"
+#include "lsm.h"
+#include "plain_host.h"
+#include "tuning.h"
+
+namespace {
+
+using namespace ashlar;
+
+/// Takes the checkpoint only when it is run.
+class LateCheckpoint final : public Work {
+public:
+    LateCheckpoint(StorageEngine& engine, Disk& disk, std::string directory, std::string subdirectory)
+        : engine_(engine), disk_(disk), directory_(std::move(directory)), subdirectory_(std::move(subdirectory)) {}
+    void run() noexcept override {
+        if (!subdirectory_.empty()) (void)disk_.make_directory(directory_);
+        work_ = engine_.checkpoint(directory_ + subdirectory_);
+        work_->run();
+        (void)disk_.sync_directory(directory_);
+        (void)disk_.sync_directory("");
+    }
+    Result<void> finish() noexcept override { return work_->finish(); }
+
+private:
+    StorageEngine& engine_;
+    Disk& disk_;
+    std::string directory_, subdirectory_;
+    std::unique_ptr<Work> work_;
+};
+
+class NoCheckpoint final : public Work {
+    void run() noexcept override {}
+    Result<void> finish() noexcept override { return fail(Code::unsupported, "this engine has no checkpoints"); }
+};
+
+/// What the inner engine needs for as long as it exists.
+struct Surroundings {
+    explicit Surroundings(Host& host) : elsewhere(private_disk, host.joiner()) {}
+    sim::FaultyDisk private_disk;
+    sim::PlainHost elsewhere;
+    std::unique_ptr<StorageEngine> engine;
+};
+
+class Flawed final : public base::ForwardingEngine {
+public:
+    Flawed(std::unique_ptr<Surroundings> inner, Disk& disk, std::string flaw)
+        : ForwardingEngine(*inner->engine), inner_(std::move(inner)), disk_(disk), flaw_(std::move(flaw)) {}
+
+    Result<Sequence> apply(std::span<const Write> batch) noexcept override {
+        if (flaw_ == "lists_on_the_loop") (void)disk_.list("");
+        if (flaw_ == "stays_full" && has_been_full_) return fail(Code::no_space, "the disk has been full");
+        Result<Sequence> applied = engine_.apply(batch);
+        has_been_full_ = !applied && applied.error().code == Code::no_space;
+        if (applied && flaw_ == "restarts_sequence") return *applied - applied_at_start_;
+        return applied;
+    }
+    Result<Sequence> apply_update(const Write& write, Sequence) noexcept override { return apply({&write, 1}); }
+    Result<void> retire(const Retirement& retirement) noexcept override {
+        if (flaw_ == "never_frees") pin_files();
+        return flaw_ == "never_purges" && !retirement.whole ? Result<void>() : engine_.retire(retirement);
+    }
+    std::unique_ptr<Work> checkpoint(const std::string& directory) noexcept override {
+        if (flaw_ == "none_but_no_checkpoints") return std::make_unique<NoCheckpoint>();
+        if (flaw_ != "late_checkpoint" && flaw_ != "nested_checkpoint") return engine_.checkpoint(directory);
+        return std::make_unique<LateCheckpoint>(engine_, disk_, directory, flaw_ == "late_checkpoint" ? "" : "/data");
+    }
+    EngineStats stats() const noexcept override {
+        EngineStats out = engine_.stats();
+        if (flaw_ == "counts_log_twice") out.disk_bytes += out.log_bytes;
+        return out;
+    }
+    void health(EngineHealth& out) const noexcept override {
+        engine_.health(out);
+        if (flaw_ == "hides_stop") out.is_stopped = false;
+        if (flaw_ == "hides_full_disk") out.is_disk_full = false;
+        if (flaw_ == "stops_on_full_disk") out.is_stopped = out.is_stopped || out.is_disk_full;
+    }
+
+private:
+    /// Gives every file a second name, so that removing the first one frees nothing.
+    void pin_files() {
+        const auto names = disk_.list("");
+        for (const std::string& name : *names) (void)disk_.link(name, "pinned-" + name);
+    }
+
+    std::unique_ptr<Surroundings> inner_;
+    Disk& disk_;
+    const std::string flaw_;
+    const Sequence applied_at_start_ = engine_.applied();
+    bool has_been_full_ = false;
+};
+
+constexpr auto settings = [] {
+    std::array<SettingSpec, std::size(lsm::setting_specs) + 1> out{};
+    std::ranges::copy(lsm::setting_specs, out.begin());
+    out.back() = SettingSpec{"flaw", SettingType::text, "none", 0, 0, nullptr, "The rule that the engine breaks."};
+    return out;
+}();
+
+/// Writes a file, reads it back and removes it, as RocksDB does at a start. Without `reads_back`, it only writes.
+Result<void> probe(Disk& disk, bool reads_back) {
+    const auto file = disk.create("probe");
+    if (!file) return file.error();
+    if (auto appended = (*file)->append("probe"); !appended) return appended;
+    if (const auto found = disk.open("probe"); reads_back && !found) return found.error();
+    return disk.remove("probe");
+}
+
+Result<std::unique_ptr<StorageEngine>> make(Host& host, const Settings& given) {
+    const std::string& flaw = given.text("flaw");
+    if (flaw == "reads_back_at_start" || flaw == "needs_space_to_start")
+        if (auto probed = probe(host.disk(), flaw == "reads_back_at_start"); !probed) return probed.error();
+    auto inner = std::make_unique<Surroundings>(host);
+    auto engine = lsm::make_lsm(flaw == "files_elsewhere" ? inner->elsewhere : host, given);
+    if (!engine) return engine.error();
+    inner->engine = std::move(*engine);
+    return std::unique_ptr<StorageEngine>(new Flawed(std::move(inner), host.disk(), flaw));
+}
+
+}  // namespace
+
+ASHLAR_PLUGIN(storage_engine, StorageEngine, "flawed", "1.0.0", "Tests the suite of engines.",
+              deterministic | persistent | exact_checkpoints, settings, make)
