@@ -27,6 +27,7 @@ SHARES = {
     "twin": (3, [*KERNEL, "tests/sim"]),
     "large": (9, [*KERNEL, "tests/sim/large"]),
     "mixed": (10, [*DAEMON, "clients/cli", "clients/cpp", "tests/released"]),
+    "rocksdb": (5, [*DAEMON, "tests/contract", "tests/sim"]),
     "fuzz": (3, ["kernel", "server", "plugins", "interfaces", "tests/fuzz"]),
     "asan-process": (11, DAEMON),
     "tsan": (12, DAEMON),

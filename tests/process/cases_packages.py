@@ -115,6 +115,20 @@ class Installed(Packages):
         self.assertIn("\nlibzmq5\n", "\n" + found)
         self.assertNotRegex(found, "(?m)^lib(qt5|thrift)")
 
+    def test_only_the_package_of_the_rocksdb_engine_needs_its_library(self):
+        engine, = debs(PACKAGES, "ashlar-storage-engine-rocksdb")
+        for deb in debs(PACKAGES):
+            self.assertEqual("librocksdb" in field(deb, "Depends"), deb == engine, deb)
+            self.assertEqual("storage_engine_rocksdb.so" in run("dpkg-deb", "--contents", deb), deb == engine, deb)
+
+    @unittest.skipIf(WANTED == "short", "tools/package --test prepares a root with the library")
+    def test_one_package_and_one_setting_select_rocksdb(self):
+        root = Root(self.workspace, over="rocksdb")
+        root.install(debs(PACKAGES, "ashlar", "ashlar-server", "ashlar-storage-engine-rocksdb"))
+        root.write(CONFIGURATION, root.read(CONFIGURATION) + "storage_engine: {use: rocksdb}\n")
+        self.serves(root)
+        self.assertTrue(os.path.exists(root.file("/var/lib/ashlar/engine/CURRENT")))
+
     def test_a_plugin_for_another_contract_is_not_installed_beside_it(self):
         root = Root(self.workspace)
         root.install(debs(PACKAGES, "ashlar-server"))

@@ -138,29 +138,27 @@ private:
         const auto files = database_->summary();
         for (std::size_t level = 0; level < files->levels.size(); ++level) {
             const std::string label = kit::text("{level=\"", level, "\"}");
-            take(kit::text("rocksdb_level_", level, "_tables"), files->levels[level].files,
-                 "ashlar_rocksdb_tables" + label, "Number of SSTables.");
-            take(kit::text("rocksdb_level_", level, "_bytes"), files->levels[level].bytes,
-                 "ashlar_rocksdb_table_bytes" + label, "Size of the SSTables.");
+            take(kit::text("level_", level, "_tables"), files->levels[level].files, "ashlar_rocksdb_tables" + label,
+                 "Number of SSTables.");
+            take(kit::text("level_", level, "_bytes"), files->levels[level].bytes, "ashlar_rocksdb_table_bytes" + label,
+                 "Size of the SSTables.");
         }
         const JobCounts& counts = database_->counts();
-        take("rocksdb_frozen_memtables", writer_.memtables().frozen_count(), "ashlar_rocksdb_frozen_memtables",
+        take("frozen_memtables", writer_.memtables().frozen_count(), "ashlar_rocksdb_frozen_memtables",
              "Memtables waiting to be flushed.");
-        take("rocksdb_flushes", counts.flushes, "ashlar_rocksdb_flushes_total", "Memtable flushes.");
-        take("rocksdb_flushed_bytes", counts.flushed_bytes, "ashlar_rocksdb_flushed_bytes_total",
-             "Bytes written by flushes.");
-        take("rocksdb_compactions", counts.compactions, "ashlar_rocksdb_compactions_total", "Compactions.");
-        take("rocksdb_pending_compaction_bytes",
-             database_->property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes),
+        take("flushes", counts.flushes, "ashlar_rocksdb_flushes_total", "Memtable flushes.");
+        take("flushed_bytes", counts.flushed_bytes, "ashlar_rocksdb_flushed_bytes_total", "Bytes written by flushes.");
+        take("compactions", counts.compactions, "ashlar_rocksdb_compactions_total", "Compactions.");
+        take("pending_compaction_bytes", database_->property(rocksdb::DB::Properties::kEstimatePendingCompactionBytes),
              "ashlar_rocksdb_pending_compaction_bytes",
              "RocksDB's estimate of how much it has to rewrite to bring all levels within their target sizes.");
-        take("rocksdb_block_cache_bytes", database_->cache_bytes(), "ashlar_rocksdb_block_cache_bytes",
+        take("block_cache_bytes", database_->cache_bytes(), "ashlar_rocksdb_block_cache_bytes",
              "Memory in use by the block cache.");
-        take("rocksdb_index_bytes", files->index_bytes, "ashlar_rocksdb_index_bytes",
+        take("index_bytes", files->index_bytes, "ashlar_rocksdb_index_bytes",
              "Memory in use by the indexes and Bloom filters of the SSTables.");
-        take("rocksdb_snapshots", database_->property(rocksdb::DB::Properties::kNumSnapshots),
-             "ashlar_rocksdb_snapshots", "Snapshots in use.");
-        take("rocksdb_log_syncs", syncs_, "ashlar_rocksdb_log_syncs_total", "Syncs of the commit log.");
+        take("snapshots", database_->property(rocksdb::DB::Properties::kNumSnapshots), "ashlar_rocksdb_snapshots",
+             "Snapshots in use.");
+        take("log_syncs", syncs_, "ashlar_rocksdb_log_syncs_total", "Syncs of the commit log.");
     }
 
     const Tuning tuning_;

@@ -25,7 +25,9 @@ Result<void> Sweep::read(const Snapshot& snapshot, const Joiner& joiner, const P
         if (is_complete) break;
         const EntryKey key = (*cursor)->key();
         const View entry = (*cursor)->entry();
-        if (auto kept = joiner.settle(key.table, entry, Keep{now, permits.at(key.token)}); kept && *kept != entry) {
+        const WallTime permit = permits.at(key.token);
+        Result<Bytes> kept = joiner.settle(key.table, entry, Keep{now, permit});
+        if (kept && *kept != entry && (!kept->empty() || permit.us != 0)) {
             saved_bytes += entry.size() - std::min(entry.size(), kept->size());
             changes.push_back({key.token, Bytes(key.key), std::move(*kept)});
         }
