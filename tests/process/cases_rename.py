@@ -99,6 +99,18 @@ class DefaultTable(WithWorkspace):
         self.assertEqual(Cli(daemon)("put", "key", "value").returncode, 0)
 
 
+class Siblings(WithWorkspace):
+    def test_a_table_that_keeps_one_value_gets_the_last_of_them(self):
+        cli = Cli(self.workspace.daemon().start())
+        exported = self.workspace.file("siblings.jsonl", '{"key":"k","siblings":[{"value":"a"},{"value":"b"},{"value":"c"}]}\n')
+        for resolver in "serial", "last_write_wins":
+            self.assertEqual(cli("table", "create", resolver, "--resolver", resolver).returncode, 0)
+            for _ in range(2):
+                done = cli("import", exported, "-t", resolver)
+                self.assertEqual(done.returncode, 0, done.stdout)
+                self.assertEqual(cli("get", "-t", resolver, "k").stdout, b"c")
+
+
 @release_only
 class Manual(WithWorkspace):
     def test_the_change_of_a_resolver(self):

@@ -151,6 +151,14 @@ bool Restorer::take(Batch& batch, Course& course, const Reply& reply) {
         course.why = reply.refusal.detail;
         return false;
     }
+    // A serial table has no siblings and takes a context as a condition, so each value replaces the previous one.
+    if (const auto& earlier = batch.contexts[course.index]; error_code == thrift::g_ashlar_constants.ERROR_CONFLICT &&
+                                                            course.at == At::write && course.written > 0 &&
+                                                            !earlier.empty() && course.context != earlier.back()) {
+        course.context = earlier.back();
+        course.request_id = new_request_id();
+        return true;
+    }
     if (error_code != 0) {
         course.at = At::end;
         const std::string example =
