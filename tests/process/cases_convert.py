@@ -78,6 +78,24 @@ class StoppedNode(unittest.TestCase):
             self.says(0, target, target)
             self.assert_serves(engine := target)
 
+    def test_a_node_does_not_start_while_its_files_are_half_replaced(self):
+        self.store_keys()
+        disk, obstacle = mount(1), self.engine + "/obstacle"
+        self.addCleanup(os.rmdir, disk)
+        os.mkdir(obstacle)
+        subprocess.run(["mount", "--bind", disk, obstacle], check=True)
+        subprocess.run(["umount", disk], check=True)
+        try:
+            self.says(1, "cannot remove.*The conversion is unfinished", "other")
+        finally:
+            subprocess.run(["umount", obstacle], check=True)
+        self.assertNotIn("current", os.listdir(self.engine))
+        for engine in "lsm", "other":
+            self.assertIn("finish it with `ashlard --convert-engine other`", self.daemon.refuses("--set", "storage_engine.use=" + engine)[1])
+        self.says(1, "first finish it", "lsm")
+        self.says(0, "finished the interrupted conversion to other", "other")
+        self.assert_serves("other")
+
     def test_corrupt_data_is_left_for_the_node_to_repair(self):
         self.store_keys()
         self.assert_serves("lsm")  # The start writes the commit log to an SSTable.
