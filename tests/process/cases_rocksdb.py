@@ -1,6 +1,5 @@
 """Real nodes with the rocksdb storage engine. The extended check `rocksdb` runs these cases by setting ASHLAR_ROCKSDB=1."""
 
-import functools
 import glob
 import os
 import shutil
@@ -10,7 +9,8 @@ import unittest
 from cases_disk import fill_up, mount, unmount
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
-from harness import BUILD, UNHURRIED, Cli, Workspace, plugin_directory, wait_until
+from conversion import plugins_with
+from harness import BUILD, UNHURRIED, Cli, Workspace, wait_until
 from load import Load
 from monitoring import metrics
 from traffic import ALL, ONE_OWNER, TWO, level, lost, make_sure, value_of
@@ -22,17 +22,8 @@ def load_tests(_loader, cases, _pattern):
     return cases if os.environ.get("ASHLAR_ROCKSDB") == "1" else unittest.TestSuite()
 
 
-@functools.lru_cache(None)
-def plugins():
-    """The plugins of an installation that also has the engine's package."""
-    folder = os.path.join(plugin_directory(), "with-rocksdb")
-    shutil.copytree(plugin_directory(), folder)
-    os.chmod(shutil.copy(MODULE, folder), 0o755)
-    return folder
-
-
 def rocksdb(**settings):
-    return {"plugins__directory": plugins(), "storage_engine__use": "rocksdb", **UNHURRIED,
+    return {"storage_engine__use": "rocksdb", **UNHURRIED,
             **{"storage_engine__rocksdb__" + name: value for name, value in settings.items()}}
 
 
@@ -63,9 +54,11 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
+        self.assertTrue(os.path.exists(MODULE), "the engine was not built: run tools/share rocksdb")
+        self.plugins = plugins_with(self.workspace, MODULE)
 
     def node(self, name="node1", disk_mib=0, more=None, **settings):
-        daemon = self.workspace.daemon(name, listen__http="127.0.0.1:0", **{**rocksdb(**settings), **(more or {})})
+        daemon = self.workspace.daemon(name, listen__http="127.0.0.1:0", plugins__directory=self.plugins, **{**rocksdb(**settings), **(more or {})})
         if disk_mib:
             self.disk = mount(disk_mib)
             self.addCleanup(unmount, self.disk)
@@ -74,7 +67,7 @@ class Case(unittest.TestCase):
         return daemon.start()
 
     def ok(self, daemon, *words):
-        done = Cli(daemon)(*words, ASHLAR_PLUGINS_DIRECTORY=plugins())
+        done = Cli(daemon)(*words, ASHLAR_PLUGINS_DIRECTORY=self.plugins)
         self.assertEqual(done.returncode, 0, (words, done.stdout, done.stderr))
 
     def assert_has(self, daemon, keys, options=None):
@@ -136,7 +129,7 @@ class OneNode(Case):
         unreadable = [item for item in items if item.error_code]
         self.assertTrue(0 < len(unreadable) < 100, len(unreadable))
         self.assertEqual([item.key for item in items if not item.error_code and [one.value for one in item.values] != [value_of(item.key)]], [])
-        self.assertEqual(metric(daemon, "ashlar_storage_damaged_files"), 1)
+        wait_until("the metric", lambda: metric(daemon, "ashlar_storage_damaged_files") == 1)
         scrubbed = Cli(daemon)("scrub")
         self.assertNotEqual(scrubbed.returncode, 0)
         self.assertIn(b".sst", scrubbed.stdout + scrubbed.stderr)
@@ -169,7 +162,8 @@ class Purge(Case):
 
     def test_tombstones_are_purged(self):
         """A node keeps tombstones for at least a minute longer than its longest timeout."""
-        daemon = self.node(sweep_interval="200ms", more={"limits__" + name: "5s" for name in ("tombstone_grace", "request_timeout", "request_timeout_max")})
+        limits = {"limits__" + name: "5s" for name in ("tombstone_grace", "request_timeout", "request_timeout_max")}
+        daemon = self.node(sweep_interval="200ms", more=limits)
         keys = keys_of(b"key", 300)
         with Store(daemon.client_port) as store:
             put_all(store, keys)
@@ -227,7 +221,8 @@ class ThreeNodes(Case):
     long = True
 
     def test_hints_survive_a_crash_and_an_emptied_node_is_rebuilt(self):
-        cluster = Cluster(self.workspace, 3, partitioner__equal_partitions__partitions="64", **rocksdb(memtable_bytes="256 KiB"), **QUICK).start()
+        cluster = Cluster(self.workspace, 3, plugins__directory=self.plugins, partitioner__equal_partitions__partitions="64",
+                          **rocksdb(memtable_bytes="256 KiB"), **QUICK).start()
         before, missed = keys_of(b"before", 3000), keys_of(b"missed", 500)
         with cluster.store(0) as store:
             put_all(store, before, options=ALL)

@@ -11,7 +11,7 @@
 
 #include "errors.h"
 #include "join_operator.h"
-#include "scrub.h"
+#include "read_scope.h"
 
 namespace ashlar::rocks {
 namespace {
@@ -92,7 +92,10 @@ void Database::configure(Host& host, const Tuning& tuning) {
     rocksdb::BlockBasedTableOptions table;
     table.block_cache = cache_;
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-    table.max_auto_readahead_size = 0;  // The operating system reads ahead.
+    // ReadScope relies on this format, and on blocks being read one at a time. The operating system reads ahead.
+    table.format_version = 5;
+    table.checksum = rocksdb::kXXH3;
+    table.max_auto_readahead_size = 0;
 
     options_.env = &env_;
     options_.info_log = std::make_shared<SilentLogger>();
@@ -118,8 +121,8 @@ void Database::configure(Host& host, const Tuning& tuning) {
     options_.target_file_size_base = tuning.memtable_bytes / 2;
     options_.max_bytes_for_level_base = tuning.memtable_bytes * 4;
     options_.max_compaction_bytes = tuning.memtable_bytes * 8;
-    options_.compaction_readahead_size = HostFiles::compaction_read_bytes;
-    options_.max_manifest_file_size = 8 << 20;
+    options_.compaction_readahead_size = 256 << 10;
+    options_.max_manifest_file_size = tuning.memtable_bytes / 8;
     options_.ttl = 0;
 
     // The seals have shown that only bytes that were never synced can be missing from the log.
@@ -140,16 +143,13 @@ Result<std::shared_ptr<Database>> Database::open(Host& host, const Tuning& tunin
     const bool is_new = std::ranges::count(*names, "CURRENT") == 0;
     std::int64_t log_bytes = 0;
     for (const std::string& name : *names) {
-        if (is_new && (name.ends_with(".sst") || log_number(name) != 0))
+        if (is_new && (name.ends_with(".sst") || name.find(".log") != std::string::npos))
             return refusal_to_start(
                 fail(Code::corrupt, "the file CURRENT is missing although the directory contains data files"));
         if (log_number(name) == 0) continue;
         if (const auto log = host.disk().open(name)) log_bytes += static_cast<std::int64_t>((*log)->size());
     }
     host.meter().counter("replay_bytes").set(log_bytes);
-    std::uint64_t verified_bytes = 0;
-    if (const auto damage = verify_sealed_files(host.disk(), verified_bytes); !damage || !damage->empty())
-        return refusal_to_start(damage ? fail(Code::corrupt, damage->front().detail) : damage.error());
 
     auto database = std::make_shared<Database>(host);
     database->configure(host, tuning);
@@ -191,12 +191,14 @@ Result<void> Database::summarise() {
     return {};
 }
 
-Result<Found> Database::get(View stored_key, const rocksdb::Snapshot* snapshot) {
+Result<Found> Database::get(View stored_key, const rocksdb::Snapshot* snapshot, int* reads_left) {
     rocksdb::ReadOptions options;
     options.snapshot = snapshot;
     Found found;
     JoinOperator::joined_parts = 0;
-    const rocksdb::Status status = db_->Get(options, stored_key, &found.owned);
+    options.verify_checksums = false;  // The scope verifies them.
+    ReadScope scope(reads_left);
+    const rocksdb::Status status = scope.outcome(db_->Get(options, stored_key, &found.owned));
     if (status.IsNotFound()) return Found{};
     if (!status.ok()) return note_failure(status);
     found.state = Found::State::present;

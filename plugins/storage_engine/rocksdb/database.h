@@ -45,8 +45,8 @@ public:
     std::uint64_t property(const std::string& name) const;
     std::shared_ptr<const FileSummary> summary() const;
 
-    /// Reads the current state if `snapshot` is null.
-    Result<Found> get(View stored_key, const rocksdb::Snapshot* snapshot);
+    /// Reads the current state if `snapshot` is null. With `reads_left`, it never blocks (see ReadScope).
+    Result<Found> get(View stored_key, const rocksdb::Snapshot* snapshot, int* reads_left = nullptr);
     /// Converts a failure, and remembers the SSTable that it names if that is corrupt.
     Error note_failure(const rocksdb::Status& status);
     void note_damage(const std::string& file);

@@ -19,7 +19,7 @@ Result<void> never_transient(const Result<void>& synced) {
 struct DeferredDisk::File {
     std::unique_ptr<AppendFile> output;
     std::uint64_t size = 0;
-    bool is_read = false;
+    bool is_read = false, has_reached_disk = false;
 
     std::mutex mutex;  ///< guards the members below, and is never held across a file call
     /// The bytes from `offset` to `size`. All bytes are kept until the disk has first caught up with the file.
@@ -36,7 +36,7 @@ public:
         const std::lock_guard lock(disk_.mutex_);
         {
             const std::lock_guard bytes_lock(file_->mutex);
-            if (file_->offset != 0 && file_->output->size() == file_->size) {
+            if (file_->has_reached_disk && file_->output->size() == file_->size) {
                 file_->bytes.clear();
                 file_->offset = file_->size;
             }
@@ -120,6 +120,7 @@ Result<void> DeferredDisk::apply_changes() {
         file->input = std::move(input);
         Bytes().swap(file->bytes);
         file->offset = file->size;
+        file->has_reached_disk = true;
     }
     return {};
 }

@@ -25,6 +25,7 @@ rocksdb::IOStatus status_of(const Result<T>& result) {
     if (result) return rocksdb::IOStatus::OK();
     const Error& error = result.error();
     if (error.code == Code::no_space) return rocksdb::IOStatus::NoSpace(error.detail);
+    if (error.code == Code::corrupt) return rocksdb::IOStatus::Corruption(error.detail);
     if (error.code == Code::not_found) return rocksdb::IOStatus::PathNotFound(error.detail);
     return rocksdb::IOStatus::IOError(error.detail);
 }

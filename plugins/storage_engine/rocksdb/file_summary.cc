@@ -19,8 +19,8 @@ Result<FileSummary> FileSummary::of(rocksdb::DB& db) {
         if (!usage) return fail(usage.error().code, kit::text("cannot read ", name, ": ", usage.error().detail));
         add_usage(out.usage, *usage);
 
-        const File file{static_cast<std::size_t>(metadata.level), stored.num_range_deletions != 0,
-                        metadata.largest_seqno};
+        const File file{static_cast<std::size_t>(metadata.level), stored.num_data_blocks,
+                        stored.num_range_deletions != 0, metadata.largest_seqno};
         out.files[name] = file;
         out.levels[file.level].files += 1;
         out.levels[file.level].bytes += metadata.size;

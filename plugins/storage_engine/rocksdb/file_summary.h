@@ -19,6 +19,7 @@ struct FileSummary {
     };
     struct File {
         std::size_t level = 0;
+        std::uint64_t blocks = 0;
         bool deletes_range = false;
         rocksdb::SequenceNumber newest = 0;
     };

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
 
 #include "errors.h"
 #include "manifest_check.h"
+#include "read_scope.h"
 #include "seals.h"
 
 namespace ashlar::rocks {
@@ -20,31 +22,28 @@ std::string file_name(const std::string& path) {
     return begin == std::string::npos ? std::string() : path.substr(begin);
 }
 
-IOStatus read_into(const ReadFile& file, std::uint64_t offset, std::size_t length, Slice* out, char* scratch) {
-    Bytes bytes;
-    if (NonBlockingReads::is_active()) {
-        if (!NonBlockingReads::take_read() || !file.read_now(offset, length, bytes))
-            return IOStatus::Busy("the block is not in memory");
-    } else if (auto read = file.read(offset, length, bytes); !read) {
-        return status_of(read);
-    }
+Slice copy_to(char* scratch, const Bytes& bytes) {
     std::memcpy(scratch, bytes.data(), bytes.size());
-    *out = Slice(scratch, bytes.size());
-    return IOStatus::OK();
+    return {scratch, bytes.size()};
 }
 
 class TableInput final : public rocksdb::FSRandomAccessFile {
 public:
-    TableInput(std::unique_ptr<ReadFile> file, std::atomic<std::uint64_t>& block_reads)
-        : file_(std::move(file)), block_reads_(block_reads) {}
+    TableInput(std::string path, std::unique_ptr<ReadFile> file, std::atomic<std::uint64_t>& block_reads)
+        : path_(std::move(path)), file_(std::move(file)), block_reads_(block_reads) {}
     IOStatus Read(std::uint64_t offset, std::size_t length, Io, Slice* out, char* scratch, Debug) const override {
-        IOStatus status = read_into(*file_, offset, length, out, scratch);
-        if (status.ok() && length < HostFiles::compaction_read_bytes)
-            block_reads_.fetch_add(1, std::memory_order_relaxed);
+        Bytes bytes;
+        ReadScope* scope = ReadScope::current();
+        IOStatus status = scope ? scope->read_block(*file_, path_, offset, length, bytes)
+                                : status_of(file_->read(offset, length, bytes));
+        if (!status.ok()) return status;
+        *out = copy_to(scratch, bytes);
+        if (scope) block_reads_.fetch_add(1, std::memory_order_relaxed);
         return status;
     }
 
 private:
+    std::string path_;
     std::unique_ptr<ReadFile> file_;
     std::atomic<std::uint64_t>& block_reads_;
 };
@@ -54,9 +53,11 @@ public:
     SequentialInput(std::unique_ptr<ReadFile> file, std::uint64_t end) : file_(std::move(file)), end_(end) {}
     IOStatus Read(std::size_t length, Io, Slice* out, char* scratch, Debug) override {
         length = std::min<std::uint64_t>(length, end_ - std::min(at_, end_));
-        IOStatus status = read_into(*file_, at_, length, out, scratch);
-        if (status.ok()) at_ += out->size();
-        return status;
+        Bytes bytes;
+        if (auto read = file_->read(at_, length, bytes); !read) return status_of(read);
+        *out = copy_to(scratch, bytes);
+        at_ += bytes.size();
+        return IOStatus::OK();
     }
     IOStatus Skip(std::uint64_t bytes) override {
         at_ += bytes;
@@ -122,23 +123,25 @@ private:
 
 }  // namespace
 
+/// RocksDB reads logs and manifests only at a start, and only those that it still needs.
 IOStatus HostFiles::NewSequentialFile(Path path, Options, std::unique_ptr<rocksdb::FSSequentialFile>* out, Debug) {
     const std::string name = file_name(path);
+    const auto seals = list_seals(metadata_, name);
+    if (!seals) return status_of(seals);
     std::uint64_t sealed = 0;
-    if (is_manifest(name)) {
-        const auto seals = list_seals(metadata_, name);
-        if (!seals) return status_of(seals);
-        for (const Seal& seal : *seals) sealed = std::max(sealed, seal.bytes);
+    for (const Seal& seal : *seals) {
+        if (auto verified = seal.verify(metadata_); !verified) return status_of(verified);
+        sealed = std::max(sealed, seal.bytes);
     }
+    const std::uint64_t end = is_manifest(name) && sealed != 0 ? sealed : ~std::uint64_t{0};
     auto file = metadata_.open(name);
-    if (file) *out = std::make_unique<SequentialInput>(std::move(*file), sealed != 0 ? sealed : ~std::uint64_t{0});
+    if (file) *out = std::make_unique<SequentialInput>(std::move(*file), end);
     return status_of(file);
 }
 
 IOStatus HostFiles::NewRandomAccessFile(Path path, Options, std::unique_ptr<rocksdb::FSRandomAccessFile>* out, Debug) {
-    if (NonBlockingReads::is_active()) return IOStatus::Busy("the file is not open");
     auto file = metadata_.open(file_name(path));
-    if (file) *out = std::make_unique<TableInput>(std::move(*file), block_reads_);
+    if (file) *out = std::make_unique<TableInput>(path, std::move(*file), block_reads_);
     return status_of(file);
 }
 
@@ -151,10 +154,10 @@ IOStatus HostFiles::NewWritableFile(Path path, Options, std::unique_ptr<rocksdb:
     // RocksDB carries on without a copy of its options, which it never reads.
     if (name.starts_with("OPTIONS")) return IOStatus::NotSupported();
     // RocksDB expects to overwrite a file that a crash has left behind, but a Disk only creates new files.
-    if (const auto old = metadata_.open(name); old || old.error().code != Code::not_found) {
-        if (!old) return status_of(old);
+    const auto old = metadata_.open(name);
+    if (!old && old.error().code != Code::not_found) return status_of(old);
+    if (old || is_manifest(name))
         if (auto removed = remove_sealed_file(metadata_, name); !removed) return status_of(removed);
-    }
     const bool is_direct = name.ends_with(".sst") && !is_recovering_;
     auto file = (is_direct ? disk_ : metadata_).create(name);
     if (file && is_manifest(name))
@@ -176,10 +179,18 @@ IOStatus HostFiles::FileExists(Path path, Io, Debug) {
     return !file && file.error().code == Code::not_found ? IOStatus::NotFound() : status_of(file);
 }
 
+/// A file that has a seal is listed even if it is missing. RocksDB then fails to open it if it needs the file, and
+/// otherwise deletes it, which removes the seal.
 IOStatus HostFiles::GetChildren(Path path, Io, std::vector<std::string>* out, Debug) {
     auto names = metadata_.list(file_name(path));
-    if (names) *out = std::move(*names);
-    return status_of(names);
+    if (!names) return status_of(names);
+    std::set<std::string> all;
+    for (const std::string& name : *names) {
+        const std::optional<Seal> seal = Seal::parse(name);
+        all.insert(seal ? seal->file : name);
+    }
+    out->assign(all.begin(), all.end());
+    return IOStatus::OK();
 }
 
 IOStatus HostFiles::DeleteFile(Path path, Io, Debug) {

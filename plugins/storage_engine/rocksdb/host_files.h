@@ -17,21 +17,6 @@ namespace ashlar::rocks {
 /// A Disk has no path, so this is what RocksDB is told that its directory is called.
 inline constexpr View database_path = "engine";
 
-/// While an instance exists, this thread reads only from the page cache, and each read uses up one of `reads_left`.
-class NonBlockingReads {
-public:
-    explicit NonBlockingReads(int& reads_left) { reads_left_ = &reads_left; }
-    ~NonBlockingReads() { reads_left_ = nullptr; }
-    NonBlockingReads(const NonBlockingReads&) = delete;
-    NonBlockingReads& operator=(const NonBlockingReads&) = delete;
-
-    static bool is_active() { return reads_left_ != nullptr; }
-    static bool take_read() { return (*reads_left_)-- > 0; }
-
-private:
-    static inline thread_local int* reads_left_ = nullptr;
-};
-
 class HostFiles final : public rocksdb::FileSystem {
 public:
     /// `on_table_write` is called for each piece of an SSTable that is written, at which time RocksDB holds no lock.
@@ -42,9 +27,8 @@ public:
     CommitLog& log() { return log_; }
     /// From now on, SSTables are written directly, because they are too many to keep in memory.
     void end_recovery() { is_recovering_ = false; }
-    /// Counts the reads of single blocks. Compactions read larger pieces.
+    /// Counts the blocks that lookups and scans have read from the disk.
     std::uint64_t block_reads() const { return block_reads_; }
-    static constexpr std::size_t compaction_read_bytes = 256 << 10;
 
     using Status = rocksdb::IOStatus;
     using Path = const std::string&;

@@ -66,13 +66,16 @@ private:
             const rocksdb::Status status =
                 rocksdb::VerifySstFileChecksum(database_->options(), {}, kit::text(database_path, "/", name));
             // A compaction may have deleted the file since the scrub began.
-            if (!status.ok() && database_->summary()->files.contains(name)) {
+            const auto summary = database_->summary();
+            const auto live = summary->files.find(name);
+            if (live == summary->files.end()) continue;
+            if (!status.ok()) {
                 found_.push_back({name, 0, tokens_of(file), status.ToString()});
                 if (status.IsCorruption()) database_->note_damage(name);
             }
             read += file.size;
             bytes += file.size;
-            ++blocks;
+            blocks += live->second.blocks;
         }
     }
 

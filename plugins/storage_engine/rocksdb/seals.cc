@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <optional>
 #include <utility>
 
 #include "kit/text.h"
@@ -13,7 +12,9 @@ namespace {
 
 constexpr View seal_marker = ".seal-";
 
-std::optional<Seal> parse_seal(const std::string& name) {
+}  // namespace
+
+std::optional<Seal> Seal::parse(const std::string& name) {
     const std::size_t marker = name.find(seal_marker);
     if (marker == std::string::npos) return std::nullopt;
     Seal out{name.substr(0, marker)};
@@ -22,8 +23,6 @@ std::optional<Seal> parse_seal(const std::string& name) {
     std::from_chars(name.data() + name.rfind('-') + 1, end, out.hash);
     return out.name() == name ? std::optional(out) : std::nullopt;
 }
-
-}  // namespace
 
 std::string Seal::name() const {
     return kit::text(file, seal_marker, bytes, "-", hash);
@@ -54,7 +53,8 @@ Result<std::vector<Seal>> list_seals(Disk& disk, const std::string& file) {
     if (!names) return names.error();
     std::vector<Seal> out;
     for (const std::string& name : *names)
-        if (auto seal = parse_seal(name); seal && (file.empty() || seal->file == file)) out.push_back(std::move(*seal));
+        if (auto seal = Seal::parse(name); seal && (file.empty() || seal->file == file))
+            out.push_back(std::move(*seal));
     return out;
 }
 

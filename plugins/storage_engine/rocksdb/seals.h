@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,8 @@ struct Seal {
     /// that are the same in every run.
     std::uint64_t hash = 0;
 
+    /// Returns nothing if the name is not that of a seal.
+    static std::optional<Seal> parse(const std::string& name);
     std::string name() const;
     /// Fails with corrupt if the file does not begin with the sealed bytes.
     Result<void> verify(Disk& disk) const;

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "read_scope.h"
+
 namespace ashlar::rocks {
 namespace {
 
@@ -21,25 +23,29 @@ public:
           first_(keys_.first),
           end_(keys_.end),
           token_(range.reverse ? range.tokens.last : decode_key(keys_.first).token),
+          is_on_loop_(snapshot == nullptr),
           is_reverse_(range.reverse) {
         if (range.reverse && range.resume) token_ = std::min(token_, range.after_token);
         rocksdb::ReadOptions options;
         options.snapshot = snapshot;
-        options.fill_cache = snapshot == nullptr;
+        options.fill_cache = is_on_loop_;
+        options.verify_checksums = false;  // ReadScope verifies them.
         options.iterate_lower_bound = &first_;
         options.iterate_upper_bound = &end_;
-        if (snapshot == nullptr) options.max_skippable_internal_keys = max_loop_entries;
+        if (is_on_loop_) options.max_skippable_internal_keys = max_loop_entries;
         iterator_.reset(database.db().NewIterator(options));
     }
 
     Result<bool> next() noexcept override {
-        if (!std::exchange(has_begun_, true))
-            is_reverse_ ? iterator_->SeekToLast() : iterator_->SeekToFirst();
-        else if (iterator_->Valid())
-            is_reverse_ ? iterator_->Prev() : iterator_->Next();
-        else if (iterator_->status().ok() || !skip_damage())
-            return false;
-        if (!iterator_->status().ok()) return database_.note_failure(iterator_->status());
+        if (has_begun_ && status_.ok() && !iterator_->Valid()) return false;
+        if (!status_.ok()) {
+            if (!skip_damage()) return false;
+        } else if (std::exchange(has_begun_, true)) {
+            move([this] { is_reverse_ ? iterator_->Prev() : iterator_->Next(); });
+        } else {
+            move([this] { is_reverse_ ? iterator_->SeekToLast() : iterator_->SeekToFirst(); });
+        }
+        if (!status_.ok()) return database_.note_failure(status_);
         if (iterator_->Valid()) token_ = key().token;
         return iterator_->Valid();
     }
@@ -47,15 +53,19 @@ public:
     View entry() const noexcept override { return iterator_->value().ToStringView(); }
 
 private:
+    void move(const auto& step) {
+        ReadScope scope(is_on_loop_ ? &reads_left_ : nullptr);
+        step();
+        status_ = scope.outcome(iterator_->status());
+    }
+
     /// RocksDB does not say where a damaged block ends, so this doubles its step until a seek succeeds.
     bool skip_damage() {
         const TableId table = decode_key(keys_.first).table;
         for (Token step = 1; step != 0 && step <= (is_reverse_ ? token_ : ~token_); step <<= 1) {
-            if (is_reverse_)
-                iterator_->SeekForPrev(encode_key({token_ - step + 1, table, {}}));
-            else
-                iterator_->Seek(encode_key({token_ + step, table, {}}));
-            if (iterator_->status().ok()) return true;
+            const Bytes target = encode_key({is_reverse_ ? token_ - step + 1 : token_ + step, table, {}});
+            move([&] { is_reverse_ ? iterator_->SeekForPrev(target) : iterator_->Seek(target); });
+            if (status_.ok()) return true;
         }
         return false;
     }
@@ -65,8 +75,10 @@ private:
     KeyRange keys_;
     rocksdb::Slice first_, end_;
     std::unique_ptr<rocksdb::Iterator> iterator_;
+    rocksdb::Status status_;
+    int reads_left_ = max_loop_reads;
     Token token_;
-    bool is_reverse_, has_begun_ = false;
+    bool is_on_loop_, is_reverse_, has_begun_ = false;
 };
 
 /// Merges the cursors of several tables into the order of the contract.
@@ -120,7 +132,6 @@ public:
 
     Result<bool> next() noexcept override {
         if (entries_left_ == 0) return fail(Code::overloaded, "the scan cannot continue on the event loop");
-        const NonBlockingReads non_blocking(reads_left_);
         Result<bool> has_entry = cursor_->next();
         entries_left_ = has_entry ? entries_left_ - 1 : 0;
         return has_entry;
@@ -130,7 +141,7 @@ public:
 
 private:
     std::unique_ptr<Cursor> cursor_;
-    int entries_left_ = max_loop_entries, reads_left_ = max_loop_reads;
+    int entries_left_ = max_loop_entries;
 };
 
 class DatabaseSnapshot final : public Snapshot, public std::enable_shared_from_this<DatabaseSnapshot> {

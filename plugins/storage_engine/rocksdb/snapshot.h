@@ -10,7 +10,7 @@ namespace ashlar::rocks {
 
 using Tables = std::set<TableId>;
 
-/// The event loop reads at most this many blocks from the page cache for one request.
+/// The event loop reads at most this many blocks from the page cache for a lookup, or for each table of a scan.
 inline constexpr int max_loop_reads = 16;
 
 /// `tables` are those that may have entries. The snapshot and its cursors keep `era` alive.

@@ -60,11 +60,8 @@ Result<Sequence> Writer::apply(std::span<const Write> writes, bool complete) {
 
 Found Writer::read(const EntryKey& key) {
     encode_key(key, key_);
-    Result<Found> found = [&] {
-        int reads_left = max_loop_reads;
-        const NonBlockingReads non_blocking(reads_left);
-        return database_->get(key_, nullptr);
-    }();
+    int reads_left = max_loop_reads;
+    Result<Found> found = database_->get(key_, nullptr, &reads_left);
     // A worker thread will find out whether the block is damaged or merely not in memory.
     if (!found) return Found{Found::State::needs_disk, {}, {}, {}};
     if (JoinOperator::joined_parts > max_entry_parts && admit()) {

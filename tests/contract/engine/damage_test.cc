@@ -175,16 +175,57 @@ Key spread_key(std::uint64_t n) {
 }
 
 /// An engine at rest all of whose data is in files.
-std::shared_ptr<sim::FaultyDisk> in_files(const EngineCase& engine, Content& model) {
+std::shared_ptr<sim::FaultyDisk> in_files(const EngineCase& engine, Content& model, std::uint64_t keys = 400) {
     auto disk = std::make_shared<sim::FaultyDisk>();
     Rig rig(engine, disk);
-    for (std::uint64_t n = 0; n < 400; ++n) {
+    for (std::uint64_t n = 0; n < keys; ++n) {
         EXPECT_OK(rig.put_patiently({{spread_key(n), slot_of(n, 300)}}));
         join_into(model, spread_key(n), slot_of(n, 300));
     }
     EXPECT_OK(rig.sync());
     EXPECT_OK(rig.maintain());
     return rig.crash(0, sim::Loss::nothing);
+}
+
+/// RocksDB 7.8 forgets an error that occurs when a scan moves from one file to the next.
+TEST_P(EngineDamage, AtTheStartOfOneOfManyFilesIsNeverSkipped) {
+    Content model;
+    const auto disk = in_files(GetParam(), model, 1200);
+    const std::vector<std::string> files = disk->files();
+    for (std::size_t i = 0; i < files.size() && !HasFailure(); i += deep() ? 1 : 1 + files.size() / 12) {
+        SCOPED_TRACE(files[i]);
+        const auto copy = std::shared_ptr<sim::FaultyDisk>(disk->crash(0, sim::Loss::nothing));
+        if (!copy->flip_bit(files[i], 800)) continue;
+        noticed(GetParam(), copy, model);
+        Rig rig(GetParam(), copy);
+        if (!rig.open()) continue;
+        // These keys lie among the others, so compactions have to read the damaged file.
+        Content more = model;
+        for (std::uint64_t n = 5000; n < 5400; ++n) {
+            if (rig.put(spread_key(n), slot_of(n, 1000))) join_into(more, spread_key(n), slot_of(n, 1000));
+            if (n % 20 == 19) (void)rig.sync(), (void)rig.maintain(WallTime{0}, 20);
+        }
+        if (const auto found = rig.content()) {
+            EXPECT_TRUE(same_content(more, *found)) << "a compaction dropped the entries that it could not read";
+        }
+    }
+}
+
+TEST_P(EngineDamage, OrAMissingPageNeverMakesAScanOnTheLoopSkipEntries) {
+    Content model;
+    Rig rig(GetParam(), in_files(GetParam(), model, 1200));
+    ASSERT_TRUE(rig.open()) << rig.log();
+    for (auto from = model.begin(); from != model.end(); ++from) {
+        const auto cursor = rig->scan_now({{}, {}, false, true, from->first.token, TableId{1}, from->first.key});
+        auto wanted = std::next(from);
+        for (int step = 0; cursor != nullptr && step < 4; ++step, ++wanted) {
+            const Result<bool> has_entry = cursor->next();
+            if (!has_entry) break;
+            ASSERT_EQ(*has_entry, wanted != model.end());
+            if (!*has_entry) break;
+            ASSERT_TRUE(cursor->key() == wanted->first.at()) << "the scan skipped " << show(wanted->first);
+        }
+    }
 }
 
 TEST_P(EngineDamage, AScanThatIsAskedAgainGoesOnBehindABadBlock) {

@@ -1,0 +1,37 @@
+// Watches the block reads that one call into RocksDB makes on this thread.
+//
+// RocksDB 7.8 can forget a failed read or a wrong checksum when an iterator moves to the next file or skips a
+// deleted range, and then silently omits entries. So the scope verifies each block itself and remembers any failure.
+#pragma once
+
+#include <rocksdb/io_status.h>
+
+#include <string>
+
+#include "ashlar/disk.h"
+
+namespace ashlar::rocks {
+
+class ReadScope {
+public:
+    /// With `reads_left`, blocks are read only from the page cache, and each one uses up a read.
+    explicit ReadScope(int* reads_left) : reads_left_(reads_left) { current_ = this; }
+    ~ReadScope() { current_ = nullptr; }
+    ReadScope(const ReadScope&) = delete;
+    ReadScope& operator=(const ReadScope&) = delete;
+
+    static ReadScope* current() { return current_; }
+
+    /// Reads one block with its trailer.
+    rocksdb::IOStatus read_block(const ReadFile& file, const std::string& path, std::uint64_t offset,
+                                 std::size_t length, Bytes& out);
+    /// The first failure in this scope if there was one, and otherwise what RocksDB has reported.
+    rocksdb::Status outcome(const rocksdb::Status& reported) const { return failure_.ok() ? reported : failure_; }
+
+private:
+    static inline thread_local ReadScope* current_ = nullptr;
+    int* reads_left_;
+    rocksdb::Status failure_;
+};
+
+}  // namespace ashlar::rocks
