@@ -131,7 +131,7 @@ std::vector<port::HotKeyReport> RingChanges::hot_keys() const {
     return out;
 }
 
-std::vector<LostKeys> RingChanges::lost(const RingEdit& edit, const DataSpread& spread, AtStake what) const {
+std::vector<LostKeys> RingChanges::lost_keys(const RingEdit& edit, const DataSpread& spread, AtStake what) const {
     std::vector<NodeId> incomplete;
     for (const Member& member : agreed().members()) {
         const wire::RosterEntry* entry = parts_.members.entry(member.node);
@@ -147,16 +147,16 @@ Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
         if (parts_.members.state(node) != PeerState::down)
             return fail(Code::conflict, names_.name_of(node) + " is up again: run `ashlar cluster plan` without it");
     const std::string dead = names_.list_of(edit.dead);
-    if (auto kept = check_loss(lost(edit, spread, AtStake::keys), dead, allow); !kept) return kept;
-    return check_last_writes(lost(edit, spread, AtStake::last_writes), dead, allow);
+    if (auto kept = check_loss(lost_keys(edit, spread, AtStake::keys), dead, allow); !kept) return kept;
+    return check_last_writes(lost_keys(edit, spread, AtStake::last_writes), dead, allow);
 }
 
 /// What cannot be undone.
 std::vector<std::string> RingChanges::warnings_of(const PlanDraft& draft) const {
     std::vector<std::string> out;
     if (consensus::leaves_no_majority(agreed().voters(), draft.edit.dead)) {
-        out = lost_data_warnings(lost(draft.edit, draft.spread, AtStake::keys),
-                                 lost(draft.edit, draft.spread, AtStake::last_writes));
+        out = lost_data_warnings(lost_keys(draft.edit, draft.spread, AtStake::keys),
+                                 lost_keys(draft.edit, draft.spread, AtStake::last_writes));
         out.push_back(lost_changes_warning(agreed(), parts_.members, draft.edit.dead));
     }
     if (!draft.edit.dead.empty())

@@ -56,7 +56,7 @@ private:
     Result<void> offer(PlanDraft& draft, const port::RingRequest& asked);
     NamedMachines machines() const { return {parts_.changes, parts_.members}; }
     std::vector<port::HotKeyReport> hot_keys() const;
-    std::vector<LostKeys> lost(const RingEdit& edit, const DataSpread& spread, AtStake what) const;
+    std::vector<LostKeys> lost_keys(const RingEdit& edit, const DataSpread& spread, AtStake what) const;
     /// Whether this edit can still be agreed, and loses no data that its operator has not allowed it to.
     Result<void> check(const RingEdit& edit, const DataSpread& spread, const std::vector<std::string>& allow) const;
     void commit(const port::Turn& turn, const port::AdminRequest& request, std::uint64_t plan);

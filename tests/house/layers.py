@@ -57,23 +57,23 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*([<"][^>"]+[>"])', re.M)
 violations = []
 
 
-def violation(path, why):
+def violation(path: object, why: str) -> None:
     violations.append(f"{path}: {why}")
 
 
-def includes_of(path):
+def includes_of(path: pathlib.Path) -> list[str]:
     return INCLUDE.findall(path.read_text(errors="replace"))
 
 
-def sources(folder):
+def sources(folder: pathlib.Path) -> list[pathlib.Path]:
     return sorted(p for p in folder.rglob("*") if p.suffix in {".h", ".cc"})
 
 
-def module_of(path):
+def module_of(path: str) -> str:
     return path.removeprefix("kernel/").removeprefix("core/").split("/")[0]
 
 
-def check_layers(root):
+def check_layers(root: pathlib.Path) -> None:
     paths = [str(path.relative_to(root)) for path in sources(root / "kernel") + sources(root / "server")]
     for module in sorted(set(LAYERS) - set(map(module_of, paths))):
         violation("tests/house/layers.py", f"gives a layer to '{module}', which has no sources")
@@ -94,7 +94,7 @@ def check_layers(root):
                 violation(path, f"includes {include}: deterministic code must not use a clock, thread, socket, file or random source")
 
 
-def check_plugins(root):
+def check_plugins(root: pathlib.Path) -> None:
     for path in sources(root / "plugins"):
         relative = path.relative_to(root)
         own = "/".join(relative.parts[1:3])
@@ -109,7 +109,7 @@ def check_plugins(root):
                     violation(relative, f"includes {include}: a plugin reaches the world only through its Host")
 
 
-def check_interfaces(root):
+def check_interfaces(root: pathlib.Path) -> None:
     for path in sources(root / "interfaces"):
         relative = path.relative_to(root)
         for include in includes_of(path):
@@ -123,7 +123,7 @@ def check_interfaces(root):
                 violation(relative, f"includes {include}: the contracts touch neither the world nor libraries")
 
 
-def check_symbols(build, libraries):
+def check_symbols(build: pathlib.Path, libraries: list[str]) -> None:
     for library in libraries:
         listing = subprocess.run(["nm", "-C", "-u", library], capture_output=True, text=True, check=True).stdout
         for line in listing.splitlines():
@@ -132,7 +132,7 @@ def check_symbols(build, libraries):
                 violation(pathlib.Path(library).relative_to(build), f"links against {symbol}")
 
 
-def main():
+def main() -> None:
     what, root = sys.argv[1], pathlib.Path(sys.argv[2]).resolve()
     if what == "includes":
         check_layers(root)

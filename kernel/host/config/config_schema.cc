@@ -308,8 +308,9 @@ constexpr std::array conflict_resolver{
                 "List of the resolvers that tables may use. If empty, all installed resolvers are loaded."},
 };
 constexpr std::array storage_engine{
-    SettingSpec{"use", text, "lsm", 0, 0, nullptr,
-                "Name of the storage engine plugin. Once the node has data, a change needs `ashlard --convert-engine`."},
+    SettingSpec{
+        "use", text, "lsm", 0, 0, nullptr,
+        "Name of the storage engine plugin. Once the node has data, a change needs `ashlard --convert-engine`."},
 };
 
 }  // namespace
