@@ -1,8 +1,8 @@
 // The newest purge permit of each partition: tombstones written before it may be purged.
 //
 // A permit is valid for ever (purge_proofs.h), so only the newest counts. One that claims more than the grace period
-// allows by this node's clock is reduced. Each new permit is passed to the engine, which stores it durably; this copy
-// is in memory. Loop only.
+// allows by this node's clock is reduced. Each new permit is passed to the engine, which need not store it: this
+// copy is lost at a restart too, so the next proof is passed on again. Loop only.
 #pragma once
 
 #include <map>
