@@ -19,6 +19,7 @@ constexpr Instant not_armed{INT64_MAX};
 constexpr Duration stall = seconds(1);
 /// Pause after a failed accept, most likely for lack of descriptors.
 constexpr Duration accept_rest = milliseconds(500);
+constexpr std::size_t links_ticked_singly = 16;
 
 }  // namespace
 
@@ -316,8 +317,9 @@ void RequestTransport::tick() {
     }
     next = std::min(next, redial(time));
     if (!accepting_ && acceptor_.is_open()) accept();
-    // Every tick visits all links, so a node with many of them lets their deadlines gather.
-    const Duration least = has_many_links() ? microseconds(limits_.heartbeat.us / 8) : milliseconds(1);
+    // Every tick wakes the node and visits all links, so a node with many of them lets their deadlines gather.
+    const bool gathers = has_many_links() || connections_.size() > links_ticked_singly;
+    const Duration least = gathers ? microseconds(limits_.heartbeat.us / 8) : milliseconds(1);
     wake_by(std::max(next, time + least));
 }
 

@@ -31,7 +31,12 @@ NodeLoop::NodeLoop(Reactor& reactor, ReplyWriter answers, std::uint32_t read_thr
     reactor_.on_wake([this] { take_finished(); });
     reactor_.on_alarm([this] {
         wakes_at_ = not_armed;
+        // Woken polls all timers, as TurnEnded does. A node that got both would take the second for a busy turn, put
+        // its timers off and ask to be woken again soon, so it would never become idle.
+        const bool had_events = stepped_;
         step(port::Woken{});
+        stepped_ = had_events;
+        if (const auto busy = busy_.measure(reactor_.now().steady)) step(port::BusyMeasured{*busy, clients_()});
     });
     reactor_.on_stall([this](const port::Stall& stall) {
         // The reactor also runs while the node is starting.

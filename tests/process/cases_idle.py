@@ -1,0 +1,22 @@
+"""A node without work must sleep, because a machine may run dozens of them."""
+
+import pathlib
+import re
+import time
+
+from harness import OneNode, wait_until
+
+
+class Idle(OneNode):
+    def sleeps(self):
+        """How often the event loop has gone to sleep so far."""
+        status = pathlib.Path("/proc/%d/status" % self.daemon.process.pid).read_text()
+        return int(re.search(r"^voluntary_ctxt_switches:\s*(\d+)", status, re.M).group(1))
+
+    def test_the_event_loop_of_an_idle_node_wakes_only_for_its_timers(self):
+        def is_quiet():
+            before, began = self.sleeps(), time.monotonic()
+            time.sleep(2)
+            return self.sleeps() - before < 25 * (time.monotonic() - began)
+
+        wait_until("fewer than 25 wake-ups a second", is_quiet)
