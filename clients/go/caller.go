@@ -238,8 +238,8 @@ func (c *caller) pause(l *limit, wait time.Duration) error {
 // errAgain: nothing was sent, and another node may own the key now.
 var errAgain = &lost{}
 
-// try asks one node once.
-func (c *caller) try(l *limit, n *node, stay bool, q *request, trace string, out *found) (*failure, int, *lost) {
+// try asks one node once. isGuess means that the node was chosen before the first ring was known.
+func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace string, out *found) (*failure, int, *lost) {
 	if why := n.turn(l, stay); why != nil {
 		return nil, 0, why
 	}
@@ -262,6 +262,10 @@ func (c *caller) try(l *limit, n *node, stay bool, q *request, trace string, out
 	}
 	if c.outdated(made.hello.epoch) {
 		n.giveAfter(made, c.learn(l, made, made.hello.epoch))
+		return nil, 0, errAgain
+	}
+	if isGuess && c.ring.Load().epoch > 0 { // The ring has arrived while this call was connecting.
+		n.give(made, true)
 		return nil, 0, errAgain
 	}
 	made.out.begin(q.call, made.next())

@@ -79,6 +79,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		if !s.isBound() {
 			s.next = nil // it may have failed or left meanwhile
 		}
+		isGuess := n == nil && s.ring.Load().epoch == 0
 		if n == nil {
 			n = s.choose(s.q, s.asked, s.knownFirst)
 		}
@@ -89,7 +90,7 @@ func (s *sending) ask(out *found) (*node, *setback) {
 		if s.options.OnCall != nil {
 			began = time.Now()
 		}
-		said, sent, fault := s.try(s.l, n, s.isBound(), s.q, s.trace, out)
+		said, sent, fault := s.try(s.l, n, s.isBound(), isGuess, s.q, s.trace, out)
 		if fault == errAgain {
 			if s.l.left() > 0 && s.l.ctx.Err() == nil {
 				continue

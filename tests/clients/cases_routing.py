@@ -137,6 +137,7 @@ def first_operations_wait_for_the_ring(t: Trial) -> None:
     """Elsewhere than at the key's owner a repeat could count them twice."""
     for node in t.nodes:
         node.does(ring=[answer(after=0.5)])
+    t.nodes[3].does(hello=[answer(after=1.5)])  # The calls that chose this node are still connecting when the ring arrives.
     answers = t.ask("many", calls=[{"do": "operate", "key": "n", "type": "counter", "steps": [["increment", 1]]}] * 40)
     expect(all("ok" in one for one in answers), f"not all were taken: {[one for one in answers if 'ok' not in one][:2]}")
     elsewhere = [one for one in t.calls("put") if one.node is not t.nodes[0]]

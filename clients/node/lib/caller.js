@@ -158,6 +158,7 @@ class Caller {
     const fail = what => failure(what, { code, tries, unsure, limit, settle: settles() })
 
     attempts: for (;;) {
+      const isGuess = !only && !again && this.ring.epoch === 0n
       /** @type {Node} */
       const node = only ?? again ?? this.#choose(request, asked, knownFirst)
       again = undefined
@@ -194,6 +195,7 @@ class Caller {
           await this.#learner.renew(connection, seen, limit)
           continue // perhaps another node owns the key
         }
+        if (isGuess && this.ring.epoch !== 0n) continue // the ring has arrived while this call was connecting
         if (limit.left <= 0) { // the program did something else meanwhile
           queued = true
           throw new Over('the timeout expired before the request could be sent')
