@@ -92,7 +92,6 @@ class DefaultTable(WithWorkspace):
         cli = Cli(daemon)
         self.assertIn(b"commands that name no table will fail", cli("table", "rename", "default", "old").stderr)
         self.assertIn(b"engine setting was ignored", cli("table", "create", "new", "--resolver", "last_write_wins", "--engine", "memory").stderr)
-        self.assertNotIn(b"--engine", cli("table", "create", "--help").stdout)
         self.assertEqual(cli("table", "rename", "new", "default").returncode, 0)
         daemon.kill()
         daemon.start("--set", "conflict_resolver.use=last_write_wins")

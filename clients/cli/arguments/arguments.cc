@@ -105,7 +105,6 @@ void Grammar::add(CLI::App& app, const Option& option) {
     added->required(option.is_required);
     if (option.is_in_order) added->trigger_on_parse()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
     if (option.is_default_shown) added->default_str(option.usual);
-    if (option.is_hidden) added->group("");
     if (!option.variable.empty()) added->envname(option.variable);
     if (!option.excluded.empty()) added->excludes(app.get_option(option.excluded));
     if (!option.value_name.empty()) added->type_name(option.value_name);

@@ -56,7 +56,7 @@ std::vector<Candidate> options_of(const CLI::App* app) {
         for (const CLI::Option* option : app->get_options())
             for (const std::string& name : option->get_lnames()) {
                 const bool is_again = std::ranges::find(out, "--" + name, &Candidate::word) != out.end();
-                if (!is_again && !option->get_group().empty()) out.push_back({"--" + name, option->get_description()});
+                if (!is_again) out.push_back({"--" + name, option->get_description()});
             }
     return out;
 }

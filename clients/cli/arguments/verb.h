@@ -33,8 +33,6 @@ struct Option {
     /// It may be given several times, and is taken in the order of the command line.
     Option& in_order() { return set(is_in_order, true); }
     Option& shows_default() { return set(is_default_shown, true); }
-    /// It is accepted, but appears neither in the help nor in completion.
-    Option& hidden(bool hides) { return set(is_hidden, hides); }
     Option& or_variable(std::string name) { return set(variable, std::move(name)); }
     /// An option that was described before it.
     Option& excludes(std::string name) { return set(excluded, std::move(name)); }
@@ -49,7 +47,7 @@ struct Option {
     std::string usual = {}, variable = {}, excluded = {}, value_name = {};
     std::vector<std::string> words = {};
     Offers offered = Offers::nothing;
-    bool is_required = false, is_in_order = false, is_default_shown = false, is_hidden = false;
+    bool is_required = false, is_in_order = false, is_default_shown = false;
 
 private:
     template <class Member>

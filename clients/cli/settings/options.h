@@ -21,8 +21,7 @@ void setting_options(Verb& verb, const kit::Setting<Owner> (&rows)[count], Sets 
         if (row.is_switch())
             verb.option(option, &is_on, about);
         else
-            verb.option(option, &text, about + (row.is_list() ? " (a,b replaces the list; +a,-b edits it)" : ""))
-                .hidden(row.use == kit::Use::obsolete);
+            verb.option(option, &text, about + (row.is_list() ? " (a,b replaces the list; +a,-b edits it)" : ""));
         // An empty value may be a variable that was not set, and is refused.
         if (row.is_list() && sets == Sets::of_existing_one)
             verb.option("--no-" + option.substr(2), &is_emptied, "Clear the " + option + " list").excludes(option);
