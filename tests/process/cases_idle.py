@@ -4,7 +4,7 @@ import pathlib
 import re
 import time
 
-from harness import OneNode, wait_until
+from harness import OneNode
 
 
 class Idle(OneNode):
@@ -19,4 +19,5 @@ class Idle(OneNode):
             time.sleep(2)
             return self.sleeps() - before < 25 * (time.monotonic() - began)
 
-        wait_until("fewer than 25 wake-ups a second", is_quiet)
+        # Load can only lower the count, so many attempts would let a restless node pass. The first may overlap with the start.
+        self.assertTrue(any(is_quiet() for _ in range(3)), "the loop woke up more than 25 times a second")
