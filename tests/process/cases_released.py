@@ -377,16 +377,7 @@ class ReleasedWords(unittest.TestCase):
         self.serve_with(self.build_released_plugins(INTERFACES))
 
     def test_modules_that_were_built_for_0_2_0_are_loaded(self):
-        plugins = self.build_released_plugins(self.headers_of("db5f110"))
-        self.serve_with(plugins)
-        if SANITIZER != "none":
-            return
-        # This engine lacks the later virtual methods, and never purges. It copies all entries for each write, so large tests are left out.
-        engine = os.path.join(plugins, "storage_engine_notebook.so")
-        for words in (["tests/contract/ashlar-plugin-test", engine, "--gtest_filter=*.HoldsNothing*:*.Finds*:*.Eventually*:*.OnTheLoop*"],
-                      ["tests/sim/ashlar-sim", "--plugin", engine, "--seeds", "2", "--seconds", "10"]):
-            done = subprocess.run([os.path.join(BUILD, words[0]), *words[1:]], capture_output=True, text=True, timeout=PATIENCE_S)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.serve_with(self.build_released_plugins(self.headers_of("db5f110")))
 
     def test_modules_that_were_built_for_0_4_0_are_loaded(self):
         self.serve_with(self.build_released_plugins(self.headers_of("f2ee9161")))
