@@ -77,7 +77,7 @@ private:
     Instant next_report_;
 };
 
-/// The defaults of an engine are fitted to the machine's memory only if it is the one in use.
+/// A configuration reports the disk reserve only of the engine that it uses, so each engine gets its own.
 void InstalledEngines::read_settings() {
     for (const std::string& engine : setup_.registry.names(PluginKind::storage_engine)) {
         Flags flags = flags_;
