@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Same seed, same trace, whoever compiled the simulator and how: runs the same seeds with two builds of it."""
+import os
 import re
 import subprocess
 import sys
@@ -12,7 +13,8 @@ RECIPES = [["--engine", "lsm", "--seeds", "6"],
 
 
 def traces(program, recipe):
-    ran = subprocess.run([program, "--jobs", "2", *recipe], capture_output=True, text=True, check=False)
+    whole = {name: value for name, value in os.environ.items() if name != "ASHLAR_SIM_HALF"}  # The recipes are short already.
+    ran = subprocess.run([program, "--jobs", "2", *recipe], capture_output=True, text=True, check=False, env=whole)
     found = re.search(r"traces ([0-9a-f]{16})", ran.stdout)
     if ran.returncode != 0 or not found:
         sys.exit(f"{program} {' '.join(recipe)} ended with {ran.returncode}:\n{ran.stdout}{ran.stderr}")
