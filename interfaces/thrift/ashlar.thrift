@@ -30,7 +30,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 8
+const i32 API_VERSION = 9
 
 /** The `status` of a successful response or batch item. */
 const i32 STATUS_OK = 1
@@ -83,7 +83,10 @@ const i32 ERROR_NO_SPACE = 6
 const i32 ERROR_IO = 7
 /** Stored data is damaged. Retry on another node. */
 const i32 ERROR_CORRUPT = 8
-/** The object to create already exists or, in a serial table, the key has changed since the context was read. */
+/**
+ * The object to create already exists, a key of a serial table has changed since the context was read, or a position
+ * belongs to another change feed.
+ */
 const i32 ERROR_CONFLICT = 9
 /** The node or the table does not support the request. Do not retry. */
 const i32 ERROR_UNSUPPORTED = 10
@@ -609,6 +612,92 @@ struct IncrementResponse {
   4: Achieved achieved
 }
 
+/**
+ * Waits until a key or a key group may have changed. The call returns no data. To watch a key, call it without a mark,
+ * read the key, and then repeat both steps with the mark of the latest response. A write that arrives between the two
+ * calls is not missed. The call works in every table, and needs the read permission. Since API_VERSION 9.
+ *
+ * A node responds to the requests of one connection in order, so use a separate connection for this call.
+ */
+struct WaitRequest {
+  1: string table
+  /** The key or, with `group`, a prefix that lies within one key group, as in ScanRequest.prefix. */
+  2: binary key
+  3: optional bool group
+  /** WaitResponse.mark of the previous call. Without it, or with that of another node, the call does not wait. */
+  4: optional binary mark
+  /** The longest time to wait, in milliseconds. It is capped at 30,000. The expiry of a value does not end a wait. */
+  5: i32 wait_ms = 0
+}
+struct WaitResponse {
+  1: i32 status
+  2: binary mark
+  /**
+   * False if the time passed without a write, so that there is no need to read again. True does not prove a write: a
+   * wait also ends when the cluster metadata changes or a replica fails, and at least once every 30 seconds.
+   */
+  3: bool changed
+}
+
+/**
+ * Reads the next page of a table's change feed (docs/change_feed.md). The call needs the read permission, and may be
+ * repeated with the same position at any node. Since API_VERSION 9.
+ *
+ * It fails with ERROR_UNSUPPORTED if the table has no feed, with ERROR_INVALID_REQUEST if the position is damaged, and
+ * with ERROR_CONFLICT if the position belongs to another cluster, table, share, consistency level or data centre.
+ */
+struct ChangesRequest {
+  1: string table
+  /** ChangesResponse.position of the last page that was processed. If absent, the feed begins with a snapshot. */
+  2: optional binary position
+  /** The maximum number of changes in this page; 0 selects the node's default. */
+  3: i32 limit = 0
+  /**
+   * Follow only share number `share` of `shares` equal ranges of tokens, counting from 1. `shares` is at most 65,536.
+   * A position is valid for its own share and for any share that lies within it. Without these fields, the call
+   * follows the whole table.
+   */
+  4: optional i32 share
+  5: optional i32 shares
+  /**
+   * If there are no changes, wait for one at most this many milliseconds. It is capped at 30,000, and is added to the
+   * timeout. A wait may end early with an empty page. Use a separate connection, as for WaitRequest.
+   */
+  6: i32 wait_ms = 0
+  /** Without a position: skip the first snapshot, and deliver only the keys that change from now on. */
+  7: optional bool from_now
+  /**
+   * The consistency level is LEVEL_QUORUM or LEVEL_LOCAL_QUORUM. By default it is that of the position or, without
+   * one, LEVEL_LOCAL_QUORUM if the table's read level is a local one.
+   */
+  8: optional RequestOptions options
+}
+struct ChangesResponse {
+  1: i32 status
+  /** The current state of keys that may have changed, each key once. A key without values does not exist. */
+  2: list<ScanEntry> changes
+  /** Store this after the page has been processed. */
+  3: binary position
+  /** A snapshot begins before the changes of this page. It replaces one that has not ended. */
+  4: bool snapshot_begins
+  /**
+   * The snapshot ends after the changes of this page. Any key of the share that has not been delivered since the
+   * snapshot began does not exist.
+   */
+  5: bool snapshot_ends
+  /**
+   * No snapshot is in progress, and all changes that the reachable nodes have recorded were delivered. If `wait_ms` was
+   * 0, these include every write that such a node had stored when the call began.
+   */
+  6: bool caught_up
+  /** The age in microseconds of the oldest recorded change that has not been delivered, or 0 if there is none. */
+  7: i64 lag_us
+  /** The number of nodes whose changes could not be read for this page. */
+  8: i32 unreachable
+  /** While a snapshot is in progress: how many thousandths of the share's tokens it has covered. */
+  9: optional i32 snapshot_milli
+}
+
 service Ashlar {
   HelloResponse hello(1: HelloRequest request) throws (1: StoreError failure)
   GetResponse get(1: GetRequest request) throws (1: StoreError failure)
@@ -622,4 +711,6 @@ service Ashlar {
   RingResponse ring(1: RingRequest request) throws (1: StoreError failure)
   SettleResponse settle(1: SettleRequest request) throws (1: StoreError failure)
   IncrementResponse increment(1: IncrementRequest request) throws (1: StoreError failure)
+  WaitResponse wait_for_write(1: WaitRequest request) throws (1: StoreError failure)
+  ChangesResponse changes(1: ChangesRequest request) throws (1: StoreError failure)
 }
