@@ -3,7 +3,7 @@
 package ashlar
 
 const (
-	apiVersion           = 8
+	apiVersion           = 9
 	errorInvalidRequest  = 1
 	errorUnavailable     = 2
 	errorTimedOut        = 3

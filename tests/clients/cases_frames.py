@@ -8,13 +8,14 @@ import json
 import pathlib
 
 import contract
-from scripted_node import Arrival, answer, as_written
+from scripted_node import Arrival, answer, as_written, error
 from trial import Trial, case, expect
 
 ALL = json.loads((pathlib.Path(__file__).parent / "frames.json").read_text())
 BEFORE = [one for one in ALL if one["call"] in ("hello", "ring")]
 INCREMENTS = [one for one in ALL if one["call"] == "increment"]
-SAMPLES = [one for one in ALL if one not in BEFORE + INCREMENTS]
+WAITS = [one for one in ALL if one["call"] in ("wait_for_write", "changes")]
+SAMPLES = [one for one in ALL if one not in BEFORE + INCREMENTS + WAITS]
 
 
 def comparable(arrival: Arrival) -> str:
@@ -31,6 +32,9 @@ def comparable(arrival: Arrival) -> str:
     if "expires_us" in arrival.request:  # then the seconds are what is left until that time
         field = b"\x0a\0" + (b"\5" if arrival.call == "put_if" else b"\6")
         frame = frame.replace(field + contract.write("i64", arrival.request.get("ttl_s", 0)), field + bytes(8))
+    if "wait_ms" in arrival.request:
+        field = b"\x08\0" + (b"\6" if arrival.call == "changes" else b"\5")
+        frame = frame.replace(field + contract.write("i32", arrival.request["wait_ms"]), field + bytes(4))
     return (len(frame).to_bytes(4, "big") + frame).hex()
 
 
@@ -62,3 +66,18 @@ def increment_frames_as_written(t: Trial) -> None:
         sent = comparable(t.calls("increment")[-1])
         expect(sent == sample["request"], f"{sample['do']} is written as\n    {sent} and not\n    {sample['request']}")
         expect(said == sample["says"], f"{sample['do']} gives {said} and not {sample['says']}")
+
+
+@case(trace="00-trace-01")
+def wait_frames_as_written(t: Trial) -> None:
+    t.nodes[0].does(**{one["call"]: [as_written(bytes.fromhex(one["answer"]))] for one in SAMPLES if one["call"] in ("get", "scan")})
+    for sample in WAITS:
+        call = sample["call"]
+        before = len(t.calls(call))
+        t.nodes[0].does(**{call: [as_written(bytes.fromhex(sample["answer"])), error("NOT_FOUND")]})
+        t.ask(**sample["do"])
+        said = t.ask("next", count=3 if call == "changes" else 1)
+        t.ask("next", fails="rejected")
+        sent = comparable(t.calls(call)[before + (call == "wait_for_write")])
+        expect(sent == sample["request"], f"{sample['do']} is written as\n    {sent} and not\n    {sample['request']}")
+        expect(said == sample.get("says", said), f"{sample['do']} gives {said} and not {sample.get('says')}")

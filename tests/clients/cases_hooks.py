@@ -1,10 +1,9 @@
 """Hooks that fail, and calls that the application gives up."""
 from __future__ import annotations
 
-from cases_locks import until
 from scripted_node import Arrival, error, hang
 from scripted_serial import Serial
-from trial import Trial, case, expect
+from trial import Trial, case, expect, until
 
 
 @case(hooks="fail", values="text")

@@ -3,20 +3,13 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable
 
-from scripted_node import Arrival, error, hang
+from scripted_node import Arrival, error, hang, unknown_method
 from scripted_serial import Serial
-from trial import PATIENCE, Trial, case, expect
+from scripted_waits import waits_for
+from trial import Trial, case, expect, until
 
 TTL = 15  # seconds, of a lock that must stay: a busy machine has two thirds of that for a renewal
-
-
-def until(what: str, holds: Callable[[], object], seconds: float = PATIENCE) -> None:
-    end = time.monotonic() + seconds
-    while not holds() and time.monotonic() < end:
-        time.sleep(0.05)
-    expect(holds(), what)
 
 
 @case()
@@ -51,7 +44,7 @@ def lock_is_waited_for(t: Trial) -> None:
     def released(arrival: Arrival) -> None:
         table.values.clear()
         table.serves(arrival)
-    table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves])
+    table.fates(get=[table.serves, error("NO_SPACE"), released, table.serves], wait_for_write=[unknown_method])  # An older node is polled.
     expect(t.ask("lock", key="a", ttl_s=TTL, wait_ms=30_000) == table.values[b"a"].written, "another token")
 
 
@@ -124,3 +117,37 @@ def lock_that_cannot_be_removed(t: Trial) -> None:
     t.ask("release")
     expect(any("3600" in line or "1h0m0s" in line for line in t.ask("log")), "the log does not say when it ends")
     t.ask("lock", key="b", ttl_s=3600)
+
+
+@case()
+def lock_is_handed_over_without_polling(t: Trial) -> None:
+    """The holder's lease has an hour left, so only the release can wake the waiter."""
+    table = Serial(t.nodes)
+    table.store(b"a", b"of another", expires_us=int((time.time() + 3600) * 1e6))
+    t.ask("start", calls=[{"do": "lock", "key": "a", "ttl_s": 3600, "wait_ms": 600_000}])
+    until("it does not wait at the node", lambda: any(one.request["wait_ms"] for one in t.calls("wait_for_write")))
+    before = len(t.calls("get"))
+    time.sleep(1.2)
+    expect(len(t.calls("get")) - before <= 1, "it polls although the node would wake it")
+    table.values.clear()
+    expect(t.ask("finish") == [{"ok": table.values[b"a"].written}], "it did not get the lock")
+
+
+@case()
+def lock_waiter_wakes_when_the_lease_expires(t: Trial) -> None:
+    """Expiry ends no wait. A waiter whose waits are refused polls instead."""
+    table, end = Serial(t.nodes), time.time() + 1
+    table.store(b"a", b"of another", expires_us=int(end * 1e6))
+
+    def expiring(arrival: Arrival) -> None:
+        if time.time() > end:
+            table.values.pop(arrival.request["key"], None)
+        table.serves(arrival)
+    table.fates(get=[expiring], wait_for_write=[waits_for(lambda: 0)])
+    t.ask("lock", key="a", ttl_s=3600, wait_ms=600_000)
+    longest = max((one.request["wait_ms"] for one in t.calls("wait_for_write")), default=0)
+    expect(longest <= 2500, f"it asked to wait {longest} ms for a lease that had a second left")
+    table.store(b"b", b"of another")
+    end = time.time() + 0.5
+    table.fates(wait_for_write=[error("OVERLOADED")])
+    t.ask("lock", key="b", ttl_s=3600, wait_ms=600_000)

@@ -60,6 +60,7 @@ def level(number: int, replicas: int | None = None) -> dict[str, Any]:
 
 
 WRITTEN: dict[str, Any] = {"table": "t", "key": b"cup", "value": b"tea"}
+ENTRY = {"key": "cup", "exists": True, "value": "tea", "written_ms": 1700000000000, "expires_ms": END // 1000}
 INCREMENT = bytes.fromhex("cd63726474010100010a")
 
 # What the library is told, the call that it makes of it, and what it says about the answer.
@@ -95,6 +96,14 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
     ({"do": "increment", "key": "cup", "by": "1"}, "increment", t.IncrementRequest("t", b"cup", 1, options=options(True)), "7"),
     ({"do": "increment", "key": "cup", "by": "-2", "min": "0", "max": str(2**63 - 1), "ttl_s": 60}, "increment",
      t.IncrementRequest("t", b"cup", -2, min=0, max=2**63 - 1, ttl_s=60, options=options(True)), "7"),
+    # The case wait-frames-as-written has these. It puts zeros in the place of wait_ms, and compares the second wait of a watch.
+    ({"do": "watch", "key": "cup"}, "wait_for_write", t.WaitRequest("t", b"cup", mark=b"mark"), [ENTRY]),
+    ({"do": "watch_group", "prefix": "cu"}, "wait_for_write", t.WaitRequest("t", b"cu", group=True, mark=b"mark"), [[ENTRY]]),
+    ({"do": "changes", "from_now": True}, "changes", t.ChangesRequest("t", from_now=True, options=options()), ...),
+    ({"do": "changes", "since": "before", "share": [3, 8], "consistency": "local_quorum"}, "changes",
+     t.ChangesRequest("t", b"before", share=3, shares=8, options=options(**level(8))),
+     [{"kind": "snapshot_begin", "position": "before"}, {"kind": "change", "key": "cup", "entry": ENTRY, "position": "before"},
+      {"kind": "snapshot_end", "position": "position"}]),
     # What comes before a call: the suite puts `client` in the place of the library's name, and has a newer ring asked for.
     ({"do": "get", "key": "cup"}, "hello", t.HelloRequest("client", API_VERSION), ...),
     ({"do": "get", "key": "cup"}, "ring", t.RingRequest(epoch=1, addresses=7), ...),
@@ -102,7 +111,8 @@ SAMPLES: list[tuple[dict[str, Any], str, Any, Any]] = [
 # What the fields of an answer hold, by their names; the others get a value of their type. All are set, so those to come as well.
 ANSWERS: dict[str, Any] = {"status": 1, "outcome": 1, "value": b"tea", "key": b"cup", "context": CONTEXT, "epoch": 1, "expires_us": END, "kind": "plain",
                            "written_us": 1_700_000_000_000_000, "error_code": None, "detail": None, "retry_safe": None, "retry_after_ms": None,
-                           "may_have_landed": None, "page": None, "stored": True, "found": True, "group_by": b"/", "serial": False,
+                           "may_have_landed": None, "page": None, "mark": b"mark", "position": b"position",
+                           "stored": True, "found": True, "group_by": b"/", "serial": False,
                            # The suite puts the node's own port there.
                            "address": "127.0.0.1:00000", "partitioner": "equal_partitions", "first": "0" * 16, "owner": 0}
 

@@ -18,6 +18,7 @@ import cases_addresses  # noqa: F401
 import cases_answers  # noqa: F401
 import cases_certificates  # noqa: F401
 import cases_connections  # noqa: F401
+import cases_feeds  # noqa: F401
 import cases_frames  # noqa: F401
 import cases_groups  # noqa: F401
 import cases_hooks  # noqa: F401
@@ -31,6 +32,7 @@ import cases_serial  # noqa: F401
 import cases_siblings  # noqa: F401
 import cases_tables  # noqa: F401
 import cases_touch  # noqa: F401
+import cases_watches  # noqa: F401
 import cases_writes  # noqa: F401
 from trial import CASES, Case, run
 

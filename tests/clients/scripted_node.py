@@ -7,6 +7,7 @@ standard answer: a ring in which all nodes of the case own every key in their or
 """
 from __future__ import annotations
 
+import contextlib
 import os
 import socket
 import ssl
@@ -34,6 +35,14 @@ class Arrival:
         self.request, end = contract.read(contract.CALLS[self.call][0], frame, 15 + size)
         if frame[end:] != b"\0":
             raise ValueError(f"bytes after the request: {frame[end:][:40]!r}")
+
+    def is_open(self) -> bool:
+        return is_open(self.plug)
+
+    def cut(self) -> None:
+        """Closes the connection of this request from outside its step."""
+        with contextlib.suppress(OSError):
+            self.plug.shutdown(socket.SHUT_RDWR)
 
     def send(self, result: bytes, kind: int = 2, number: bytes = b"") -> None:
         self.plug.sendall(self.framed(result, kind, number))
@@ -144,6 +153,9 @@ class Node:
             "increment": lambda: {"status": 1, "outcome": contract.CONSTANTS["INCREMENT_APPLIED"], "value": 42, "achieved": achieved},
             "set_table": lambda: answers["create_table"](),
             "scan": lambda: {"status": 1, "entries": [{"key": "cup", **found}], "achieved": achieved},
+            "wait_for_write": lambda: {"status": 1, "mark": context, "changed": True},
+            "changes": lambda: {"status": 1, "changes": [], "position": request.get("position", "now"), "snapshot_begins": False,
+                                "snapshot_ends": False, "caught_up": True, "lag_us": 0, "unreachable": 0},
         }
         return answers[arrival.call]()
 

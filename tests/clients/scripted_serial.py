@@ -12,11 +12,13 @@ from typing import Any, NamedTuple
 
 from contract import CONSTANTS
 from scripted_node import Arrival, Node, Step, answer, error, in_turn, value
+from scripted_waits import waits_for
 
 
 class Held(NamedTuple):
     data: bytes
     written: int
+    expires: int | None = None
 
     @property
     def context(self) -> bytes:
@@ -32,17 +34,18 @@ class Serial:
         self.sums: dict[tuple[bytes, bytes], int] = {}  # the results of the increments among them
         self.time = 1_900_000_000_000_000
         usual: list[Step] = [self.serves]
-        self.fates(get=usual, put=usual, put_if=usual, remove=usual, settle=usual, increment=usual)
+        self.fates(get=usual, put=usual, put_if=usual, remove=usual, settle=usual, increment=usual,
+                   wait_for_write=[waits_for(lambda: (self.time, len(self.values)))])
 
     def fates(self, **script: list[Step]) -> None:
         shared = {call: [in_turn(*steps)] for call, steps in script.items()}
         for node in self.nodes:
             node.does(**shared)
 
-    def store(self, key: bytes, data: bytes) -> Held:
+    def store(self, key: bytes, data: bytes, expires_us: int | None = None) -> Held:
         with self.lock:
             self.time += 1
-            self.values[key] = Held(data, self.time)
+            self.values[key] = Held(data, self.time, expires_us)
             return self.values[key]
 
     def apply(self, arrival: Arrival) -> Step:
@@ -50,7 +53,8 @@ class Serial:
         with self.lock:
             there = self.values.get(asked["key"])
             if arrival.call == "get":  # as the contract allows, the context of nothing has no bytes
-                return answer(serial=True, values=[value(there.data, written_us=there.written)] if there else [], context=there.context if there else b"")
+                values = [value(there.data, written_us=there.written, expires_us=there.expires)] if there else []
+                return answer(serial=True, values=values, context=there.context if there else b"")
             write = asked["key"], asked.get("request_id") or asked["options"]["request_id"]
             if arrival.call == "settle":
                 return answer(stored=write in self.made, value=self.sums.get(write))

@@ -59,6 +59,13 @@ def expect(holds: object, why: str) -> None:
         raise Failed(why)
 
 
+def until(what: str, holds: Callable[[], object], seconds: float = PATIENCE) -> None:
+    end = time.monotonic() + seconds
+    while not holds() and time.monotonic() < end:
+        time.sleep(0.05)
+    expect(holds(), what)
+
+
 class Program:
     """A library's test program, which runs until end() or stop()."""
 

@@ -1,0 +1,124 @@
+"""Followers of a change feed."""
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from contract import CONSTANTS
+from scripted_node import Arrival, answer, cut, error, half, hang, in_turn, unknown_method
+from scripted_waits import idle, page
+from trial import Trial, case, expect
+
+
+def events(t: Trial, count: int) -> list[tuple[Any, ...]]:
+    """The kind, key, value and position of the next events."""
+    return [(one["kind"], one.get("key"), one.get("entry") and one["entry"].get("siblings", one["entry"].get("value")), one["position"])
+            for one in t.ask("next", count=count)]
+
+
+def positions(t: Trial) -> list[bytes | None]:
+    return [one.request.get("position") for one in t.calls("changes")]
+
+
+@case()
+def feed_positions_are_safe_to_resume_from(t: Trial) -> None:
+    """Only the last event of a page has the page's position. An empty page is an event only if it moves the position."""
+    t.nodes[0].does(changes=[page("p1", snapshot_begins=True), page("p2", {"a": "tea", "b": ["milk", "tea"]}), page("p2"), page("p3"),
+                             page("p4", {"c": None}, snapshot_ends=True, caught_up=True), page("p5", {"a": "coffee"}, caught_up=True), idle])
+    t.ask("changes")
+    said = events(t, 7)
+    expect(said == [("snapshot_begin", None, None, "p1"), ("change", "a", "tea", "p1"), ("change", "b", ["milk", "tea"], "p2"),
+                    ("progress", None, None, "p3"), ("change", "c", None, "p3"), ("snapshot_end", None, None, "p4"),
+                    ("change", "a", "coffee", "p5")], f"the events are {said}")
+    expect(positions(t)[:6] == [None, b"p1", b"p2", b"p2", b"p3", b"p4"], f"the positions sent are {positions(t)}")
+    expect(0 < t.calls("changes")[5].request["wait_ms"] <= 30_000, "a follower that has caught up does not wait at the node")
+
+
+@case(consistency="one", merge="join")
+def feed_ends_when_it_has_caught_up(t: Trial) -> None:
+    """Without `follow` it never waits at the node, so it must pause by itself while the feed is stalled."""
+    first: list[float] = []
+
+    def stalled(arrival: Arrival) -> object:
+        first.append(arrival.at)
+        return (page("p1") if arrival.at < first[0] + 1 else page("p2", {"b": ["tea", "milk"]}, caught_up=True))(arrival)
+    t.nodes[0].does(changes=[page("p1", {"a": "tea", "b": None}), stalled])
+    t.ask("changes", since="p0", follow=False, share=[3, 8])
+    said = events(t, 10)
+    expect(said == [("change", "a", "tea", "p0"), ("change", "b", None, "p1"), ("change", "b", "milk+tea", "p2")], f"the events are {said}")
+    sent = [one.request for one in t.calls("changes")]
+    expect(len(sent) < 40, f"it asked {len(sent)} times within a second")
+    expect(all((one["wait_ms"], one.get("share"), one.get("shares")) == (0, 3, 8) for one in sent), f"the last request is {sent[-1]}")
+    expect("consistency" not in sent[0].get("options", {}), "the store's consistency level was sent although a feed refuses it")
+
+
+@case()
+def feed_from_now_gets_its_position_at_once(t: Trial) -> None:
+    """If the first call waited and then failed, its retry would begin later and miss the changes in between."""
+    t.nodes[0].does(changes=[page("p1", caught_up=True), cut, page("p2", {"a": "tea"}), idle])
+    t.ask("changes", from_now=True)
+    said = events(t, 2)
+    expect(said == [("progress", None, None, "p1"), ("change", "a", "tea", "p2")], f"the events are {said}")
+    first = t.calls("changes")[0].request
+    expect(first.get("from_now") and not first["wait_ms"], f"the first request is {first}")
+    expect(positions(t)[:3] == [None, b"p1", b"p1"], f"the positions sent are {positions(t)}")
+
+
+@case(nodes=2, timeout_ms=1000)
+def feed_survives_failures(t: Trial) -> None:
+    """It retries with the same position, for longer than a call may take, and leaves a node that hangs."""
+    first: list[float] = []
+
+    def unavailable(arrival: Arrival) -> object:
+        first.append(arrival.at)
+        return (error("UNAVAILABLE") if arrival.at < first[0] + 1.5 else page("p1", {"a": "tea"}, caught_up=True))(arrival)
+    script = in_turn(cut, half, error("TIMED_OUT"), error("OVERLOADED", after_ms=20), error("CLOSED"), unavailable)
+    for node in t.nodes:
+        node.does(changes=[script])
+    t.ask("changes", since="p0", follow=False)
+    expect(events(t, 2) == [("change", "a", "tea", "p1")], "the change was not delivered exactly once")
+    expect(set(positions(t)) == {b"p0"} and len(positions(t)) < 100, f"the positions sent are {positions(t)}")
+    hung: list[Any] = []
+
+    def first_node_hangs(arrival: Arrival) -> object:
+        hung.append(arrival.node)
+        return (hang if arrival.node is hung[0] else page("p2", {"b": "tea"}, caught_up=True))(arrival)
+    for node in t.nodes:
+        node.does(changes=[first_node_hangs])
+    t.ask("changes", since="p1", follow=False)
+    expect(events(t, 2) == [("change", "b", "tea", "p2")], "the other node was not asked")
+
+
+@case(timeout_ms=1000)
+def feed_waits_longer_than_the_timeout(t: Trial) -> None:
+    """The wait is added to the timeout, so a node that holds a request is not taken for one that hangs."""
+    def late(arrival: Arrival) -> None:
+        time.sleep(min(arrival.request["wait_ms"] / 1000, 1.5))
+        page("p1", {"a": "tea"} if arrival.request["wait_ms"] else {}, caught_up=True)(arrival)
+    t.nodes[0].does(changes=[late])
+    t.ask("changes", since="p1")
+    t.ask("next", cancel_ms=30_000)
+    waited = [one.request for one in t.calls("changes") if one.request["wait_ms"]]
+    expect(0 < waited[0]["options"]["timeout_ms"] <= 1000, f"the wait is part of the timeout in {waited[0]}")
+
+
+@case()
+def feed_ends_with_a_permanent_error(t: Trial) -> None:
+    """It never turns into an empty feed or begins again without the position. The events before the error are delivered."""
+    for code in ("INVALID_REQUEST", "CONFLICT", "UNSUPPORTED", "NOT_FOUND", "NOT_AUTHORIZED"):
+        t.nodes[0].does(changes=[page("p1", {"a": "tea"}), error(code, "the node's reason")])
+        t.ask("changes", since="p0")
+        expect(events(t, 1) == [("change", "a", "tea", "p1")], "the change before the error was not delivered")
+        said = t.ask("next", fails="rejected")
+        expect(said["code"] == CONSTANTS["ERROR_" + code] and "the node's reason" in said["detail"], f"{code} gave {said}")
+    expect(positions(t) == [b"p0", b"p1"] * 5, f"the positions sent are {positions(t)}")
+    t.nodes[0].does(hello=[answer(api_version=8)], changes=[unknown_method])
+    t.ask("connect", **t.options)
+    t.ask("changes")
+    said = t.ask("next", fails="rejected")
+    expect(said["code"] == CONSTANTS["ERROR_UNSUPPORTED"] and "0.11.0" in said["detail"], f"the error does not name the release that is needed: {said}")
+    t.nodes[0].does(changes=[page("p1", snapshot_begins=True)])
+    for wrong in ({"share": [0, 8]}, {"share": [9, 8]}, {"share": [1, 65537]}, {"since": ""}):
+        said = t.told({"do": "changes", **wrong})
+        said = t.told({"do": "next"}) if "ok" in said else said
+        expect(said.get("error") == "rejected" or "skipped" in said, f"{wrong} gave {said}")

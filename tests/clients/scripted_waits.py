@@ -1,0 +1,88 @@
+"""Long polls for scripted nodes: a table whose keys can be watched, and the pages of a change feed.
+
+    table = Watched(t.nodes)
+    table.store("a", "tea")     ends the waits of all nodes
+
+    node.does(changes=[page("p1", {"a": "tea", "b": None}), idle])     one page in which b is gone, and then no more changes
+"""
+from __future__ import annotations
+
+import select
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+from scripted_node import Arrival, Node, Step, answer, in_turn, value
+
+
+def hold(arrival: Arrival, is_over: Callable[[], object] = lambda: False) -> bool:
+    """Waits for at most the request's `wait_ms`, and returns whether `is_over` ended the wait. A closed connection ends it too."""
+    end, watched = arrival.at + arrival.request["wait_ms"] / 1000, [arrival.plug]
+    while not is_over():
+        if time.monotonic() >= end:
+            return False
+        if select.select(watched, [], [], 0.02)[0]:
+            if not arrival.is_open():
+                raise ConnectionResetError
+            watched = []  # Another request has arrived, which must wait as it would at a real node.
+    return True
+
+
+def waits_for(state: Callable[[], object]) -> Step:
+    """Serves wait_for_write. A mark consists of the node's address and of `state()`, which every write must change."""
+    def step(arrival: Arrival) -> None:
+        def mark() -> bytes:
+            return f"{arrival.node.address} {state()}".encode()
+        changed = hold(arrival, lambda: arrival.request.get("mark") != mark())
+        answer(mark=mark(), changed=changed)(arrival)
+    return step
+
+
+class Watched:
+    """Serves gets, scans and waits from one dict. A scan has one key in each page."""
+
+    def __init__(self, nodes: list[Node]) -> None:
+        self.nodes, self.lock, self.writes = nodes, threading.Lock(), 0
+        self.values: dict[bytes, list[dict[str, Any]]] = {}
+        self.waits = waits_for(lambda: self.writes)
+        self.fates(get=[self.reads], scan=[self.reads], wait_for_write=[self.waits])
+
+    def fates(self, **script: list[Step]) -> None:
+        shared = {call: [in_turn(*steps)] for call, steps in script.items()}
+        for node in self.nodes:
+            node.does(**shared)
+
+    def store(self, key: str, *siblings: str, **more: Any) -> None:
+        """Removes the key if no value is given."""
+        with self.lock:
+            self.values[key.encode()] = [value(one, **more) for one in siblings]
+            self.writes += 1
+
+    def wake(self) -> None:
+        """Ends the waits without a write, as a change of the cluster metadata does."""
+        with self.lock:
+            self.writes += 1
+
+    def reads(self, arrival: Arrival) -> None:
+        asked = arrival.request
+        with self.lock:
+            there = {key: values for key, values in self.values.items() if values}
+        if arrival.call == "get":
+            answer(values=there.get(asked["key"], []))(arrival)
+            return
+        keys = sorted(key for key in there if key.startswith(asked["prefix"]) and key > asked.get("page", b""))
+        answer(entries=[{"key": key, "values": there[key], "context": "read"} for key in keys[:1]], page=keys[0] if keys[1:] else None)(arrival)
+
+
+def page(position: str, changes: dict[str, str | list[str] | None] | None = None, **fields: Any) -> Step:
+    """A page of a feed. A list stands for siblings, and None for a key that is gone."""
+    entries = [{"key": key, "values": [value(one) for one in ([held] if isinstance(held, str) else held or [])], "context": "of " + key}
+               for key, held in (changes or {}).items()]
+    return answer(**{"position": position, "changes": entries, "caught_up": False, **fields})
+
+
+def idle(arrival: Arrival) -> None:
+    """The feed has no changes for as long as the follower wants to wait."""
+    hold(arrival)
+    answer()(arrival)
