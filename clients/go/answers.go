@@ -16,15 +16,17 @@ type found struct {
 	context  []byte
 	epoch    int64
 	timing   *Timing
-	yes      bool     // put_if, settle: stored; remove: there was a value
+	yes      bool     // put_if, settle: stored; remove: there was a value; wait_for_write: changed; changes: caught up
 	failure  *failure // of an item of a batch
 	items    []found  // of a batch or a page
-	page     []byte
-	wins     bool   // the latest write, in this table
-	serial   bool   // this table
-	outcome  int32  // of an increment
-	written  int64  // put_if in a serial table: when, in microseconds since 1970
-	sum      *int64 // of a counter, where the node tells it; the value of an increment
+	page     []byte   // scan: the page token; wait_for_write: the mark; changes: the position
+	begins   bool     // a snapshot, before this page of a feed
+	ends     bool     // a snapshot, after this page
+	wins     bool     // the latest write, in this table
+	serial   bool     // this table
+	outcome  int32    // of an increment
+	written  int64    // put_if in a serial table: when, in microseconds since 1970
+	sum      *int64   // of a counter, where the node tells it; the value of an increment
 }
 
 // failure is a StoreError.
@@ -66,7 +68,7 @@ func (r *reader) items(read func() found) (all []found) {
 }
 
 // layout tells at which numbers a response has its fields; 0: nowhere.
-type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome int }
+type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends int }
 
 var layouts = map[string]layout{
 	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins, serial: getResponseSerial},
@@ -78,6 +80,9 @@ var layouts = map[string]layout{
 	"multi_get": {items: multiGetResponseItems},
 	"multi_put": {items: multiPutResponseItems},
 	"scan":      {items: scanResponseEntries, page: scanResponsePage, epoch: scanResponseAchieved},
+	"changes": {items: changesResponseChanges, page: changesResponsePosition, yes: changesResponseCaughtUp,
+		begins: changesResponseSnapshotBegins, ends: changesResponseSnapshotEnds},
+	"wait_for_write": {page: waitResponseMark, yes: waitResponseChanged},
 }
 
 func (r *reader) response(call string) (f found) {
@@ -108,6 +113,10 @@ func (r *reader) response(call string) (f found) {
 			}
 		case at.page:
 			f.page = r.bytes()
+		case at.begins:
+			f.begins = r.flag()
+		case at.ends:
+			f.ends = r.flag()
 		case at.wins:
 			f.wins = r.flag()
 		case at.serial:
@@ -200,6 +209,10 @@ func (r *reader) item(at *itemLayout) (f found) {
 	return f
 }
 
+func unknownCall(detail string) *failure {
+	return &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + detail, safe: true}
+}
+
 // answer opens a frame without its length. `good` reads the response.
 func answer(frame []byte, number int32, good func(r *reader)) (*failure, error) {
 	r := &reader{data: frame}
@@ -225,7 +238,7 @@ func answer(frame []byte, number int32, good func(r *reader)) (*failure, error) 
 		case head == 0x80010002 && id == 1 && r.kind == typeStruct:
 			bad = r.item(&storeError).failure
 		case head == 0x80010003 && id == 1 && r.kind == typeString:
-			bad = &failure{code: CodeUnsupported, detail: "the node runs an older release that does not support this call: " + r.text(), safe: true}
+			bad = unknownCall(r.text())
 		default:
 			r.skip()
 		}

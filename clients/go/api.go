@@ -38,6 +38,20 @@ const (
 	achievedWaitNode  = 11
 	achievedWaitUs    = 12
 
+	changesRequestPosition = 2
+	changesRequestLimit    = 3
+	changesRequestShare    = 4
+	changesRequestShares   = 5
+	changesRequestWaitMs   = 6
+	changesRequestFromNow  = 7
+	changesRequestOptions  = 8
+
+	changesResponseChanges        = 2
+	changesResponsePosition       = 3
+	changesResponseSnapshotBegins = 4
+	changesResponseSnapshotEnds   = 5
+	changesResponseCaughtUp       = 6
+
 	consistencyLevel    = 1
 	consistencyReplicas = 2
 
@@ -214,4 +228,13 @@ const (
 	versionValueWrittenUs = 2
 	versionValueExpiresUs = 3
 	versionValueKind      = 5
+
+	waitRequestTable  = 1
+	waitRequestKey    = 2
+	waitRequestGroup  = 3
+	waitRequestMark   = 4
+	waitRequestWaitMs = 5
+
+	waitResponseMark    = 2
+	waitResponseChanged = 3
 )

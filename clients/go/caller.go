@@ -40,6 +40,9 @@ type request struct {
 	overwrites  bool   // whatever is there: a repeat could replace what others wrote since the first try
 	id          []byte // by which nodes know a write again; none: one is made
 	repeated    bool   // a try with that id may have been made
+
+	dedicated *dedicated    // the connection of a request that waits at the node
+	wait      time.Duration // for how long it may do so
 }
 
 // put writes all fields of the request.
@@ -240,6 +243,9 @@ var errAgain = &lost{}
 
 // try asks one node once. isGuess means that the node was chosen before the first ring was known.
 func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace string, out *found) (*failure, int, *lost) {
+	if q.dedicated != nil {
+		return q.dedicated.try(l, n, q, trace, out)
+	}
 	if why := n.turn(l, stay); why != nil {
 		return nil, 0, why
 	}

@@ -13,7 +13,7 @@ import (
 // a write whose outcome is unknown, a read tells whose the lock is.
 
 const (
-	lockPauseMax = 500 * time.Millisecond // between two looks at a lock that somebody holds
+	lockPauseMax = 500 * time.Millisecond // before a failed renewal is repeated, or an attempt that did not see the holder's lease
 	releases     = 3                      // tries while renewals that were under way arrive
 	lockGone     = "it was removed or has expired"
 )
@@ -26,6 +26,7 @@ type Lock struct {
 	table       *Table[[]byte]
 	key, holder string
 	ttl         time.Duration
+	expiry      time.Time // of the other holder's lease, as the last attempt read it
 	lost, over  chan struct{}
 	losing      sync.Once
 
@@ -58,8 +59,10 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 			go k.abandon(unknown)
 		}
 	}()
-	for longest := firstPause; ; longest = shorter(2*longest, lockPauseMax) {
-		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, longest > firstPause) })
+	waiting := &waiter{dedicated: newDedicated(t.caller), table: t.name, key: key}
+	defer waiting.close()
+	for looks := false; ; looks = true {
+		err := k.within(ctx, callMax, func(l *limit) error { return k.try(l, looks) })
 		known, is := err.(*Error)
 		switch {
 		case err == nil:
@@ -71,10 +74,18 @@ func (t *Table[T]) Lock(ctx context.Context, key string, ttl, wait time.Duration
 		if known.settle != nil {
 			unknown = known.settle
 		}
-		left := time.Until(end)
-		stopped := t.caller.pause(&limit{ctx: ctx}, shorter(time.Duration(random(int64(longest)))+1, left))
-		if left > 0 && stopped == nil {
-			continue
+		if time.Now().Before(end) {
+			stopped := waiting.run(ctx, func(ctx context.Context) error {
+				if known.kind != ErrKeyTaken {
+					return waiting.backOff(ctx, end)
+				}
+				return waiting.wait(ctx, earlier(k.expiry, end))
+			})
+			if stopped == nil {
+				continue
+			} else if errors.Is(stopped, ErrRejected) {
+				return nil, stopped
+			}
 		}
 		if known.kind != ErrKeyTaken {
 			known.kind, known.settle = ErrUnavailable, nil
@@ -133,7 +144,8 @@ func (k *Lock) try(l *limit, looks bool) error {
 	if err != nil {
 		return err
 	}
-	if len(there.versions) == 0 || k.isMine(there) {
+	if k.expiry = expiryOf(there); len(there.versions) == 0 || k.isMine(there) {
+		k.expiry = time.Now().Add(lockPauseMax)
 		e, until, err := k.claim(l, there.context, k.isMine(there))
 		if err != nil {
 			return err

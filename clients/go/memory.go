@@ -33,6 +33,11 @@ type memoryTable struct {
 	separator string
 	ttl       int64
 	cells     map[string]*memoryCell
+	feed      memoryFeed
+}
+
+func newMemoryTable(resolver, separator string, ttl int64) *memoryTable {
+	return &memoryTable{resolver: resolver, separator: separator, ttl: ttl, cells: map[string]*memoryCell{}, feed: newMemoryFeed()}
 }
 
 func (t *memoryTable) cell(key string) *memoryCell {
@@ -52,7 +57,7 @@ func (t *memoryTable) isUnchanged(cell *memoryCell, context []byte) bool {
 	return cell.isSeenBy(context) && (t.resolver != serial || len(cell.alive()) > 0)
 }
 
-func (t *memoryTable) touch(cell *memoryCell, life int64) error {
+func (t *memoryTable) touch(key string, cell *memoryCell, life int64) error {
 	if t.resolver == crdt {
 		return rejected("a CRDT table does not support touch, because CRDTs never expire")
 	} else if t.resolver == serial {
@@ -65,6 +70,7 @@ func (t *memoryTable) touch(cell *memoryCell, life int64) error {
 	for _, one := range cell.alive() {
 		if until := now + int64(spare*float64(life)); isDue && one.expires > 0 && one.expires < until {
 			one.expires = until
+			t.record(key)
 		}
 	}
 	return nil
@@ -97,7 +103,7 @@ func memoryOf(address string) (*memory, error) {
 	memories.Lock()
 	defer memories.Unlock()
 	if memories.all[address] == nil {
-		memories.all[address] = &memory{entryBytes: limit, tables: map[string]*memoryTable{"default": {cells: map[string]*memoryCell{}}}}
+		memories.all[address] = &memory{entryBytes: limit, tables: map[string]*memoryTable{"default": newMemoryTable("", "", 0)}}
 	}
 	return memories.all[address], nil
 }
@@ -123,7 +129,7 @@ func (m *memory) createTable(name string, how NewTable) (bool, error) {
 		return false, rejected("there are %d tables, the limit is %d", len(m.tables), tablesMax)
 	}
 	life, err := lifeOf(ofTheTable, []TTL{how.TTL})
-	m.tables[name] = &memoryTable{resolver: how.Resolver, separator: separator, ttl: life.seconds, cells: map[string]*memoryCell{}}
+	m.tables[name] = newMemoryTable(how.Resolver, separator, life.seconds)
 	return err == nil, err
 }
 
@@ -135,9 +141,7 @@ func (m *memory) send(c *caller, l *limit, q *request) (out found, unsure bool, 
 	w.end()
 	r := &reader{data: w.data[19+len(q.call):]}
 	wanted := r.fields()
-	m.Lock()
-	out, err = m.answer(q.call, q.level, wanted)
-	m.Unlock()
+	out, err = m.await(l, q, wanted)
 	if c.options.OnCall != nil {
 		event := Event{Call: q.call, Table: q.table, Node: memoryAddress, Try: 1, Duration: time.Since(began), Failed: err != nil, Bytes: len(w.data)}
 		if err != nil {
@@ -187,7 +191,9 @@ func (m *memory) answer(call string, level Consistency, wanted map[int]any) (out
 	if t == nil {
 		return out, &Error{Code: CodeNotFound, kind: ErrRejected, why: "table " + string(name) + " does not exist: create it with CreateTable"}
 	}
-	if call != "scan" && t.resolver == serial && level != (Consistency{}) && level != Quorum {
+	if call == "changes" {
+		return t.changes(wanted)
+	} else if call != "scan" && t.resolver == serial && level != (Consistency{}) && level != Quorum {
 		return out, rejected("a serial table needs a majority for every request: leave out the consistency level, or use quorum")
 	}
 	switch call {
@@ -230,10 +236,17 @@ func (m *memory) one(t *memoryTable, call string, wanted map[int]any) (out found
 			"if your nodes allow more, open memory://?entry_bytes=N", size, m.entryBytes)
 	}
 	cell := t.cell(string(key))
+	defer func(before uint64) {
+		if cell.last != before {
+			t.record(string(key))
+		}
+	}(cell.last)
 	switch call {
+	case "wait_for_write":
+		return t.mark(string(key), wanted)
 	case "get":
 		if seconds, is := wanted[getRequestTouchS].(int64); is {
-			err = t.touch(cell, seconds*1e6)
+			err = t.touch(string(key), cell, seconds*1e6)
 		}
 		out.versions = cell.found(wanted[getRequestWithoutValues] == true)
 		out.context, out.wins, out.serial = cell.context(), t.resolver == latestWins, t.resolver == serial

@@ -20,16 +20,17 @@ func separatorOf(groupBy string) (string, error) {
 	return groupBy, nil
 }
 
+func (t *memoryTable) groupOf(key string) string {
+	if at := strings.Index(key, t.separator); at > 0 {
+		return key[:at]
+	}
+	return key
+}
+
 // precedes is an order that means something within a group alone, as on nodes.
 func (t *memoryTable) precedes(a, b string) bool {
-	group := func(key string) string {
-		if at := strings.Index(key, t.separator); at > 0 {
-			return key[:at]
-		}
-		return key
-	}
-	if group(a) != group(b) {
-		return group(a) > group(b)
+	if t.groupOf(a) != t.groupOf(b) {
+		return t.groupOf(a) > t.groupOf(b)
 	}
 	return a < b
 }

@@ -30,6 +30,16 @@ func (r *ring) has(n *node) bool {
 	return false
 }
 
+// isRemote tells whether the node is a member outside the client's data centre, while that data centre has members.
+func (r *ring) isRemote(n *node) bool {
+	hasLocal, isRemote := false, false
+	for _, one := range r.members {
+		hasLocal = hasLocal || one.datacentre == r.datacentre
+		isRemote = isRemote || one.node == n && one.datacentre != r.datacentre
+	}
+	return hasLocal && isRemote
+}
+
 // known gives the node with this address; nil: there is none.
 func (r *ring) known(address string) *node {
 	for _, one := range r.nodes {

@@ -161,7 +161,51 @@ export interface StoreTable<T, In = T> extends Table<T, In> {
   increment(key: Key, by: bigint, options?: IncrementOptions): Promise<bigint>
   /** Acquires a lock in a serial table. Throws `KeyTaken` if another client still holds it after `waitMs`. */
   lock(key: Key, options: LockOptions): Promise<Lock>
+  /**
+   * Yields the key's present state, and then each state that differs from the one before. States in between may be skipped. Like
+   * `watchGroup` and `changes`, it uses a connection of its own, retries while nodes are unavailable, and ends with `break`, `return()`,
+   * the `signal` or a permanent error. The timeout applies to each request.
+   */
+  watch(key: Key, options?: CallOptions): AsyncGenerator<StoreEntry<T>, void, undefined>
+  /**
+   * Yields all entries with a prefix that lies within one key group, and then those that have changed, sorted by key. The entry of a
+   * removed key has `exists: false`.
+   */
+  watchGroup(prefix: Key, options?: CallOptions): AsyncGenerator<StoreEntry<T>[], void, undefined>
+  /** Follows the table's change feed, which delivers each changed key at least once, with its current state. */
+  changes(options?: ChangesOptions): AsyncGenerator<FeedEvent<T>, void, undefined>
 }
+
+export interface ChangesOptions {
+  /** The `position` of the last event that was processed. Without it, the feed begins with a snapshot of the table. */
+  since?: Uint8Array | undefined
+  /** `[3, 8]` follows only the third of eight shares of the table. */
+  share?: readonly [number, number] | undefined
+  /** Without `since`: skips the first snapshot, and delivers only the keys that change from now on. */
+  fromNow?: boolean | undefined
+  /** If false, the iterator ends once it has caught up. Defaults to true. */
+  follow?: boolean | undefined
+  /** Defaults to the table's `consistency` option if that is one of these two. */
+  consistency?: 'quorum' | 'local_quorum' | undefined
+  /** Milliseconds for each page, in addition to the time that the node waits for changes. */
+  timeout?: number | undefined
+  signal?: AbortSignal | undefined
+}
+
+/** An event of a change feed. */
+export type FeedEvent<T> = {
+  /** Once the event has been processed, it is safe to resume from this position. Undefined if there is none yet. */
+  readonly position: Bytes | undefined
+} & ({
+  readonly kind: 'change'
+  readonly key: string
+  readonly keyBytes: Bytes
+  /** Undefined if the key is gone. */
+  readonly entry: StoreEntry<T> | undefined
+} | {
+  /** At `snapshot_end`, every key that was not delivered since the last `snapshot_begin` is gone. `progress` only moves the position. */
+  readonly kind: 'snapshot_begin' | 'snapshot_end' | 'progress'
+})
 
 /** If its holder dies, the lock expires within `ttlMs` (rounded up to whole seconds) or `ttl` (in seconds). */
 export type LockOptions = ({ ttlMs: number } | { ttl: number }) & {

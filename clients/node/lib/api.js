@@ -31,6 +31,8 @@ module.exports = Object.freeze({
   STATUS_OK: 1,
   STATUS_FAILED: 2,
   Achieved: Object.freeze({ epoch: 7, server_us: 9, wait_cause: 10, wait_node: 11, wait_us: 12 }),
+  ChangesRequest: Object.freeze({ table: 1, position: 2, limit: 3, share: 4, shares: 5, wait_ms: 6, from_now: 7, options: 8 }),
+  ChangesResponse: Object.freeze({ changes: 2, position: 3, snapshot_begins: 4, snapshot_ends: 5, caught_up: 6 }),
   Consistency: Object.freeze({ level: 1, replicas: 2 }),
   CreateTableRequest: Object.freeze({ name: 1, replicas: 2, resolver: 4, ttl_s: 6, timeout_ms: 9 }),
   Fact: Object.freeze({ name: 1, text: 2 }),
@@ -66,5 +68,7 @@ module.exports = Object.freeze({
   SettleRequest: Object.freeze({ table: 1, key: 2, request_id: 3, options: 4 }),
   SettleResponse: Object.freeze({ stored: 2, value: 6 }),
   StoreError: Object.freeze({ error_code: 1, detail: 2, retry_safe: 3, retry_after_ms: 4, achieved: 5, may_have_landed: 6 }),
-  VersionValue: Object.freeze({ value: 1, written_us: 2, expires_us: 3, kind: 5 })
+  VersionValue: Object.freeze({ value: 1, written_us: 2, expires_us: 3, kind: 5 }),
+  WaitRequest: Object.freeze({ table: 1, key: 2, group: 3, mark: 4, wait_ms: 5 }),
+  WaitResponse: Object.freeze({ mark: 2, changed: 3 })
 })

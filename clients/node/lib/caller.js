@@ -14,13 +14,14 @@ const { LEVELS } = require('./options.js')
 const { Ring } = require('./ring.js')
 const { Tables } = require('./tables.js')
 const { noteTiming } = require('./timing.js')
-const { refusalOf, Writer } = require('./wire.js')
+const { refusalOf, unknownCall, Writer } = require('./wire.js')
 
 const BUDGET = 1000 // repeats of the whole store, so that a killed node with as many calls under way costs no error
 const BUDGET_BACK = 0.1 // for each success
 const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const TOUCH_SINCE = 7 // the first API version with touches
+const WAITS_SINCE = 9 // the first one with wait_for_write and changes
 const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -45,6 +46,9 @@ const GLANCE_MS = 100 // for a connection to an address that never answered, onc
  * @property {boolean} [repeated] an earlier call with that id may have made a part of it
  * @property {(value: bigint) => number | bigint} [settled] converts the result that `settle` reports for an increment
  * @property {boolean} [operation] on a value that merges: only the node that may have taken it knows it again
+ * @property {import('./dedicated.js').Dedicated} [dedicated] makes the call a single attempt on that connection
+ * @property {number} [waitMs] the part of the call's time that the node may spend waiting for a write
+ * @property {boolean} [local] a node in another data centre may refuse it with CONFLICT although it is valid
  */
 
 /** @param {Writer} writer @param {string | number | undefined} level @param {boolean} write */
@@ -76,6 +80,11 @@ class Caller {
   tables = new Tables()
   /** @type {Set<Limit>} */
   #open = new Set()
+  /**
+   * Those that have a connection, which close() must end.
+   * @type {Set<import('./dedicated.js').Dedicated>}
+   */
+  dedicated = new Set()
   #learner
   /** An address that never answered was silent: perhaps none is within reach but those that did. */
   #far = false
@@ -135,14 +144,14 @@ class Caller {
    * @returns {Promise<{ good: Fields, unsure: boolean }>} unsure: an earlier try may have written, too
    */
   async call(request, limit) {
-    const { write = false, operation = false } = request
+    const { write = false, operation = false, dedicated, waitMs = 0 } = request
     let id = write ? request.id ?? newId() : undefined
     const settles = () => id && request.key && this.tables.serial.has(request.table) ? settler(this, request.table, request.key, id, request.settled) : undefined
     const traceparent = this.options.trace && this.#traceparent()
     /** @type {Try[]} */
     const tries = []
     /** @type {Set<string>} */
-    const asked = new Set()
+    const asked = dedicated?.asked ?? new Set()
     /** @type {Node | undefined} */
     let only
     /** @type {Node | undefined} */
@@ -151,19 +160,21 @@ class Caller {
     let pause = FIRST_PAUSE_MS
     let unsure = false
     let moved = false
-    let knownFirst = false
+    let knownFirst = asked.size > 0 && [...asked].some(one => !this.#node(one).known)
     let code = /** @type {number} */ (CODES.UNAVAILABLE)
 
     /** @param {string} what */
     const fail = what => failure(what, { code, tries, unsure, limit, settle: settles() })
 
     attempts: for (;;) {
-      const isGuess = !only && !again && this.ring.epoch === 0n
+      const isGuess = !only && !again && !dedicated?.node && this.ring.epoch === 0n
       /** @type {Node} */
-      const node = only ?? again ?? this.#choose(request, asked, knownFirst)
+      const node = only ?? again ?? dedicated?.node ?? this.#choose(request, asked, knownFirst)
       again = undefined
-      const tryMs = this.#tryMs(limit.timeout)
-      const openingMs = this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
+      const tryMs = this.#tryMs(limit.timeout - waitMs)
+      const answerMs = dedicated ? limit.timeout - waitMs : tryMs // A page that is always too slow for a part of the timeout would stall its feed.
+      const openingMs = !dedicated && this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
+      const pool = dedicated?.poolAt(node) ?? node
       let began = performance.now()
       let queued = false // then nothing is wrong with the node
       let sent = 0
@@ -174,35 +185,39 @@ class Caller {
       try {
         const addresses = this.ring.has(node.address) ? undefined : this.names.lookUp(node.address)
         if (addresses && await this.#spread(node.address, addresses, limit)) continue
-        let found = node.pick()
+        let found = pool.pick()
         while (!found) {
-          queued = !node.opening
-          await this.#room(node, limit, openingMs)
+          queued = !pool.opening
+          await this.#room(pool, limit, openingMs)
           if (queued) began = performance.now()
           // It may have failed meanwhile.
-          if (!moved && !only && node.failing && this.ring.all.some(one => !this.#node(one).failing)) {
+          if (!moved && !only && !dedicated && node.failing && this.ring.all.some(one => !this.#node(one).failing)) {
             moved = true
             continue attempts
           }
-          found = node.pick()
+          found = pool.pick()
         }
         const connection = found // without a pause until it is used: the next call sees its load
         const hello = /** @type {Fields} */ (connection.hello)
         node.withoutTouch = hello[api.HelloResponse.api_version] < TOUCH_SINCE
         const seen = hello[api.HelloResponse.epoch]
         if (!seen) throw new Lost(connection.close('the node has not joined a cluster yet'), false)
+        if (dedicated) node.greeted()
         if (this.#learner.outdated(seen)) {
           await this.#learner.renew(connection, seen, limit)
           continue // perhaps another node owns the key
         }
         if (isGuess && this.ring.epoch !== 0n) continue // the ring has arrived while this call was connecting
+        if (dedicated && hello[api.HelloResponse.api_version] < WAITS_SINCE) {
+          throw new Refused(unknownCall(`${request.call} requires version 0.11.0 or later`))
+        }
         if (limit.left <= 0) { // the program did something else meanwhile
           queued = true
           throw new Over('the timeout expired before the request could be sent')
         }
         queued = false
         const writer = new Writer(request.size + 160)
-        const ms = Math.max(Math.floor(Math.min(limit.left, tryMs)), 1)
+        const ms = Math.max(Math.floor(Math.min(limit.left, answerMs)), 1)
         const answer = await limit.wait((/** @type {(answer: Answer) => void} */ resolve, reject) => {
           writer.begin(request.call, connection.next())
           request.fields(writer, field => {
@@ -214,13 +229,14 @@ class Caller {
             writer.flag(api.RequestOptions.repeated, unsure || request.repeated || undefined)
             writer.stop()
           }, hello)
-          connection.send(writer, tryMs, resolve, reject)
+          connection.send(writer, answerMs + waitMs, resolve, reject)
           sent = writer.at
         })
         if (this.options.around) noteTiming(request, answer)
         if (answer.good) {
           if (this.options.onCall) this.#tell(request, node, tries.length + 1, began, undefined, sent)
           this.#budget = Math.min(this.#budget + BUDGET_BACK, BUDGET)
+          dedicated?.succeeded(node)
           if (node.answered()) log(node.address, 'is responding again')
           const epoch = request.achieved && answer.good[request.achieved]?.[api.Achieved.epoch]
           if (this.#learner.outdated(epoch)) await this.#learner.renew(connection, epoch, limit).catch(() => {})
@@ -233,18 +249,21 @@ class Caller {
         else {
           const lost = why instanceof Lost
           code = lost ? CODES.UNAVAILABLE : CODES.TIMED_OUT
-          tries.push({ node: node.address, why: lost ? why.message : sent ? 'no response yet' : node.busy })
+          tries.push({ node: node.address, why: lost ? why.message : sent ? 'no response yet' : pool.busy })
           unsure ||= write && (lost ? why.sent : sent > 0)
           if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
           const silent = performance.now() - began > 0.9 * openingMs
-          if (lost || (!queued && node.unanswered())) this.#rest(node, lost ? why.message : 'timed out waiting for a response', silent || !lost)
-          if (!lost) throw fail(why.message)
+          // A wait that is cancelled says nothing about the node.
+          const blamed = dedicated ? (limit.over ? limit.left <= 0 : lost) : lost || (!queued && node.unanswered())
+          if (blamed) this.#rest(node, lost ? why.message : 'timed out waiting for a response', silent || !lost)
+          if (!lost && !dedicated) throw fail(why.message)
           knownFirst ||= !node.known // others may be as far out of reach
         }
       }
       if (bad) {
         code = bad.code
         if (code === CODES.NOT_FOUND && (this.tables.made.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
+        if (code === CODES.CONFLICT && request.local && this.ring.isRemote(node.address)) code = CODES.UNAVAILABLE
         tries.push({ node: node.address, why: bad.why })
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
@@ -257,6 +276,11 @@ class Caller {
         told = code === CODES.OVERLOADED && bad.afterMs > 0 && sent > 0
       }
 
+      if (dedicated) {
+        dedicated.failed(node, wait)
+        if (asked.size >= this.ring.all.length) this.#startOver(asked)
+        throw fail('')
+      }
       if (operation && unsure) {
         if (!this.#owners(request)) throw fail('no node is certain to recognise a retry of this CRDT operation')
         only = node
@@ -271,10 +295,7 @@ class Caller {
         asked.add(node.address)
       }
       const everybody = only !== undefined || asked.size >= this.ring.all.length
-      if (everybody) {
-        asked.clear()
-        if (this.names.forget()) this.ring.seed(this.names.named)
-      }
+      if (everybody) this.#startOver(asked)
       if (wait || everybody) {
         const ms = Math.max(wait, Math.random() * pause)
         pause = Math.min(2 * pause, PAUSE_MOST_MS)
@@ -287,6 +308,15 @@ class Caller {
       if (this.#budget < 1) throw fail('retries are suspended because too many calls are failing')
       this.#budget -= 1
     }
+  }
+
+  /**
+   * Every node has been asked, so the names may have other addresses by now.
+   * @param {Set<string>} asked
+   */
+  #startOver(asked) {
+    asked.clear()
+    if (this.names.forget()) this.ring.seed(this.names.named)
   }
 
   /**
@@ -400,6 +430,7 @@ class Caller {
     this.#closed = 'the store was closed'
     for (const limit of this.#open) limit.end(this.#closed)
     for (const node of this.#nodes.values()) node.close(this.#closed)
+    for (const one of this.dedicated) one.close()
   }
 }
 

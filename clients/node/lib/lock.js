@@ -3,14 +3,14 @@
 // The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is.
 
 const api = require('./api.js')
+const { Dedicated } = require('./dedicated.js')
 const { Entry, inside } = require('./entry.js')
 const { AshlarError, CODES, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable } = require('./errors.js')
-const { pause } = require('./failure.js')
 const { log } = require('./log.js')
 const { crypto } = require('./system.js')
+const { expiryOf, Waiter } = require('./waiter.js')
 
-const FIRST_PAUSE_MS = 20 // at most, between two looks at a lock that somebody holds; then twice as long
-const PAUSE_MOST_MS = 500
+const PAUSE_MOST_MS = 500 // before a failed renewal is repeated, or an attempt that did not see the holder's lease
 const TIMER_MOST_MS = 2 ** 31 - 1 // a longer one runs at once
 const RELEASES = 3 // tries while renewals that were under way arrive
 const GONE = 'it was removed or has expired'
@@ -34,6 +34,8 @@ class Lock {
   #why = ''
   /** @type {OutcomeUnknown | undefined} the last attempt to take the lock that may have been applied */
   #unknown
+  /** When the other holder's lease expires, as the last attempt read it. */
+  #expiry = 0
   #released = false
   #lost = new AbortController()
   /** @type {NodeJS.Timeout | undefined} */
@@ -52,13 +54,16 @@ class Lock {
   static async take(requests, key, options) {
     if (!options.ttl) throw new Rejected('lock requires a positive ttlMs option: the time after which the lock expires if its holder dies')
     const lock = new Lock(requests, key, options.ttl, options.timeout)
+    const dedicated = new Dedicated(requests, { timeout: options.timeout, signal: options.signal })
     try {
-      await lock.#acquire(options)
+      await lock.#acquire(options, dedicated)
       return lock
     } catch (why) {
       const unknown = why instanceof Error && why.cause instanceof OutcomeUnknown ? why.cause : lock.#unknown
       if (unknown) lock.#abandon(unknown).catch(() => {}) // Otherwise the lock ends with its TTL.
       throw why
+    } finally {
+      dedicated.close()
     }
   }
 
@@ -74,16 +79,17 @@ class Lock {
     })
   }
 
-  /** @param {LockOptions} options */
-  async #acquire({ waitMs, timeout, signal }) {
+  /** @param {LockOptions} options @param {Dedicated} dedicated */
+  async #acquire({ waitMs, timeout, signal }, dedicated) {
     const requests = this.#requests
     const ms = waitMs ?? 2000 * this.#ttl
     const end = performance.now() + ms
-    for (let longest = FIRST_PAUSE_MS; ; longest = Math.min(2 * longest, PAUSE_MOST_MS)) {
+    const waiter = new Waiter(requests, dedicated, this.#key)
+    for (let looks = false; ; looks = true) {
       /** @type {AshlarError | undefined} */
       let failure
       try {
-        if (await requests.limited({ timeout, signal }, limit => this.#try(longest > FIRST_PAUSE_MS, limit))) return
+        if (await requests.limited({ timeout, signal }, limit => this.#try(looks, limit))) return
       } catch (why) {
         if (!(why instanceof Unavailable || why instanceof OutcomeUnknown)) throw why
         failure = why
@@ -94,7 +100,7 @@ class Lock {
         throw failure ? new Unavailable(`the lock was not acquired within ${ms} ms: ${failure.message}`, failure.code, failure.tries)
           : new KeyTaken(`another client still holds the lock after ${ms} ms: try again later, or use a longer waitMs`, CODES.CONFLICT)
       }
-      await requests.limited({ timeout: 60_000, signal }, limit => pause(limit, Math.min(Math.random() * longest, left)))
+      await (failure ? dedicated.backOff(left) : waiter.wait(Math.min(this.#expiry, end)))
     }
   }
 
@@ -102,7 +108,12 @@ class Lock {
   async #try(looks, limit) {
     await this.#requests.onlySerial('lock', this.#key, undefined, limit)
     const entry = looks ? await this.#read(limit) : this.#requests.nothing(this.#key)
-    if (entry.exists && !this.#isMine(entry)) return false
+    if (entry.exists && !this.#isMine(entry)) {
+      const { written, expires } = inside(entry)
+      this.#expiry = expiryOf([{ [api.VersionValue.written_us]: written, [api.VersionValue.expires_us]: expires }])
+      return false
+    }
+    this.#expiry = performance.now() + PAUSE_MOST_MS
     this.#until = await this.#claim(entry, limit)
     if (!this.#until) return false
     if (!this.held) throw new Unavailable(`the response took longer than the lock's TTL of ${this.#ttl} s`, CODES.TIMED_OUT)

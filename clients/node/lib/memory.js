@@ -7,7 +7,9 @@ const { Caller } = require('./caller.js')
 const { AshlarError, CODES, Rejected, Unavailable } = require('./errors.js')
 const { SPARE } = require('./expiry.js')
 const { cancelled } = require('./failure.js')
+const { FEED_LEVELS } = require('./feed.js')
 const { Cell, now, sawNothing } = require('./memory-cell.js')
+const { MemoryFeed } = require('./memory-feed.js')
 const { changed, kindOf, shown, stepsOf } = require('./memory-merging.js')
 const { Reader, Writer } = require('./wire.js')
 
@@ -53,6 +55,22 @@ class Kept {
     this.separator = separator
     this.resolver = resolver
     this.ttl = ttl
+    this.feed = new MemoryFeed(key => this.groupOf(key))
+  }
+
+  /** @param {string} key */
+  groupOf(key) {
+    return (this.separator && key.split(this.separator)[0]) || key
+  }
+
+  /** @param {string} key @param {boolean} [withoutValues] @returns {Fields} a ScanEntry */
+  listed(key, withoutValues = false) {
+    const cell = this.cells.get(key) ?? new Cell()
+    return {
+      [api.ScanEntry.key]: Buffer.from(key, 'latin1'),
+      [api.ScanEntry.values]: cell.alive().map(one => fieldsOf(one, withoutValues)),
+      [api.ScanEntry.context]: cell.context()
+    }
   }
 
   /** @param {Buffer} key */
@@ -69,7 +87,7 @@ class Kept {
    * @param {string} b
    */
   order(a, b) {
-    const [ofA, ofB] = [a, b].map(key => (this.separator && key.split(this.separator)[0]) || key)
+    const [ofA, ofB] = [this.groupOf(a), this.groupOf(b)]
     return ofA !== ofB ? (ofA < ofB ? 1 : -1) : a < b ? -1 : Number(a > b)
   }
 
@@ -83,8 +101,8 @@ class Kept {
     return cell.isSeenBy(context) && (this.resolver !== 'serial' || cell.alive().length > 0)
   }
 
-  /** @param {Cell} cell @param {bigint} seconds */
-  touch(cell, seconds) {
+  /** @param {Buffer} key @param {Cell} cell @param {bigint} seconds */
+  touch(key, cell, seconds) {
     if (seconds > TTL_MAX) throw refused('the time of a touch must not exceed 1,000 years')
     if (this.resolver === 'crdt') throw refused('a CRDT table does not support touch, because CRDTs never expire')
     if (this.resolver === 'serial') throw refused('a serial table does not support touch', CODES.UNSUPPORTED)
@@ -92,6 +110,7 @@ class Kept {
     if (!expiring.some(one => one.expires < now() + seconds * 1_000_000n)) return
     const until = now() + seconds * BigInt(SPARE * 1_000_000)
     for (const one of expiring) if (one.expires < until) one.expires = until
+    this.feed.record(key)
   }
 
   /** @param {bigint | undefined} ttl @param {bigint | undefined} expires */
@@ -134,7 +153,9 @@ class Place {
 
   /** @param {import('./caller.js').Request} request */
   checkLevel({ call, table, consistency = 'quorum' }) {
-    if (call !== 'scan' && this.tables.get(table)?.resolver === 'serial' && consistency !== 'quorum') {
+    if (call === 'changes') {
+      if (!FEED_LEVELS.includes(consistency)) throw refused('a change feed must be read at quorum or local_quorum')
+    } else if (call !== 'scan' && this.tables.get(table)?.resolver === 'serial' && consistency !== 'quorum') {
       throw refused('a serial table needs a majority for every request: leave out the consistency level, or use quorum')
     }
   }
@@ -175,7 +196,7 @@ class Place {
   get(wanted) {
     const table = this.entry(wanted)
     const cell = table.cells.get(wanted[KEY].toString('latin1')) ?? new Cell()
-    if (wanted[api.GetRequest.touch_s]) table.touch(cell, wanted[api.GetRequest.touch_s])
+    if (wanted[api.GetRequest.touch_s]) table.touch(wanted[KEY], cell, wanted[api.GetRequest.touch_s])
     return {
       [api.GetResponse.values]: cell.alive().map(one => fieldsOf(one, wanted[api.GetRequest.without_values])),
       [api.GetResponse.context]: cell.context(),
@@ -192,6 +213,7 @@ class Place {
       throw refused(`the key has ${cell.alive().length} siblings, the limit is ${SIBLINGS_MAX} (limits.siblings_refuse): ` +
         'read it and write with the context of the read')
     }
+    table.feed.record(key)
     return cell.replace(context, { value: value && Buffer.from(value), written: this.now(), expires })
   }
 
@@ -214,6 +236,7 @@ class Place {
     if (cell.alive().some(one => !one.leaves)) throw refused('the key holds a plain value')
     const leaves = changed(held?.leaves ?? new Map(), stepsOf(wanted[api.PutRequest.value]), cell.last + 1n)
     ++cell.last
+    table.feed.record(wanted[KEY])
     cell.versions = leaves.size ? [{ number: cell.last, written: this.now(), expires: 0n, leaves }] : []
     // An operation that only removes leaves a tombstone.
     if (![...leaves.values()].some(leaf => leaf.number === cell.last)) cell.versions.push({ number: cell.last, written: 0n, expires: 0n })
@@ -307,14 +330,44 @@ class Place {
     const found = all.sort(([a], [b]) => way * table.order(a, b)).slice(0, wanted[api.ScanRequest.limit] || undefined)
     return {
       [api.ScanResponse.page]: found.length < all.length ? Buffer.from(PAGE + found[found.length - 1][0], 'latin1') : undefined,
-      [api.ScanResponse.entries]: found.map(([key, cell]) => ({
-        [api.ScanEntry.key]: Buffer.from(key, 'latin1'),
-        [api.ScanEntry.values]: cell.alive().map(one => fieldsOf(one, wanted[api.ScanRequest.keys_only])),
-        [api.ScanEntry.context]: cell.context()
-      }))
+      [api.ScanResponse.entries]: found.map(([key]) => table.listed(key, wanted[api.ScanRequest.keys_only]))
     }
   }
+
+  /**
+   * Like `changes`, this never waits: MemoryCaller repeats it after each write.
+   * @param {Fields} wanted
+   * @returns {Fields}
+   */
+  wait_for_write(wanted) {
+    const table = this.entry(wanted)
+    const key = wanted[KEY].toString('latin1')
+    if (wanted[api.WaitRequest.group] && table.groupOf(key) === key) {
+      throw refused("the prefix does not lie within one key group: it must contain the table's groupBy separator, but not begin with it")
+    }
+    const mark = table.feed.mark(key)
+    return { [api.WaitResponse.mark]: mark, [api.WaitResponse.changed]: !wanted[api.WaitRequest.mark]?.equals(mark) }
+  }
+
+  /** @param {Fields} wanted @returns {Fields} */
+  changes(wanted) {
+    const table = this.table(wanted)
+    return table.feed.page(wanted, key => table.listed(key))
+  }
 }
+
+/**
+ * Whether the response to a wait_for_write or changes has anything to report.
+ * @param {string} call
+ * @param {Fields} good
+ * @returns {boolean}
+ */
+const hasNews = (call, good) => call === 'changes'
+  ? good[api.ChangesResponse.changes].length > 0 || good[api.ChangesResponse.snapshot_begins] || good[api.ChangesResponse.snapshot_ends]
+  : good[api.WaitResponse.changed]
+
+/** @param {import('./limit.js').Limit} limit @param {Error} why */
+const interrupted = (limit, why) => limit.signal?.aborted ? cancelled(limit.signal) : new Unavailable(why.message, CODES.UNAVAILABLE)
 
 /** @type {Map<string, Place>} */
 const places = new Map()
@@ -336,11 +389,9 @@ class MemoryCaller extends Caller {
    * @param {import('./limit.js').Limit} limit
    */
   async call(request, limit) {
-    const { call, table } = request
+    const { call, table, waitMs = 0 } = request
     // Others go on meanwhile, as with a node.
-    await limit.wait((/** @type {(done: any) => void} */ resolve) => { setImmediate(resolve) }).catch(why => {
-      throw limit.signal?.aborted ? cancelled(limit.signal) : new Unavailable(why.message, CODES.UNAVAILABLE)
-    })
+    await limit.wait((/** @type {(done: any) => void} */ resolve) => { setImmediate(resolve) }).catch(why => { throw interrupted(limit, why) })
     const writer = new Writer(request.size + 64)
     writer.begin(call, 0)
     request.fields(writer, () => {}, HELLO)
@@ -351,13 +402,34 @@ class MemoryCaller extends Caller {
     let code
     try {
       this.#place.checkLevel(request)
-      const good = /** @type {{ [call: string]: (wanted: Fields) => Fields }} */ (/** @type {any} */ (this.#place))[call](reader.struct())
-      return { good, unsure: false }
+      for (const wanted = reader.struct(); ;) {
+        const good = /** @type {{ [call: string]: (wanted: Fields) => Fields }} */ (/** @type {any} */ (this.#place))[call](wanted)
+        const left = began + waitMs - performance.now()
+        if (left <= 0 || hasNews(call, good)) return { good, unsure: false }
+        await this.#sleep(this.#place.table(wanted).feed, left, limit)
+      }
     } catch (why) {
       if (why instanceof AshlarError) code = why.code
       throw why
     } finally {
       this.report({ call, table, node: ADDRESS, try: 1, duration: performance.now() - began, code, bytes: writer.at })
+    }
+  }
+
+  /**
+   * Returns at the next write to the table, or after `ms`.
+   * @param {MemoryFeed} feed
+   * @param {number} ms
+   * @param {import('./limit.js').Limit} limit
+   */
+  async #sleep({ sleepers }, ms, limit) {
+    let wake = () => {}
+    try {
+      await limit.pause(ms, given => sleepers.add(wake = given))
+    } catch (why) {
+      throw interrupted(limit, /** @type {Error} */ (why))
+    } finally {
+      sleepers.delete(wake)
     }
   }
 

@@ -64,11 +64,14 @@ class Node {
 
   /** Whether it has ever answered. */
   get known() {
-    if (!this.#known && this.#open.some(one => one.hello !== undefined)) {
-      this.#known = true
-      this.#restMs = 0
-    }
+    if (!this.#known && this.#open.some(one => one.hello !== undefined)) this.greeted()
     return this.#known
+  }
+
+  /** The node has answered `hello`, possibly on a connection outside this pool. */
+  greeted() {
+    if (!this.#known) this.#restMs = 0
+    this.#known = true
   }
 
   /**

@@ -4,6 +4,7 @@ const api = require('./api.js')
 const { Rejected } = require('./errors.js')
 
 const TIMEOUT_MOST_MS = 60_000
+const SHARES_MAX = 65_536
 
 /**
  * The numbers of the API.
@@ -26,6 +27,7 @@ const OPTIONS = {
   range: OF_A_RANGE,
   scan: [...OF_A_RANGE, 'reverse', 'limit'],
   page: [...OF_A_RANGE, 'reverse', 'limit', 'after'],
+  changes: [...OF_A_CALL, 'since', 'share', 'fromNow', 'follow'],
   lock: ['timeout', 'signal', 'ttl', 'ttlMs', 'waitMs'],
   settle: ['timeout', 'signal'],
   ping: ['timeout', 'signal'],
@@ -44,6 +46,8 @@ const WRONG = {
   touchMs: value => !(value > 0 && Number.isSafeInteger(Math.ceil(value))) && 'must be a positive number of milliseconds',
   waitMs: value => !(value >= 0) && 'must be a number of milliseconds, or 0 for a single attempt',
   limit: value => !(Number.isInteger(value) && value > 0) && 'must be a positive integer',
+  share: value => !(Array.isArray(value) && value.length === 2 && value.every(Number.isInteger) && value[0] >= 1 && value[0] <= value[1] && value[1] <= SHARES_MAX) &&
+    `must be [number, count], such as [3, 8], with a number from 1 to count and a count of at most ${SHARES_MAX}`,
   merge: value => !(value === null || typeof value === 'function' || value === 'latest') && "must be 'latest' or a function that merges siblings"
 }
 

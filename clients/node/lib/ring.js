@@ -117,6 +117,15 @@ class Ring {
   }
 
   /**
+   * Whether this is the address of a member outside the client's data centre, while that data centre has members.
+   * @param {string} address
+   */
+  isRemote(address) {
+    const local = this.#members.filter(one => one.datacentre === this.datacentre)
+    return local.length > 0 && this.has(address) && !local.some(one => one.address === address)
+  }
+
+  /**
    * What places a key.
    * @param {string} table
    * @param {Buffer} key

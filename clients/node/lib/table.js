@@ -6,13 +6,16 @@ const { Contender } = require('./contention.js')
 const { CODES, isCrowded, KeyTaken, Rejected } = require('./errors.js')
 const { encoded, Entry, inside, settled } = require('./entry.js')
 const { OF_THE_TABLE } = require('./expiry.js')
+const { follow } = require('./feed.js')
 const { Increment } = require('./increment.js')
 const { Cursor } = require('./lists.js')
 const { Lock } = require('./lock.js')
 const { afterChange, Counter, encodeSteps, MergingMap, MergingSet, Register } = require('./operations.js')
 const { check, inSeconds } = require('./options.js')
 const { PUT, Requests } = require('./requests.js')
+const { stream } = require('./stream.js')
 const { keyBytes } = require('./values.js')
+const { watchGroup, watchKey } = require('./watch.js')
 
 /** @typedef {import('./limit.js').Limit} Limit */
 /** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number }} CallOptions */
@@ -223,6 +226,21 @@ class Table {
   async removeAll(options) {
     check(options, 'range')
     return this.#requests.told('removeAll', () => new Cursor(this.#requests, options, true).removeAll())
+  }
+
+  /** @param {string | Uint8Array} key @param {CallOptions} [options] */
+  watch(key, options) {
+    return stream(this.#requests, 'read', options, dedicated => watchKey(this.#requests, dedicated, keyBytes(key)))
+  }
+
+  /** @param {string | Uint8Array} prefix @param {CallOptions} [options] */
+  watchGroup(prefix, options) {
+    return stream(this.#requests, 'read', options, dedicated => watchGroup(this.#requests, dedicated, keyBytes(prefix)))
+  }
+
+  /** @param {CallOptions & import('./feed.js').FeedOptions} [options] */
+  changes(options) {
+    return stream(this.#requests, 'changes', options, dedicated => follow(this.#requests, dedicated, { ...options }))
   }
 
   /**

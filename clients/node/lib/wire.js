@@ -242,13 +242,17 @@ function read(data) {
  * @property {number} afterMs when to ask again; 0: the node does not say
  */
 
+/** @param {string | undefined} detail @returns {Refusal} */
+const unknownCall = detail =>
+  ({ code: api.ERROR_UNSUPPORTED, why: `the node runs an older release that does not support this call: ${detail}`, landed: false, afterMs: 0 })
+
 /**
  * What a node says in an answer that is not good.
  * @param {Answer} answer
  * @returns {Refusal}
  */
 function refusalOf({ bad, refused }) {
-  if (!bad) return { code: api.ERROR_UNSUPPORTED, why: `the node runs an older release that does not support this call: ${refused}`, landed: false, afterMs: 0 }
+  if (!bad) return unknownCall(refused)
   return {
     code: bad[api.StoreError.error_code],
     why: String(bad[api.StoreError.detail]),
@@ -257,4 +261,4 @@ function refusalOf({ bad, refused }) {
   }
 }
 
-module.exports = { Damaged, Reader, Writer, read, refusalOf }
+module.exports = { Damaged, Reader, Writer, read, refusalOf, unknownCall }

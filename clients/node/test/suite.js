@@ -36,6 +36,8 @@ const written = process.stderr.write.bind(process.stderr)
 process.stderr.write = (line, ...more) => { lines.push(String(line)); return written(line, ...more) }
 
 const locks = new Map()
+const iterators = new Map()
+let started
 let unknown // the last write whose outcome is
 let store
 let tableOptions = {}
@@ -46,6 +48,20 @@ const shown = entry => ({
   ...entry.written && { written_ms: Number(entry.written) },
   ...entry.expires && { expires_ms: Number(entry.expires) }
 })
+const watched = entry => ({
+  key: text(entry.keyBytes),
+  ...entry.siblings.length > 1 && !tableOptions.merge
+    ? { ...shown({ exists: true, written: entry.written, expires: entry.expires }), value: undefined, siblings: entry.siblings.map(text).sort() }
+    : shown(entry)
+})
+const event = ({ kind, position, keyBytes, entry }) =>
+  ({ kind, position: text(position) ?? null, ...keyBytes && { key: text(keyBytes), entry: entry ? watched(entry) : null } })
+
+/** Keeps an iterator, with the controller by which a `next` is cancelled. */
+function keep(name, options, show, create) {
+  const controller = new AbortController()
+  iterators.set(name, { controller, show, items: create({ ...options, signal: controller.signal }) })
+}
 const value = given => tableOptions.values || typeof given !== 'string' ? given : bytes(given)
 const pair = entry => [text(entry.keyBytes), text(entry.value)]
 const listed = ({ prefix, from_key: from, to_key: to, reverse, limit, after }, options) => ({
@@ -162,6 +178,30 @@ const work = {
     const found = await table[c.type](bytes(c.key)).value(options)
     return found instanceof Set ? [...found].sort() : text(found)
   },
+  watch: (c, table, options) => keep(c.name, options, watched, all => table.watch(bytes(c.key), all)),
+  watch_group: (c, table, options) => keep(c.name, options, group => group.map(watched), all => table.watchGroup(bytes(c.prefix), all)),
+  changes: ({ name, since, share, from_now: fromNow, follow }, table, options) =>
+    keep(name, options, event, all => table.changes({ ...all, since: typeof since === 'string' ? bytes(since) : undefined, share, fromNow, follow })),
+  async next({ name, count = 1 }, table, { signal }) {
+    const { controller, show, items } = iterators.get(name)
+    const cancel = () => controller.abort(signal.reason)
+    const found = []
+    if (signal?.aborted) cancel()
+    signal?.addEventListener('abort', cancel)
+    try {
+      for (let next; found.length < count && !(next = await items.next()).done;) found.push(show(next.value))
+    } finally {
+      signal?.removeEventListener('abort', cancel)
+    }
+    return found
+  },
+  async stop(c) {
+    await iterators.get(c.name).items.return()
+  },
+  start(c) {
+    started = work.many(c)
+  },
+  finish: () => started,
   many: c => Promise.all(c.calls.map(answer)),
   events: () => events.map(({ code, ...event }) => ({ ...event, error: code ?? null })),
   calls: () => wholeCalls,

@@ -27,6 +27,11 @@ type command struct {
 	FromKey                                                      string `json:"from_key"`
 	ToKey                                                        string `json:"to_key"`
 	GroupBy                                                      string `json:"group_by"`
+	FromNow                                                      bool   `json:"from_now"`
+	Follow                                                       *bool
+	Since                                                        *string
+	Share                                                        []int
+	Count                                                        *int
 	Reverse                                                      bool
 	Limit, Port                                                  int
 	WaitMs                                                       *int `json:"wait_ms"`
@@ -88,6 +93,7 @@ var (
 	events  []answer
 	calls   [][]any
 	logged  lines
+	started chan answer
 	entries = map[string]*ashlar.Entry[string]{}
 )
 
@@ -277,6 +283,8 @@ func work(ctx context.Context, c command) (any, error) {
 		return list(ctx, t, c)
 	case "create", "settle", "lock", "held", "lost", "release", "fenced":
 		return serial(ctx, t, c, ttl)
+	case "watch", "watch_group", "changes", "next", "stop":
+		return iterate(ctx, t, c)
 	case "increment":
 		return increment(ctx, t, c, ttl)
 	case "operate":
@@ -307,6 +315,12 @@ func run(c command) answer {
 		return answer{"ok": calls}
 	case "log":
 		return answer{"ok": logged.all}
+	case "start":
+		started = make(chan answer, 1)
+		go func(done chan answer) { done <- run(command{Do: "many", Calls: c.Calls}) }(started)
+		return told(nil, nil)
+	case "finish":
+		return <-started
 	case "many":
 		out := make([]answer, len(c.Calls))
 		var group sync.WaitGroup

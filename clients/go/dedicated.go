@@ -1,0 +1,240 @@
+package ashlar
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+)
+
+const (
+	waitMax    = 10 * time.Second // asked of a node; a node that hangs is noticed after this time plus the store's timeout
+	backOffMax = 500 * time.Millisecond
+	waitsSince = 9 // the first API version with wait_for_write and changes
+)
+
+// dedicated is the connection of one watcher, follower or lock waiter. A request that waits at the node would occupy a pooled connection
+// for seconds, and look like a node that hangs. Only close may be called concurrently with the other methods.
+type dedicated struct {
+	caller *caller
+	closed context.Context
+	cancel context.CancelFunc
+
+	node       *node   // that answered the last request; requests stay with it, because a mark is valid only there
+	asked      []*node // that have failed since the last success
+	knownFirst bool
+	longest    time.Duration // of the next pause
+	after      time.Duration // the pause that a node has asked for
+
+	mutex sync.Mutex
+	made  *connection
+	at    *node
+}
+
+func newDedicated(c *caller) *dedicated {
+	d := &dedicated{caller: c, longest: firstPause}
+	d.closed, d.cancel = context.WithCancel(context.Background())
+	return d
+}
+
+func (d *dedicated) close() {
+	d.cancel()
+	d.replace(nil, nil)
+}
+
+// replace closes the connection, and keeps another one where Store.Close finds it.
+func (d *dedicated) replace(n *node, made *connection) {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	if d.made != nil {
+		d.at.mutex.Lock()
+		delete(d.at.busy, d.made)
+		d.at.mutex.Unlock()
+		d.made.Close()
+	}
+	if d.at, d.made = n, made; made == nil {
+		return
+	}
+	n.mutex.Lock()
+	n.busy[made] = true
+	n.mutex.Unlock()
+	if d.closed.Err() != nil || d.caller.isClosed() {
+		made.Close()
+	}
+}
+
+// errIteratorClosed never reaches the program: an iterator that was closed has no error.
+var errIteratorClosed = errors.New("the iterator was closed")
+
+// interruption returns why no more work may be done, or nil.
+func (d *dedicated) interruption(ctx context.Context) error {
+	switch {
+	case d.closed.Err() != nil:
+		return errIteratorClosed
+	case d.caller.isClosed():
+		return rejected("the store was closed")
+	case ctx.Err() != nil:
+		return &Error{kind: ErrUnavailable, why: "the wait was interrupted: " + ctx.Err().Error(), cause: ctx.Err()}
+	}
+	return nil
+}
+
+// run calls work with a context that ends at an interruption. That context has no deadline, so each request has the store's timeout.
+func (d *dedicated) run(ctx context.Context, work func(context.Context) error) error {
+	if err := d.interruption(ctx); err != nil {
+		return err
+	}
+	inner, stop := context.WithCancel(detached{ctx})
+	defer stop()
+	go func() {
+		select {
+		case <-inner.Done():
+		case <-ctx.Done():
+		case <-d.closed.Done():
+		case <-d.caller.closing.Done():
+		}
+		stop()
+	}()
+	err := work(inner)
+	if why := d.interruption(ctx); err != nil && why != nil {
+		return why
+	}
+	return err
+}
+
+// call makes a single attempt, which has the store's timeout in addition to q.wait.
+func (d *dedicated) call(ctx context.Context, q *request) (out found, err error) {
+	c := d.caller
+	l, err := c.limit(ctx)
+	if err == nil {
+		err = l.cancelled()
+	}
+	if err != nil {
+		return out, err
+	} else if c.memory != nil {
+		out, _, err = c.memory.send(c, l, q)
+		return out, err
+	}
+	q.dedicated = d
+	s := sending{caller: c, l: l, q: q, next: d.node, asked: d.asked, knownFirst: d.knownFirst}
+	if c.options.Trace != nil {
+		s.trace = c.traceparent(ctx)
+	}
+	n, bad := s.ask(&out)
+	if bad == nil {
+		s.succeeded(n)
+		if n == d.node { // A node may answer the first request, which does not wait, and refuse every wait.
+			d.longest = firstPause
+		}
+		d.node, d.asked = n, nil
+		return out, nil
+	}
+	d.replace(nil, nil)
+	if d.node = nil; d.interruption(ctx) == nil { // A wait that is cancelled says nothing about the node.
+		if bad.code == 0 && !bad.lost.isBusy() || bad.code.elsewhere() {
+			c.rest(n, bad.why)
+		}
+		s.leave(n)
+		d.asked, d.knownFirst, d.after = s.asked, s.knownFirst, bad.wait
+	}
+	if bad.code == CodeConflict && c.ring.Load().isRemote(n) { // A position at local_quorum is valid only in its own data centre.
+		bad.code = CodeUnavailable
+	}
+	return found{}, &Error{Code: bad.code, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
+}
+
+func (l *lost) isBusy() bool { return l != nil && l.busy }
+
+// try takes the place of caller.try.
+func (d *dedicated) try(l *limit, n *node, q *request, trace string, out *found) (*failure, int, *lost) {
+	c := d.caller
+	made, why := d.connect(l, n)
+	if why != nil {
+		return nil, 0, why
+	}
+	if c.outdated(made.hello.epoch) {
+		if err := c.learn(l, made, made.hello.epoch); err != nil {
+			return nil, 0, &lost{why: reason(err)}
+		} else if n != d.node {
+			return nil, 0, errAgain
+		}
+	}
+	if made.hello.apiVersion < waitsSince {
+		return unknownCall(q.call + " requires version 0.11.0 or later"), 0, nil
+	}
+	made.out.begin(q.call, made.next())
+	q.put(&made.out, &made.hello, l.end, trace)
+	made.out.end()
+	sent := len(made.out.data)
+	bad, err := made.ask(l.ctx, l.end.Add(q.wait), func(r *reader) { *out = r.response(q.call) })
+	if err != nil {
+		return nil, sent, &lost{why: reason(err), sent: true}
+	}
+	return bad, sent, nil
+}
+
+// connect returns the connection to the node, which it opens if necessary.
+func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
+	d.mutex.Lock()
+	made, at := d.made, d.at
+	d.mutex.Unlock()
+	if at == n && (time.Since(made.used) < idleMin || quiet(made.plain)) {
+		return made, nil
+	}
+	coming := make(chan opening)
+	go func() {
+		made, why := n.connect(l.after(l.share))
+		select {
+		case coming <- opening{made: made, err: why}:
+		case <-l.ctx.Done():
+			if made != nil {
+				made.Close()
+			}
+		}
+	}()
+	select {
+	case opened := <-coming:
+		if opened.err == nil {
+			d.replace(n, opened.made)
+		}
+		return opened.made, opened.err
+	case <-l.ctx.Done():
+		return nil, &lost{why: noConnection, busy: true}
+	}
+}
+
+// backOff pauses for a random time, which grows while there is no success, but not beyond the time `until` unless that is zero.
+func (d *dedicated) backOff(ctx context.Context, until time.Time) error {
+	wait := time.Duration(random(int64(d.longest)))
+	if d.after > wait {
+		wait = d.after
+	}
+	d.longest, d.after = shorter(2*d.longest, backOffMax), 0
+	if err := d.caller.pause(&limit{ctx: ctx}, time.Until(earlier(time.Now().Add(wait), until))); err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// persistently repeats a call of the program while the nodes are unavailable.
+func (d *dedicated) persistently(ctx context.Context, name, table string, work func(context.Context) error) error {
+	once := func(ctx context.Context) (err error) {
+		defer d.caller.begin(&ctx, name, table).end(&err)
+		return work(ctx)
+	}
+	for {
+		if err := once(ctx); !errors.Is(err, ErrUnavailable) {
+			return err
+		} else if err := d.backOff(ctx, time.Time{}); err != nil {
+			return err
+		}
+	}
+}
+
+// earlier returns the earlier of two times, of which the zero time stands for never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,176 @@
+package ashlar
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"math"
+	"time"
+)
+
+const (
+	sharesMax = 65536
+	feedIdle  = 50 * time.Millisecond // at least, from the start of a request that brings nothing to the start of the next
+)
+
+// Feed says where a follower starts, and what it follows. Every field is optional.
+type Feed struct {
+	// Since is the Position of the last event that was processed. If it is nil, the feed begins with a snapshot of the table.
+	Since []byte
+	// Share and Shares select a part of the table, such as the third (3) of eight (8).
+	Share, Shares int
+	// FromNow skips the first snapshot if Since is nil, so that only the keys that change from now on are delivered.
+	FromNow bool
+	// UntilCaughtUp ends the iteration once the follower has caught up, instead of waiting for further changes.
+	UntilCaughtUp bool
+}
+
+// FeedEventKind tells the events of a change feed apart.
+type FeedEventKind string
+
+// The kinds of event.
+const (
+	Change        FeedEventKind = "change"         // a key with its current state
+	SnapshotBegin FeedEventKind = "snapshot_begin" // all keys follow; it replaces a snapshot that has not ended
+	SnapshotEnd   FeedEventKind = "snapshot_end"   // every key that was not delivered since SnapshotBegin is gone
+	Progress      FeedEventKind = "progress"       // only the position has moved
+)
+
+// FeedEvent is an event of a change feed.
+type FeedEvent[T any] struct {
+	Kind  FeedEventKind
+	Key   string    // of a Change
+	Entry *Entry[T] // of a Change; nil if the key is gone
+	// Position is where it is safe to resume once this event has been processed, or nil if there is no position yet. Do not modify it.
+	Position []byte
+}
+
+type pendingEvent struct {
+	kind FeedEventKind
+	key  *found
+}
+
+// Follower iterates over the events of a change feed. See Changes.
+type Follower[T any] struct {
+	iterator
+	table    *Table[T]
+	feed     Feed   // Since is the position after the pending events
+	before   []byte // the position before them
+	route    string // any key: the walk from it visits the nodes of the client's data centre first
+	pending  []pendingEvent
+	caughtUp bool
+	event    FeedEvent[T]
+}
+
+// Changes follows the table's change feed, which delivers each changed key at least once, with its current state. The follower uses a
+// connection of its own, so close it when you are done. It uses the table's consistency level only if that is Quorum or LocalQuorum.
+//
+//	follower := carts.Changes(ashlar.Feed{Since: position})
+//	defer follower.Close()
+//	for follower.Next(ctx) {
+//		apply(follower.Event())
+//		position = follower.Event().Position
+//	}
+//	return follower.Err()
+func (t *Table[T]) Changes(feed Feed) *Follower[T] {
+	f := &Follower[T]{iterator: iterator{line: newDedicated(t.caller)}, table: t, feed: feed,
+		route: string(binary.LittleEndian.AppendUint64(nil, uint64(random(math.MaxInt64))))}
+	f.feed.Since = append([]byte(nil), feed.Since...)
+	if feed.Since != nil && len(feed.Since) == 0 { // It is probably a truncated file.
+		f.err = rejected("the position is empty: Since must be the Position of an event, or nil to begin with a snapshot")
+	} else if (feed.Share != 0 || feed.Shares != 0) && (feed.Share < 1 || feed.Share > feed.Shares || feed.Shares > sharesMax) {
+		f.err = rejected("Share must be from 1 to Shares, and Shares at most %d, not %d and %d", sharesMax, feed.Share, feed.Shares)
+	}
+	f.ended = f.err != nil
+	return f
+}
+
+// Next waits for the next event, and retries while nodes are unavailable. It returns false at the end, after Close, on an error, or when
+// the context ends. The feed can be continued with Next after the context has ended or a value could not be decoded or merged. In the
+// latter cases Event has the key and the position, and after ErrSiblings also the entry.
+func (f *Follower[T]) Next(ctx context.Context) bool {
+	f.event = FeedEvent[T]{}
+	if (len(f.pending) == 0 || f.line.interruption(ctx) != nil) && !f.advance(ctx, f.fetch) {
+		return false
+	}
+	next := f.pending[0]
+	f.pending = f.pending[1:]
+	f.event, f.err = FeedEvent[T]{Kind: next.kind, Position: f.before}, nil
+	if len(f.pending) == 0 { // A follower that resumes from an earlier event receives the page again.
+		f.event.Position = f.feed.Since
+	}
+	if next.key != nil {
+		if f.event.Key = string(next.key.key); len(next.key.versions) > 0 {
+			f.event.Entry, f.err = f.table.entry(f.event.Key, *next.key)
+		}
+	}
+	return f.err == nil
+}
+
+// Event returns the current event.
+func (f *Follower[T]) Event() FeedEvent[T] { return f.event }
+
+// fetch reads pages until one has events or the iteration is complete.
+func (f *Follower[T]) fetch(ctx context.Context) error {
+	for due := time.Now(); len(f.pending) == 0; {
+		if f.caughtUp && f.feed.UntilCaughtUp {
+			f.end()
+			break
+		} else if err := f.table.caller.pause(&limit{ctx: ctx}, time.Until(due)); err != nil {
+			return err
+		}
+		due = time.Now().Add(feedIdle)
+		if err := f.line.persistently(ctx, "Changes", f.table.name, f.readPage); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *Follower[T]) readPage(ctx context.Context) error {
+	page, err := f.line.call(ctx, f.request())
+	if err != nil {
+		return err
+	}
+	f.before, f.feed.Since, f.caughtUp = f.feed.Since, append([]byte{}, page.page...), page.yes
+	if page.begins {
+		f.pending = append(f.pending, pendingEvent{kind: SnapshotBegin})
+	}
+	for at := range page.items {
+		f.pending = append(f.pending, pendingEvent{Change, &page.items[at]})
+	}
+	if page.ends {
+		f.pending = append(f.pending, pendingEvent{kind: SnapshotEnd})
+	}
+	if len(f.pending) == 0 && !bytes.Equal(f.before, f.feed.Since) {
+		f.pending = append(f.pending, pendingEvent{kind: Progress})
+	}
+	return nil
+}
+
+func (f *Follower[T]) request() *request {
+	q := &request{call: "changes", table: f.table.name, options: changesRequestOptions}
+	q.group = func(*ring) (string, bool) { return f.route, true }
+	if f.table.level == Quorum || f.table.level == LocalQuorum {
+		q.level = f.table.level
+	}
+	// A request without a position does not wait, because its retry would skip the changes made in the meantime.
+	if f.feed.Since != nil && !f.feed.UntilCaughtUp {
+		q.wait = waitMax
+	}
+	q.fields = func(w *writer, _ *hello) {
+		if f.feed.Since != nil {
+			w.bytes(changesRequestPosition, f.feed.Since)
+		}
+		w.i32(changesRequestLimit, 0)
+		if f.feed.Shares != 0 {
+			w.i32(changesRequestShare, f.feed.Share)
+			w.i32(changesRequestShares, f.feed.Shares)
+		}
+		w.i32(changesRequestWaitMs, int(q.wait.Milliseconds()))
+		if f.feed.Since == nil && f.feed.FromNow {
+			w.flag(changesRequestFromNow)
+		}
+	}
+	return q
+}

@@ -1,0 +1,79 @@
+package ashlar
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+const pollFor = 30 * time.Second // after which an older node may have been upgraded
+
+// waiter waits until a key or a key group may have changed, for watches and for locks.
+type waiter struct {
+	*dedicated
+	table, key string
+	group      bool
+	mark       []byte
+	pollUntil  time.Time
+}
+
+// wait returns when the key may have been written since the previous call returned, and at the time `due` at the latest, unless that is
+// zero. The first call does not wait. If a wait fails or the node is too old for it, this call pauses instead, so that the caller polls.
+func (k *waiter) wait(ctx context.Context, due time.Time) error {
+	if time.Now().Before(k.pollUntil) {
+		return k.backOff(ctx, due)
+	}
+	for {
+		first := k.mark == nil
+		out, err := k.call(ctx, k.request(due))
+		k.mark = out.page
+		switch known, _ := err.(*Error); {
+		case errors.Is(err, ErrUnavailable):
+			return k.backOff(ctx, due)
+		case known != nil && known.Code == CodeUnsupported:
+			k.pollUntil = time.Now().Add(pollFor)
+			return nil
+		case err != nil || first || out.yes || !due.IsZero() && !time.Now().Before(due):
+			return err
+		}
+	}
+}
+
+func (k *waiter) request(due time.Time) *request {
+	q := &request{call: "wait_for_write", table: k.table, key: k.key, routed: true}
+	if left := time.Until(earlier(time.Now().Add(waitMax), due)); k.mark != nil && left > 0 {
+		q.wait = (left + time.Millisecond - 1).Truncate(time.Millisecond)
+	}
+	q.fields = func(w *writer, _ *hello) {
+		w.text(waitRequestTable, k.table)
+		w.text(waitRequestKey, k.key)
+		if k.group {
+			w.flag(waitRequestGroup)
+		}
+		if k.mark != nil {
+			w.bytes(waitRequestMark, k.mark)
+		}
+		w.i32(waitRequestWaitMs, int(q.wait.Milliseconds()))
+	}
+	return q
+}
+
+// expiryOf returns the time at which to read a key again because one of its versions expires, or zero. Expiry is not a write, so it ends
+// no wait. This machine's clock may be wrong: the time is never further away than the version's TTL, and a version that should have
+// expired already is polled.
+func expiryOf(key found) (due time.Time) {
+	for _, one := range key.versions {
+		if one.expires == 0 {
+			continue
+		}
+		expires := time.UnixMicro(one.expires)
+		left := time.Until(expires)
+		if left <= 0 {
+			left = firstPause + shorter(time.Since(expires), backOffMax-firstPause)
+		} else if one.expires > one.written {
+			left = shorter(left, expires.Sub(time.UnixMicro(one.written)))
+		}
+		due = earlier(due, time.Now().Add(left))
+	}
+	return due
+}

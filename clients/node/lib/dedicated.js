@@ -1,0 +1,102 @@
+// The connection of one watcher, follower or lock waiter. A node answers the requests of a connection in order, so a request that waits
+// would delay every call behind it.
+
+const { cancelled } = require('./failure.js')
+const { Node } = require('./node.js')
+
+/** The longest wait that is asked of a node. A node that hangs is noticed after this time plus the timeout. */
+const WAIT_MS = 10_000
+const FIRST_PAUSE_MS = 20
+const PAUSE_MOST_MS = 500
+
+/** @typedef {{ timeout?: number, signal?: AbortSignal, consistency?: string | number }} CallOptions */
+
+class Dedicated {
+  #requests
+  /** @type {Node | undefined} */
+  #pool
+  #longest = FIRST_PAUSE_MS
+  #afterMs = 0
+  /**
+   * The node that answered the last request. Requests stay with it, because a mark is valid only there.
+   * @type {Node | undefined}
+   */
+  node
+  /**
+   * The addresses that have failed since the last success.
+   * @type {Set<string>}
+   */
+  asked = new Set()
+
+  /** @param {import('./requests.js').Requests} requests @param {CallOptions} options */
+  constructor(requests, options) {
+    this.#requests = requests
+    this.options = options
+  }
+
+  /**
+   * Makes a single attempt, which has the timeout in addition to the time that it asks the node to wait.
+   * @param {import('./caller.js').Request} request
+   * @param {number} waitMs
+   */
+  async call(request, waitMs) {
+    const { caller, options } = this.#requests
+    const timeout = (this.options.timeout ?? options.timeout ?? caller.options.timeout) + waitMs
+    const { good } = await caller.within({ timeout, signal: this.options.signal }, limit => caller.call({ ...request, dedicated: this, waitMs }, limit))
+    return good
+  }
+
+  /**
+   * Returns a private pool of one connection to the node.
+   * @param {Node} node
+   */
+  poolAt(node) {
+    if (this.#pool?.address === node.address) return this.#pool
+    this.close()
+    this.#requests.caller.dedicated.add(this)
+    return this.#pool = new Node(node.address, { ...node.options, connections: 1 })
+  }
+
+  /** @param {Node} node */
+  succeeded(node) {
+    if (this.node === node) this.#longest = FIRST_PAUSE_MS // A node may answer the first request, which does not wait, and refuse every wait.
+    this.node = node
+    this.asked.clear()
+  }
+
+  /** @param {Node} node @param {number} afterMs the pause that the node has asked for */
+  failed(node, afterMs) {
+    this.close()
+    this.asked.add(node.address)
+    this.#afterMs = afterMs
+  }
+
+  /**
+   * Pauses for a random time, which grows while there is no success.
+   * @param {number} [most] milliseconds
+   */
+  async backOff(most = Infinity) {
+    const ms = Math.max(Math.random() * this.#longest, this.#afterMs)
+    this.#longest = Math.min(2 * this.#longest, PAUSE_MOST_MS)
+    this.#afterMs = 0
+    await this.pause(Math.min(ms, most))
+  }
+
+  /**
+   * Ends early if the store is closed, which the next call reports.
+   * @param {number} ms
+   */
+  async pause(ms) {
+    const { signal } = this.options
+    await this.#requests.caller.within({ timeout: ms + WAIT_MS, signal }, limit => limit.pause(ms).catch(() => {}))
+    if (signal?.aborted) throw cancelled(signal)
+  }
+
+  close() {
+    this.#pool?.close('the connection is no longer needed')
+    this.#pool = this.node = undefined
+    this.#requests.caller.dedicated.delete(this)
+  }
+}
+
+module.exports = { WAIT_MS, Dedicated }

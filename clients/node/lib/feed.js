@@ -1,0 +1,98 @@
+// Follows the change feed of a table, and turns its pages into events.
+
+const api = require('./api.js')
+const { WAIT_MS } = require('./dedicated.js')
+const { Entry } = require('./entry.js')
+const { Rejected, Unavailable } = require('./errors.js')
+const { crypto } = require('./system.js')
+
+/** @type {unknown[]} */
+const FEED_LEVELS = ['quorum', 'local_quorum']
+const IDLE_MS = 50 // at least, from the start of a request that brings nothing to the start of the next
+
+/** @typedef {import('./dedicated.js').Dedicated} Dedicated */
+/** @typedef {import('./requests.js').Requests} Requests */
+/** @typedef {{ since?: Uint8Array, share?: readonly [number, number], fromNow?: boolean, follow?: boolean }} FeedOptions */
+/** @typedef {{ kind: string, key?: string, keyBytes?: Buffer, entry?: Entry, position: Buffer | undefined }} FeedEvent */
+
+/**
+ * @param {Requests} requests
+ * @param {Dedicated} dedicated
+ * @param {FeedOptions} options
+ * @param {Buffer | undefined} position
+ * @param {number} waitMs
+ * @param {Buffer} route any key: the walk from it visits the nodes of the client's data centre first
+ */
+function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
+  const inherited = requests.options.consistency
+  return dedicated.call({
+    call: 'changes',
+    table: requests.name,
+    group: () => route,
+    local: true,
+    consistency: dedicated.options.consistency ?? (FEED_LEVELS.includes(inherited) ? inherited : undefined),
+    size: (position?.length ?? 0) + 128,
+    fields: (writer, request) => {
+      writer.bytes(api.ChangesRequest.table, requests.nameBytes)
+      writer.bytes(api.ChangesRequest.position, position)
+      writer.i32(api.ChangesRequest.limit, 0)
+      writer.i32(api.ChangesRequest.share, share?.[0])
+      writer.i32(api.ChangesRequest.shares, share?.[1])
+      writer.i32(api.ChangesRequest.wait_ms, waitMs)
+      writer.flag(api.ChangesRequest.from_now, (fromNow && !position) || undefined)
+      request(api.ChangesRequest.options)
+    }
+  }, waitMs)
+}
+
+/**
+ * Only the last event of a page has the page's position. A follower that resumes from an earlier one receives the page again.
+ * @param {Requests} requests
+ * @param {import('./wire.js').Fields} page
+ * @param {Buffer | undefined} before
+ * @param {Buffer} after
+ */
+function eventsOf(requests, page, before, after) {
+  /** @type {FeedEvent[]} */
+  const events = []
+  if (page[api.ChangesResponse.snapshot_begins]) events.push({ kind: 'snapshot_begin', position: before })
+  for (const one of page[api.ChangesResponse.changes]) {
+    const [keyBytes, versions] = [Buffer.from(one[api.ScanEntry.key]), one[api.ScanEntry.values]]
+    const entry = versions.length ? new Entry(requests.kind, keyBytes, versions, one[api.ScanEntry.context]) : undefined
+    events.push({ kind: 'change', key: keyBytes.toString(), keyBytes, entry, position: before })
+  }
+  if (page[api.ChangesResponse.snapshot_ends]) events.push({ kind: 'snapshot_end', position: before })
+  if (!events.length && !before?.equals(after)) events.push({ kind: 'progress', position: before })
+  if (events.length) events[events.length - 1].position = after
+  return events
+}
+
+/** @param {Requests} requests @param {Dedicated} dedicated @param {FeedOptions} options */
+async function * follow(requests, dedicated, options) {
+  const since = options.since ?? undefined
+  if (since !== undefined && !(since instanceof Uint8Array && since.length)) { // An empty one is probably a truncated file.
+    throw new Rejected('the position is empty or is not a Uint8Array: since must be the position of an event, or undefined to begin with a snapshot')
+  }
+  const follows = options.follow ?? true
+  const route = crypto.randomBytes(8)
+  for (let position = since && Buffer.from(since); ;) {
+    const began = performance.now()
+    // A request without a position does not wait, because its retry would skip the changes made in the meantime.
+    const waitMs = follows && position ? WAIT_MS : 0
+    const page = await requests.told('changes', () => ask(requests, dedicated, options, position, waitMs, route)).catch(why => {
+      if (!(why instanceof Unavailable)) throw why
+    })
+    if (!page) {
+      await dedicated.backOff()
+      continue
+    }
+    const before = position
+    position = Buffer.from(page[api.ChangesResponse.position])
+    const events = eventsOf(requests, page, before, position)
+    yield events
+    if (!follows && page[api.ChangesResponse.caught_up]) return
+    if (!events.length && performance.now() < began + IDLE_MS) await dedicated.pause(began + IDLE_MS - performance.now())
+  }
+}
+
+module.exports = { FEED_LEVELS, follow }

@@ -1,0 +1,58 @@
+// The async iterator of a watch or a change feed.
+
+const { Dedicated } = require('./dedicated.js')
+const { cancelled } = require('./failure.js')
+const { check } = require('./options.js')
+const { events } = require('./system.js')
+
+/**
+ * Yields the items of the batches that `source` yields. An ordinary generator would queue return() behind a next() that waits; this one
+ * interrupts the wait, and that next() then reports the end.
+ * @template T
+ * @param {import('./requests.js').Requests} requests
+ * @param {'read' | 'changes'} kind of the options
+ * @param {import('./dedicated.js').CallOptions | undefined} options
+ * @param {(dedicated: Dedicated) => AsyncIterable<T[]>} source
+ * @returns {AsyncGenerator<T, void, undefined>}
+ */
+function stream(requests, kind, options, source) {
+  const stop = new AbortController()
+  const signal = options?.signal
+  let closed = false
+
+  async function * run() {
+    check(options, kind)
+    if (signal?.aborted) throw cancelled(signal)
+    const dedicated = new Dedicated(requests, { timeout: options?.timeout, consistency: options?.consistency, signal: stop.signal })
+    const abort = () => {
+      stop.abort(signal?.reason)
+      dedicated.close() // The program may never call next() again.
+    }
+    if (signal) events.setMaxListeners(0, signal)
+    signal?.addEventListener('abort', abort, { once: true })
+    try {
+      for await (const batch of source(dedicated)) {
+        for (const item of batch) {
+          yield item
+          if (stop.signal.aborted) throw cancelled(stop.signal)
+        }
+      }
+    } catch (why) {
+      if (!closed) throw why
+    } finally {
+      signal?.removeEventListener('abort', abort)
+      dedicated.close()
+    }
+  }
+
+  const generator = run()
+  const finish = generator.return.bind(generator)
+  generator.return = value => {
+    closed = true
+    stop.abort()
+    return finish(value)
+  }
+  return generator
+}
+
+module.exports = { stream }

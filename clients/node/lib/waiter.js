@@ -1,0 +1,90 @@
+// Waits until a key or a key group may have changed, for watches and for locks.
+
+const api = require('./api.js')
+const { WAIT_MS } = require('./dedicated.js')
+const { AshlarError, CODES, Unavailable } = require('./errors.js')
+
+const POLL_FOR_MS = 30_000 // after which an older node may have been upgraded
+const [OVERDUE_LEAST_MS, OVERDUE_MOST_MS] = [20, 500]
+
+/**
+ * Returns the time at which to read again because the first of these versions expires, as performance.now() counts. Expiry is not a write,
+ * so it ends no wait. This machine's clock may be wrong: the time is never further away than the version's TTL, and a version that
+ * should have expired already is polled.
+ * @param {import('./wire.js').Fields[]} versions
+ */
+function expiryOf(versions) {
+  let soonest = Infinity
+  for (const { [api.VersionValue.expires_us]: expires, [api.VersionValue.written_us]: written = 0n } of versions) {
+    if (!expires) continue
+    const left = Math.min(Number(expires) / 1000 - Date.now(), expires > written ? Number(expires - written) / 1000 : Infinity)
+    soonest = Math.min(soonest, left > 0 ? left : Math.min(Math.max(-left, OVERDUE_LEAST_MS), OVERDUE_MOST_MS))
+  }
+  return performance.now() + soonest
+}
+
+class Waiter {
+  #requests
+  #dedicated
+  #key
+  #group
+  /** @type {Buffer | undefined} */
+  #mark
+  #pollUntil = 0
+
+  /**
+   * @param {import('./requests.js').Requests} requests
+   * @param {import('./dedicated.js').Dedicated} dedicated
+   * @param {Buffer} key
+   * @param {true} [group]
+   */
+  constructor(requests, dedicated, key, group) {
+    this.#requests = requests
+    this.#dedicated = dedicated
+    this.#key = key
+    this.#group = group
+  }
+
+  /**
+   * Returns when the key may have been written since the previous call returned, and at `due` at the latest. The first call does not wait.
+   * If a wait fails or the node is too old for it, this call pauses instead, so that the caller polls.
+   * @param {number} due
+   */
+  async wait(due) {
+    const left = () => Math.max(Math.ceil(due - performance.now()), 0)
+    if (performance.now() < this.#pollUntil) return this.#dedicated.backOff(left())
+    try {
+      for (;;) {
+        const mark = this.#mark
+        const good = await this.#ask(mark, mark ? Math.min(left(), WAIT_MS) : 0)
+        this.#mark = Buffer.from(good[api.WaitResponse.mark])
+        if (!mark || good[api.WaitResponse.changed] || !left()) return
+      }
+    } catch (why) {
+      this.#mark = undefined
+      if (why instanceof AshlarError && why.code === CODES.UNSUPPORTED) this.#pollUntil = performance.now() + POLL_FOR_MS
+      else if (why instanceof Unavailable) await this.#dedicated.backOff(left())
+      else throw why
+    }
+  }
+
+  /** @param {Buffer | undefined} mark @param {number} waitMs */
+  #ask(mark, waitMs) {
+    const { name, nameBytes } = this.#requests
+    return this.#dedicated.call({
+      call: 'wait_for_write',
+      table: name,
+      key: this.#key,
+      size: this.#key.length + 128,
+      fields: writer => {
+        writer.bytes(api.WaitRequest.table, nameBytes)
+        writer.bytes(api.WaitRequest.key, this.#key)
+        writer.flag(api.WaitRequest.group, this.#group)
+        writer.bytes(api.WaitRequest.mark, mark)
+        writer.i32(api.WaitRequest.wait_ms, waitMs)
+      }
+    }, waitMs)
+  }
+}
+
+module.exports = { Waiter, expiryOf }
