@@ -134,6 +134,12 @@ limits:
   # wait or are rejected as overloaded, but tables that use little may exceed it by a quarter. (bytes; 1 MiB
   # to 64 GiB)
   # scan_bytes: 64 MiB
+  # Disk space for the change logs of all tables with a change feed. Beyond it, the largest log loses its
+  # oldest records, and followers that still needed them receive a snapshot. (bytes; 64 KiB to 1024 GiB)
+  feed_bytes: 1 GiB
+  # Maximum number of watchers and followers that wait at this node. Further calls are rejected as overloaded.
+  # (integer; 1 to 1000000)
+  waits: 10000
   # Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as
   # overloaded. (integer; 16 to 1000000)
   requests_in_flight: 10000

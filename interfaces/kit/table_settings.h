@@ -25,6 +25,7 @@ struct TableSettings {
     ByteCount quota_bytes = 0;
     bool deletion_protection = false;
     std::uint32_t slow_ms = 10;
+    Duration changes{0};
     bool operator==(const TableSettings&) const = default;
 };
 
@@ -57,6 +58,8 @@ inline constexpr Setting<TableSettings> table_settings[] = {
     {"deletion-protection", &TableSettings::deletion_protection, 1000, "Refuse to drop the table"},
     {"slow-ms", &TableSettings::slow_ms, 1000,
      "Latency in milliseconds above which `ashlar slow` lists a request; 0 lists none", 3'600'000},
+    {"changes", &TableSettings::changes, 1100,
+     "How long the change feed remembers which keys have changed, such as 24h; 0 switches the feed off"},
 };
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");

@@ -52,7 +52,8 @@ void write_requests(const RequestMetrics& from, MetricText& out) {
     out.histogram("ashlar_request_duration_seconds",
                   "Time from the arrival of a client request until its reply was sent, including failed requests.");
     for (std::size_t call = 0; call < call_names.size(); ++call)
-        write_latency(from.latency(static_cast<port::Call>(call)), label_text({{"call", call_names[call]}}), out);
+        if (!port::may_wait(static_cast<port::Call>(call)))
+            write_latency(from.latency(static_cast<port::Call>(call)), label_text({{"call", call_names[call]}}), out);
     out.metric("ashlar_request_failures_total",
                "Failed requests by result, excluding client errors. Every result is exported from startup.");
     for (const RequestResult result : store_failures)

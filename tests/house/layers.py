@@ -24,6 +24,7 @@ LAYERS = {
     "tables": 6,
     "consensus": 7,
     "request": 7,
+    "feed": 7,
     "handoff": 7,
     "repair": 7,
     "balance": 7,

@@ -124,6 +124,12 @@ void Audit::scans(Instant now, const port::Request& scan) {
                    kit::text(user_words(*scan.user), verb, part, " of table ", kit::quoted_name(scan.table)));
 }
 
+void Audit::follows(Instant now, const port::Request& changes) {
+    write_or_count(
+        now, bulk_, *changes.user,
+        kit::text(user_words(*changes.user), " follows the changes of table ", kit::quoted_name(changes.table)));
+}
+
 void Audit::configured(View what) {
     write("config", {}, what);
 }

@@ -39,6 +39,8 @@ public:
     void refused(Instant now, const port::User& user, View why);
     /// The first page of a scan, which has a user.
     void scans(Instant now, const port::Request& scan);
+    /// A client has begun to read a change feed without a position.
+    void follows(Instant now, const port::Request& changes);
     /// A change of a node's own security, which no user of the cluster has made.
     void configured(View what);
     /// Logs "USER from ADDRESS what" unless it has done so in the last 24 hours.

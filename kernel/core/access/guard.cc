@@ -141,19 +141,20 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
         };
         if (auto good = lacking(now, user, lacks, &table, what); !good) return failure_of(good.error());
     }
-    auto refusal = over_limit(now.steady, table, std::max<std::size_t>(request.items.size(), 1));
+    auto refusal = over_limit(now.steady, table, request);
     if (!refusal && request.user != nullptr && (needs_of(request) & audited) != 0) audit_.scans(now.steady, request);
     return refusal;
 }
 
 /// Each request uses up its part of a second, and what was not used in the last second is left. A batch is let in as
 /// long as anything is left, so that none is too large for the limit; those that follow it wait longer.
-std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& table, std::size_t requests) {
+std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& table, const port::Request& request) {
     if (table.requests_a_second == 0) return std::nullopt;
     const std::int64_t now_ns = now.us * 1000, each_ns = second_ns / table.requests_a_second;
-    const auto count = static_cast<std::int64_t>(requests);
-    std::int64_t& used = limits_.try_emplace(table.id, RateLimit{table.requests_a_second, now_ns - second_ns})
-                             .first->second.used_until_ns;
+    const auto count = std::max<std::int64_t>(std::ssize(request.items), 1);
+    RateLimit& limit =
+        limits_.try_emplace(table.id, RateLimit{table.requests_a_second, now_ns - second_ns}).first->second;
+    std::int64_t& used = port::may_wait(request.call) ? limit.followed_until_ns : limit.used_until_ns;
     used = std::max(used, now_ns - second_ns);
     if (used + each_ns <= now_ns) {
         used += each_ns * count;
@@ -168,6 +169,11 @@ std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& t
     // in 3 s, so that a client that obeys notices when the limit is raised.
     out.retry_after = milliseconds(std::clamp<std::int64_t>((used + each_ns - now_ns) / 1'000'000 + 1, 10, 3000));
     return out;
+}
+
+void Guard::charge(TableId table, std::size_t keys) {
+    if (const auto limit = limits_.find(table); limit != limits_.end())
+        limit->second.followed_until_ns += second_ns / limit->second.per_second * static_cast<std::int64_t>(keys);
 }
 
 Result<void> Guard::admit(const Now& now, const port::User& user, const port::Need& need) {

@@ -50,6 +50,8 @@ public:
     }
     /// Nothing: it may go on.
     std::optional<port::Failure> judge(const Now& now, const port::Request& request, std::size_t position);
+    /// Counts the keys of a page against the rate limit of a table's followers.
+    void charge(TableId table, std::size_t keys);
     /// Of an operator's call. Fails with not_authorized.
     Result<void> admit(const Now& now, const port::User& user, const port::Need& need);
     /// Neither counts nor logs. `table`: nullptr for the cluster.
@@ -71,8 +73,9 @@ private:
     static constexpr kit::Rights audited = 0x40;
     static constexpr kit::Rights reads = kit::right::read | limited, writes = kit::right::write | limited;
     /// By port::Call. put_if and increment reveal what is stored.
-    static constexpr kit::Rights needs[] = {reads,  writes, writes,         reads,  reads,
-                                            writes, reads,  reads | writes, writes, reads | writes};
+    static constexpr kit::Rights needs[] = {reads, writes,         writes, reads,          reads, writes,
+                                            reads, reads | writes, writes, reads | writes, reads, reads};
+    static_assert(std::size(needs) == port::call_names.size());
 
     /// The first page of an export, of a removal by prefix, or of a scan that is open-ended.
     static bool is_audited(const port::Request& scan) {
@@ -89,7 +92,7 @@ private:
     template <class What>
     Result<void> lacking(const Now& now, const port::User& user, kit::Rights lacks, const port::Table* table,
                          What what);
-    std::optional<port::Failure> over_limit(Instant now, const port::Table& table, std::size_t requests);
+    std::optional<port::Failure> over_limit(Instant now, const port::Table& table, const port::Request& request);
 
     const ledger::Changes& changes_;
     bool is_idle_ = true;  ///< no rules, revocations or limits
@@ -105,6 +108,9 @@ private:
     struct RateLimit {
         std::uint32_t per_second;
         std::int64_t used_until_ns;  ///< earlier requests have used up the time until then
+        /// The calls of watchers and followers have an equal budget of their own, so that they cannot make a write
+        /// fail.
+        std::int64_t followed_until_ns = used_until_ns;
     };
     std::map<TableId, RateLimit> limits_;
     SecurityWarnings warnings_;

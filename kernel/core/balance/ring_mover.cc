@@ -23,6 +23,14 @@ constexpr Duration joint_longest = seconds(60);
 /// Nodes that start together are taken in together.
 constexpr Duration gather = seconds(5);
 
+/// Members that leave stay this long after their last partition has moved, so that followers can finish their change
+/// logs.
+constexpr Duration leaving_members_linger = seconds(5);
+
+bool lingers(const ledger::Agreed& state) {
+    return state.has_feed() && state.move.finished_in() && state.members().size() > state.ring.members.size();
+}
+
 }  // namespace
 
 NodeId RingMover::driver() {
@@ -71,6 +79,7 @@ void RingMover::pump(const port::Turn& turn) {
     }
     if (proposing_ || !drives()) return;
     if (!agreed().move.any()) return take_in_waiting(turn);
+    if (lingers(agreed()) && turn.now.steady - since_ < leaving_members_linger) return;
     const bool give_up_joint = turn.now.steady - since_ > joint_longest;
     auto reports = std::make_shared<const MemberReports>(this->reports());
     ledger::Agreed next = agreed();

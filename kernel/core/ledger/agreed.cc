@@ -1,8 +1,8 @@
 // The agreed state as bytes: format 1 while nothing moves, which every release reads, 200 with partitions under way,
 // 300 where a table has a setting that those cannot say, or a later plan has overtaken partitions, 400 once a plan has
 // chosen the replicator, 500 once versions are named with an epoch, 700 while a table or the cluster has a later
-// setting, 800 while a table is grouped or serial, or a member has a machine, and 1000 in a large cluster or after a
-// recovery. docs/internals/disk.md, section "Ledger", has the tables.
+// setting, 800 while a table is grouped or serial, or a member has a machine, 1000 in a large cluster or after a
+// recovery, and 1100 while a table has a change feed. docs/internals/disk.md, section "Ledger", has the tables.
 #include "ledger/agreed.h"
 
 #include <algorithm>
@@ -28,7 +28,8 @@ struct Format {
     std::uint8_t protocol;  ///< the first whose nodes read it
 };
 /// Each has all parts of those before it, from 300 on.
-constexpr Format formats[] = {{1, 1}, {200, 4}, {300, 5}, {400, 6}, {500, 7}, {700, 10}, {800, 11}, {1000, 13}};
+constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},  {500, 7},
+                              {700, 10}, {800, 11}, {1000, 13}, {1100, 14}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
 /// A release with a new setting gets a format here, and a protocol, so that no older node is asked to read it.
@@ -216,6 +217,7 @@ Bytes encode_agreed(const Agreed& agreed) {
         out.u8(agreed.is_compact ? 1 : 0);
         put_recoveries(out, agreed.recoveries);
     }
+    if (format >= 1100) put_departures(out, agreed.departures);
     return bytes;
 }
 
@@ -255,6 +257,7 @@ Result<Agreed> decode_agreed(View bytes) {
         out.is_compact = in.u8() == 1;
         out.recoveries = take_list(in, 19, take_recovery);
     }
+    if (found >= 1100) out.departures = take_departures(in);
     bool holds = in.done() && ring_holds(out.ring) && tables_hold(out) && replicators_hold(out) &&
                  recoveries_hold(out) && out.owned_since <= out.epoch() && out.purged_before.us >= 0 &&
                  out.purged_before.us < kit::SerialEntry::number_max / 4 && out.named_from <= out.epoch() &&
@@ -281,6 +284,7 @@ std::uint8_t protocol_of(const Agreed& agreed) {
 void follow(const Agreed& before, Epoch epoch, Agreed& next) {
     next.ring.epoch = epoch;
     forget_unused_machines(next);
+    note_departures(before, next);
     if (!next.has_serial_table()) {
         next.owned_since = {};
         next.purged_before = {};
@@ -296,6 +300,10 @@ void follow(const Agreed& before, Epoch epoch, Agreed& next) {
 
 bool Agreed::has_serial_table() const {
     return std::ranges::any_of(tables, [](const port::Table& table) { return table.is_serial(); });
+}
+
+bool Agreed::has_feed() const {
+    return std::ranges::any_of(tables, [](const port::Table& table) { return table.changes.us != 0; });
 }
 
 const Member* Agreed::member(NodeId node) const {

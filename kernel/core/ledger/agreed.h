@@ -14,6 +14,7 @@
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
 #include "kit/cluster_settings.h"
+#include "ledger/departures.h"
 #include "port/request.h"
 #include "port/ring_move.h"
 #include "wire/message.h"
@@ -68,8 +69,10 @@ struct Agreed {
     /// The cluster is so large that it uses format 1000 for its size alone (consensus/compact_state.h).
     bool is_compact = false;
     std::vector<Recovery> recoveries;  ///< all that the cluster has been through, oldest first
+    Departures departures;
     Epoch epoch() const { return ring.epoch; }
     bool has_serial_table() const;
+    bool has_feed() const;
     /// The number of the ring for requests and clients: a grant is no new ring.
     Epoch ring_epoch() const { return placed.value != 0 ? placed : epoch(); }
     /// In the wanted ring, or in a former one that partitions still live by; nullptr: no member.

@@ -81,12 +81,16 @@ Node::Components::Components(Parts given)
           },
           [this](const TokenRange& partition) { return repair::cuts_within(partition, forest); }),
       saved_trees(parts, forest, works, changes),
+      feed(feed_parts(), parts.feed_files, works, *parts.log, wall),
       background_pressure(parts.meter->metric(
           "ashlar_background_throttle_percent",
           "How much background work is slowed down for clients, from 0 (not at all) to 100 (its minimum rate).")),
       quiet_read_p99(parts.meter->status_only("request_quiet_read_p99_us")),
       quiet_write_p99(parts.meter->status_only("request_quiet_write_p99_us")) {
     fence.connect(consensus);
+    engine.connect(feed);
+    coordinator.connect(feed);
+    if (parts.past.is_older()) feed.forget_logs();
     catalogue.keep_order((parts.partitioner_capabilities & keeps_key_order) != 0);
     catalogue.replace(changes.state().agreed);
     // Before there is a ring, its first table needs this one.
@@ -153,6 +157,20 @@ balance::RingMover::Parts Node::Components::mover_parts() {
             [this](const port::Turn& turn, balance::LoadSurvey::Then then) { load_survey.ask(turn, std::move(then)); }};
 }
 
+feed::Parts Node::Components::feed_parts() {
+    return {catalogue,
+            changes,
+            members,
+            health,
+            *parts.partitioner,
+            guard,
+            coordinator,
+            parts.limits,
+            *parts.meter,
+            life,
+            [this] { return anti_entropy.in_sync_at(); }};
+}
+
 consensus::Parts Node::Components::consensus_parts() {
     auto first = [this](const std::vector<Member>& members) {
         return first_agreed(parts.identity, members, *parts.random, *parts.partitioner, parts.replicator);
@@ -162,6 +180,7 @@ consensus::Parts Node::Components::consensus_parts() {
         guard.follow();
         guard.audit().learned(before, now);
         table_changes.decided(turn, before, now);
+        feed.decided(turn, before, now);
         members.use(resolvers_of(now.tables));
         missing.ring_changed();
         if (missing.needs_owned()) missing.keep_to(turn, catalogue.owned());

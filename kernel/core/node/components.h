@@ -6,6 +6,7 @@
 
 #include "balance/ring_mover.h"
 #include "consensus/roster_cluster_view.h"
+#include "feed/feed.h"
 #include "handoff/awaited_hints.h"
 #include "node/address_book.h"
 #include "node/clock_watch.h"
@@ -104,6 +105,8 @@ struct Node::Components {
     balance::RingMover ring_mover;
     balance::LoadSurvey load_survey;
     SavedHashTrees saved_trees;
+    WallTime wall{0};  ///< of the present step
+    feed::Feed feed;
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
     std::vector<std::unique_ptr<Module>> modules;  ///< destroyed before the components that they use
 
@@ -154,6 +157,7 @@ private:
     kit::TableSettings table_defaults() const;
     void cut_epochs(const port::Turn& turn);
     balance::RingMover::Parts mover_parts();
+    feed::Parts feed_parts();
 };
 
 }  // namespace ashlar::node

@@ -46,6 +46,7 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
                    [&](const port::LinkLost& lost) {
                        serial_leader.lost(turn, lost.peer);
                        coordinator.lost(turn, lost.peer);
+                       feed.lost(turn, lost.peer);
                        for (const auto& module : modules) module->lost(turn, lost.peer);
                    },
                    [&](const port::WorkDone& done) { works.done(turn, done); },
@@ -75,6 +76,7 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const auto gossip = [&] { (void)members.hear(turn, sender, message); };
     const auto round = [&](const auto& m) { anti_entropy.hear(turn, from, m); };
     const auto round_answer = [&] { anti_entropy.hear_answer(turn, from, message); };
+    const auto follow = [&] { feed.hear(turn, from, message); };
     const auto pass_on = [&] {
         for (const auto& module : modules) module->hear(turn, from, message);
     };
@@ -105,7 +107,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::HintsResponse& m) { awaited_hints.hear(turn, from, m); },
                    // Membership and failure detection.
                    [&](const wire::GossipDigest&) {
+                       const bool was_known = older_copy.is_found();
                        if (!older_copy.hear(*catalogue.ring(), sender, message, members.self().node)) gossip();
+                       if (older_copy.is_found() && !was_known) feed.forget_logs();
                    },
                    [&](const wire::GossipDelta&) {
                        if (!addresses.hear(turn, sender, message)) gossip();
@@ -148,6 +152,12 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    // The usage of tables with a quota.
                    [&](const wire::UsageReport&) { pass_on(); },
                    [&](const wire::UsageTotals&) { pass_on(); },
+                   // Watches and change feeds.
+                   [&](const wire::LogRequest&) { follow(); },
+                   [&](const wire::LogResponse&) { follow(); },
+                   [&](const wire::WatchRequest&) { follow(); },
+                   [&](const wire::WatchResponse&) { follow(); },
+                   [&](const wire::WriteNotice&) { follow(); },
                    // Changes of rights.
                    [&](const wire::RightsRequest& m) { rights_survey.hear(turn, from, m); },
                    [&](const wire::RightsResponse& m) { rights_survey.hear(turn, from, m); },

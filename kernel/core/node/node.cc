@@ -22,6 +22,7 @@ void Node::Components::close(const port::Turn& turn) {
     if (stopping != Stop::no) return;
     stopping = Stop::draining;
     coordinator.close();
+    feed.close(turn);
     replica_server.close();
     serial_owner.close();
     serial_leader.close();
@@ -46,7 +47,9 @@ void Node::Components::stop(const port::Turn& turn) {
     if (stopping == Stop::draining && changes.idle()) {
         stopping = Stop::storing;
         commits.after_all([this](const port::Turn& synced) {
-            saved_trees.keep(synced, [this](const port::Turn& later) { note_stop(later); });
+            feed.seal(synced, [this](const port::Turn& sealed) {
+                saved_trees.keep(sealed, [this](const port::Turn& later) { note_stop(later); });
+            });
         });
         commits.pump(turn);
     }
@@ -90,6 +93,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
         return components.coordinator.slow_requests().stalled(*stall);
     }
     const Now told{now.steady, components.read_clock(now)};
+    components.wall = told.wall;
     port::Turn turn{told, effects, components.stall};
     if (const std::uint32_t life = components.members.newer_incarnation(); life != 0)
         components.quarantine.stand_as_copy(life);

@@ -19,6 +19,7 @@
 #include "ashlar/replicator.h"
 #include "ashlar/storage_engine.h"
 #include "consensus/consensus.h"
+#include "feed/log_files.h"
 #include "handoff/hints.h"
 #include "ledger/ledger.h"
 #include "member/members.h"
@@ -52,8 +53,9 @@ struct Parts {
     std::string engine_name;
     bool engine_is_persistent = true;
     std::string default_resolver;
-    ledger::Ledger* ledger = nullptr;   ///< already opened
-    repair::TreeFile* trees = nullptr;  ///< already taken; nullptr: hash trees are not saved
+    ledger::Ledger* ledger = nullptr;      ///< already opened
+    repair::TreeFile* trees = nullptr;     ///< already taken; nullptr: hash trees are not saved
+    feed::LogFiles* feed_files = nullptr;  ///< already taken; nullptr: change logs are kept only in memory
     Log* log = nullptr;
     Meter* meter = nullptr;
     Random* random = nullptr;

@@ -23,6 +23,7 @@ public:
     /// Looks for an incarnation that the disk does not know. True if the message had no other purpose.
     bool hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self);
     void pump(const port::Turn& turn);
+    bool is_found() const { return lost_ != 0; }
     /// For status; empty: no older copy, or compared since.
     std::string problem() const;
 

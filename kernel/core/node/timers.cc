@@ -62,6 +62,8 @@ const Node::Components::Timer Node::Components::timers[] = {
          at.range_hashes.pump(turn);
      },
      [](const Components& at) { return std::min(at.anti_entropy.due(), at.range_hashes.due()); }},
+    {[](Components& at, const port::Turn& turn) { at.feed.pump(turn); },
+     [](const Components& at) { return at.feed.due(); }, false},
     {[](Components& at, const port::Turn& turn) { at.stamps.pump(turn); }, nullptr, true, true},
     {[](Components& at, const port::Turn& turn) { at.promises.pump(turn); },
      [](const Components& at) { return at.promises.due(); }, false, true},
@@ -89,7 +91,8 @@ const Node::Components::Timer Node::Components::timers[] = {
 
 /// Call at the end of a turn, and when woken.
 void Node::Components::pump(const port::Turn& turn) {
-    rest.has_skipped = !rest.is_stirred && stopping == Stop::no && turn.now.steady < rest.since + timers_rest;
+    rest.has_skipped =
+        !rest.is_stirred && !feed.is_stirring() && stopping == Stop::no && turn.now.steady < rest.since + timers_rest;
     if (rest.has_skipped) {
         for (const Timer& timer : timers)
             if (timer.each_turn) timer.pump(*this, turn);
@@ -128,6 +131,7 @@ void Node::Components::set_alarm(const port::Turn& turn) {
     for (const Timer& timer : timers)
         if (timer.due != nullptr && timer.each_turn && (timer.while_stopping || stopping == Stop::no))
             next = std::min(next, timer.due(*this));
+    if (feed.is_stirring()) next = turn.now.steady;
     // What is overdue is due now, so that the delay so far does not look like a pause of this node.
     next = std::max(next, turn.now.steady);
     if (next >= armed) return;

@@ -22,6 +22,8 @@ struct Limits {
     /// With less free disk no backup begins, since its checkpoint keeps files that compaction replaces.
     std::uint64_t backup_room_bytes = 0;
     std::uint64_t hint_bytes = 1ull << 30;  ///< kept for absent owners
+    std::uint64_t feed_bytes = 1ull << 30;  ///< the change logs of all tables
+    std::uint32_t waits = 10'000;           ///< calls of watchers and followers
     std::uint32_t context_actors = 16;      ///< a key that names more of them loses those that are over
     Duration clock_skew = seconds(60);      ///< how far the nodes' clocks may be apart where time stamps decide
     /// If a replica is silent for so long, another one is asked, too.

@@ -29,10 +29,28 @@ struct Ticket {
     auto operator<=>(const Ticket&) const = default;
 };
 
-enum class Call : std::uint8_t { get, put, remove, exists, multi_get, multi_put, scan, put_if, settle, increment };
-inline constexpr std::array<View, 10> call_names{"get",       "put",  "remove", "exists", "multi_get",
-                                                 "multi_put", "scan", "put_if", "settle", "increment"};
-static_assert(call_names.size() == static_cast<std::size_t>(Call::increment) + 1);
+enum class Call : std::uint8_t {
+    get,
+    put,
+    remove,
+    exists,
+    multi_get,
+    multi_put,
+    scan,
+    put_if,
+    settle,
+    increment,
+    wait_for_write,
+    changes
+};
+inline constexpr std::array<View, 12> call_names{"get",  "put",    "remove", "exists",    "multi_get",      "multi_put",
+                                                 "scan", "put_if", "settle", "increment", "wait_for_write", "changes"};
+static_assert(call_names.size() == static_cast<std::size_t>(Call::changes) + 1);
+
+/// Whether the call may wait for a write, so that its duration says nothing about the node's speed.
+inline bool may_wait(Call call) {
+    return call >= Call::wait_for_write;
+}
 
 /// One key of a request: the whole of a get or put, one item of a multi_get or multi_put.
 struct Item {
@@ -53,6 +71,29 @@ struct Item {
 
 /// Why a client says that it scans a table, for the audit log.
 enum class ScanPurpose : std::uint8_t { unstated, exports, removes };
+
+/// The arguments that only `wait_for_write` and `changes` have. WaitRequest and ChangesRequest in ashlar.thrift
+/// describe them. The key of a wait is in Request::item, and the size of a page in Request::limit.
+struct Following {
+    std::optional<View> position;  ///< For a wait, the mark.
+    Duration wait{0};
+    std::int32_t share = 1;
+    std::int32_t shares = 1;
+    bool is_group = false;
+    bool is_from_now = false;
+};
+
+/// The results that only those two calls have. The changes of a page are in Reply::items.
+struct Followed {
+    View position;  ///< For a wait, the mark.
+    bool has_changed = false;
+    bool snapshot_begins = false;
+    bool snapshot_ends = false;
+    bool is_caught_up = false;
+    Duration lag{0};
+    std::uint32_t unreachable = 0;
+    std::optional<std::uint32_t> snapshot_milli;
+};
 
 struct Request {
     Call call = Call::get;
@@ -81,6 +122,7 @@ struct Request {
     Duration unread{0};  ///< How long the request waited in its socket because the event loop was stalled.
     wire::TraceId trace = {};
     bool is_sampled = false;  ///< The client records this trace, so the reply has a Timing even if it is fast.
+    const Following* following = nullptr;  ///< Set for the calls that may_wait().
 };
 
 /// Where a request's time went, for the client's trace.
@@ -145,6 +187,7 @@ struct Reply {
     View page;                             ///< scan
     bool has_page = false;
     wire::IncrementResult increment = {};  ///< increment, and settle of one
+    const Followed* followed = nullptr;    ///< Set for the calls that may_wait().
 };
 
 /// Whether tables with this conflict resolver are serial, so that a leader orders the writes of each key.

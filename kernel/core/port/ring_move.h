@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,6 +62,15 @@ struct RingMove {
     /// The ring whose owners come next: index in `former`, or its size for the wanted one.
     std::size_t next_of(const RingSpan& span) const {
         return span.towards == RingSpan::wanted ? former.size() : span.towards;
+    }
+    /// Returns the epoch of the last step, if all partitions live by the wanted ring.
+    std::optional<Epoch> finished_in() const {
+        std::optional<Epoch> last;
+        for (const RingSpan& span : spans) {
+            if (span.layout != former.size()) return std::nullopt;
+            last = std::max(last.value_or(span.term), span.term);
+        }
+        return last;
     }
     bool operator==(const RingMove&) const = default;
 };

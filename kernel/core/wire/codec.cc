@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "wire/feed_fields.h"
 #include "wire/repair_fields.h"
 #include "wire/serial_fields.h"
 #include "wire/slow_log_fields.h"
@@ -14,7 +15,7 @@ namespace {
 constexpr std::size_t kinds = std::variant_size_v<Message>;
 
 constexpr std::uint8_t greeting_kind = 0, digest_kind = 9, delta_kind = 10, rights_kind = 40, first_of_11 = 42;
-constexpr std::uint8_t first_of_13 = 47;
+constexpr std::uint8_t first_of_13 = 47, first_of_14 = 56;
 static_assert(std::is_same_v<std::variant_alternative_t<greeting_kind, Message>, Greeting> &&
               std::is_same_v<std::variant_alternative_t<digest_kind, Message>, GossipDigest> &&
               std::is_same_v<std::variant_alternative_t<delta_kind, Message>, GossipDelta> &&
@@ -37,7 +38,11 @@ constexpr auto decoders(std::index_sequence<I...>) {
 
 bool is_known_kind(std::size_t kind, std::uint8_t protocol) {
     if (protocol < protocol_min) return kind == greeting_kind || kind == digest_kind || kind == delta_kind;
-    return kind < (protocol < 10 ? rights_kind : protocol < 11 ? first_of_11 : protocol < 13 ? first_of_13 : kinds);
+    if (protocol >= protocol_of_feeds) return kind < kinds;
+    return kind < (protocol < 10   ? rights_kind
+                   : protocol < 11 ? first_of_11
+                   : protocol < 13 ? first_of_13
+                                   : first_of_14);
 }
 
 bool is_known(const Message& message, std::uint8_t protocol) {
@@ -82,7 +87,9 @@ const char* name_of(const Message& message) {
         "rights_request",   "rights_response", "serial_request",    "serial_response",
         "serial_read",      "serial_write",    "serial_vote",       "decided",
         "usage_report",     "usage_totals",    "condition_request", "condition_response",
-        "clear_request",    "clear_response",  "slow_log_request",  "slow_log_response"};
+        "clear_request",    "clear_response",  "slow_log_request",  "slow_log_response",
+        "log_request",      "log_response",    "watch_request",     "watch_response",
+        "write_notice"};
     return names[message.index()];
 }
 

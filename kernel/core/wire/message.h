@@ -13,6 +13,7 @@
 #include "ashlar/result.h"
 #include "ashlar/ring.h"
 #include "ashlar/types.h"
+#include "wire/feed_messages.h"
 #include "wire/ref.h"
 #include "wire/repair_messages.h"
 #include "wire/roster_entry.h"
@@ -391,7 +392,8 @@ using Message =
                  SyncResult, ForwardReady, ForwardStart, LoadRequest, LoadResponse, GroupRequest, GroupResponse,
                  GroupResult, HintsRequest, HintsResponse, RightsRequest, RightsResponse, SerialRequest, SerialResponse,
                  SerialRead, SerialWrite, SerialVote, Decided, UsageReport, UsageTotals, ConditionRequest,
-                 ConditionResponse, ClearRequest, ClearResponse, SlowLogRequest, SlowLogResponse>;
+                 ConditionResponse, ClearRequest, ClearResponse, SlowLogRequest, SlowLogResponse, LogRequest,
+                 LogResponse, WatchRequest, WatchResponse, WriteNotice>;
 
 /// Whose words a frame carries.
 struct Sender {

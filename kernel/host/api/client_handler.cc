@@ -21,8 +21,8 @@ Error too_many_items() {
 std::optional<port::Call> call_of(ClientMethod method) {
     constexpr int first = static_cast<int>(ClientMethod::get);
     static_assert(static_cast<int>(port::Call::get) == 0 &&
-                  static_cast<int>(port::Call::increment) == static_cast<int>(ClientMethod::increment) - first);
-    if (method < ClientMethod::get || ClientMethod::increment < method) return std::nullopt;
+                  static_cast<int>(port::Call::changes) == static_cast<int>(ClientMethod::changes) - first);
+    if (method < ClientMethod::get || ClientMethod::changes < method) return std::nullopt;
     return static_cast<port::Call>(static_cast<int>(method) - first);
 }
 

@@ -30,7 +30,7 @@ inline constexpr std::array store_failures{
 
 class RequestMetrics {
 public:
-    static constexpr std::size_t calls = static_cast<std::size_t>(port::Call::increment) + 1;
+    static constexpr std::size_t calls = port::call_names.size();
     static constexpr std::size_t levels = static_cast<std::size_t>(Level::any) + 1;
     static constexpr std::size_t results = result_disconnected + 1;
 

@@ -173,6 +173,12 @@ struct MemberRows {
         member("limits.scan_bytes", &Limits::scan_bytes, mib, 64 * gib,
                "Memory for client scans. The same amount is available for scans on behalf of other nodes. Further "
                "scans wait or are rejected as overloaded, but tables that use little may exceed it by a quarter."),
+        member("limits.feed_bytes", &Limits::feed_bytes, 64 * kib, 1024 * gib,
+               "Disk space for the change logs of all tables with a change feed. Beyond it, the largest log loses its "
+               "oldest records, and followers that still needed them receive a snapshot."),
+        member("limits.waits", &Limits::waits, 1, 1'000'000,
+               "Maximum number of watchers and followers that wait at this node. Further calls are rejected as "
+               "overloaded."),
         member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
                "Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as "
                "overloaded.",

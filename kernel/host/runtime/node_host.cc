@@ -106,7 +106,9 @@ Result<void> NodeHost::find_identity(const Start& start) {
 Result<void> NodeHost::open_engine() {
     if (auto there = check_engine(ledger_, plugins_.engine_keeps(), *directory_.engine); !there) return there;
     if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made;
-    return trees_.take(ledger_.state(), plugins_.engine_keeps() == node::EngineKeeps::all);
+    const bool is_data_kept = plugins_.engine_keeps() == node::EngineKeeps::all;
+    if (auto taken = feed_files_.take(ledger_.state(), is_data_kept); !taken) return taken;
+    return trees_.take(ledger_.state(), is_data_kept);
 }
 
 /// Begins a new incarnation, later than any that the other members remember, and announces it.
@@ -124,6 +126,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     parts.ledger = &ledger_;
     parts.engine_is_persistent = keeps == node::EngineKeeps::all;
     parts.trees = keeps == node::EngineKeeps::all ? &trees_ : nullptr;
+    parts.feed_files = &feed_files_;
     parts.log = &log_;
     parts.meter = &meter_;
     parts.random = &random_;

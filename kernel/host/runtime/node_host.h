@@ -74,6 +74,7 @@ private:
     /// Handlers add calls and the loop answers them, so the calls outlive both.
     PendingCalls calls_;
     repair::TreeFile trees_{*directory_.own};
+    feed::LogFiles feed_files_{*directory_.own};
     /// Outlives the loop, whose worker threads must end before their work is destroyed.
     std::unique_ptr<node::Node> node_;
     /// Precedes everything that sends, so that the node has produced the replies and messages of a turn by then.

@@ -29,6 +29,8 @@ enum class ClientMethod : std::uint8_t {
     put_if,
     settle,
     increment,
+    wait_for_write,
+    changes,
     ring
 };
 
@@ -40,6 +42,7 @@ struct ParsedRequest {
     port::Request node_request;
     RequestOptions options;
     std::vector<port::Item> items;
+    port::Following following;
     Result<void> verdict;                ///< why a field was refused, before the node sees the request
     std::shared_ptr<const void> holder;  ///< owns what the views point to
 };

@@ -124,15 +124,34 @@ void fill(const port::Reply& reply, thrift::MultiPutResponse& out) {
             out.items[i].__set_may_have_landed(failure->may_have_landed);
     }
 }
-void fill(const port::Reply& reply, thrift::ScanResponse& out) {
-    out.entries.resize(reply.items.size());
-    for (std::size_t i = 0; i < reply.items.size(); ++i) {
-        out.entries[i].key = reply.items[i].key;
-        out.entries[i].values = values_of(reply.items[i].values);
-        out.entries[i].context = reply.items[i].context;
+std::vector<thrift::ScanEntry> entries_of(std::span<const port::ReplyItem> items) {
+    std::vector<thrift::ScanEntry> out(items.size());
+    for (std::size_t i = 0; i < items.size(); ++i) {
+        out[i].key = items[i].key;
+        out[i].values = values_of(items[i].values);
+        out[i].context = items[i].context;
     }
+    return out;
+}
+void fill(const port::Reply& reply, thrift::ScanResponse& out) {
+    out.entries = entries_of(reply.items);
     if (reply.has_page) out.__set_page(Bytes(reply.page));
     out.achieved = achieved_of(reply.item.achieved);
+}
+void fill(const port::Reply& reply, thrift::WaitResponse& out) {
+    out.mark = reply.followed->position;
+    out.changed = reply.followed->has_changed;
+}
+void fill(const port::Reply& reply, thrift::ChangesResponse& out) {
+    const port::Followed& followed = *reply.followed;
+    out.changes = entries_of(reply.items);
+    out.position = followed.position;
+    out.snapshot_begins = followed.snapshot_begins;
+    out.snapshot_ends = followed.snapshot_ends;
+    out.caught_up = followed.is_caught_up;
+    out.lag_us = followed.lag.us;
+    out.unreachable = static_cast<std::int32_t>(followed.unreachable);
+    if (followed.snapshot_milli) out.__set_snapshot_milli(static_cast<std::int32_t>(*followed.snapshot_milli));
 }
 
 template <class Outcome>
@@ -168,6 +187,10 @@ void encode_reply(const ReplyTo& to, const port::Reply& reply, Bytes& out) {
             return encode<thrift::Ashlar_settle_result>(to, reply, out);
         case port::Call::increment:
             return encode<thrift::Ashlar_increment_result>(to, reply, out);
+        case port::Call::wait_for_write:
+            return encode<thrift::Ashlar_wait_for_write_result>(to, reply, out);
+        case port::Call::changes:
+            return encode<thrift::Ashlar_changes_result>(to, reply, out);
     }
 }
 

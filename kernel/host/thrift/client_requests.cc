@@ -5,8 +5,9 @@
 namespace ashlar::host {
 namespace {
 
-constexpr View client_names[] = {"",          "hello", "get",    "put",    "remove",    "exists", "multi_get",
-                                 "multi_put", "scan",  "put_if", "settle", "increment", "ring"};
+constexpr View client_names[] = {"",          "hello", "get",    "put",    "remove",    "exists",         "multi_get",
+                                 "multi_put", "scan",  "put_if", "settle", "increment", "wait_for_write", "changes",
+                                 "ring"};
 
 void take_options(const thrift::RequestOptions& given, RequestOptions& options) {
     if (given.__isset.consistency) {
@@ -123,6 +124,32 @@ void fill(const thrift::ScanRequest& from, ParsedRequest& out) {
     node_request.limit = static_cast<std::uint32_t>(from.limit);
 }
 
+template <class WaitingRequest>
+port::Following& take_following(const WaitingRequest& from, ParsedRequest& out) {
+    out.following.wait = milliseconds(from.wait_ms);
+    out.node_request.following = &out.following;
+    return out.following;
+}
+
+void fill(const thrift::WaitRequest& from, ParsedRequest& out) {
+    port::Following& following = take_following(from, out);
+    out.node_request.item.key = from.key;
+    following.is_group = from.__isset.group && from.group;
+    if (from.__isset.mark) following.position = from.mark;
+}
+
+void fill(const thrift::ChangesRequest& from, ParsedRequest& out) {
+    port::Following& following = take_following(from, out);
+    if (from.__isset.position) following.position = from.position;
+    if (from.__isset.share || from.__isset.shares) {
+        following.share = from.share;
+        following.shares = from.shares;
+    }
+    following.is_from_now = from.__isset.from_now && from.from_now;
+    if (from.limit < 0) out.verdict = fail(Code::invalid_request, "limit must not be negative");
+    out.node_request.limit = static_cast<std::uint32_t>(from.limit);
+}
+
 template <class Args>
 ReadOutcome parse(port::Call call, WireFormat format, View payload, ParsedRequest& out) {
     auto args = std::make_shared<Args>();
@@ -130,7 +157,8 @@ ReadOutcome parse(port::Call call, WireFormat format, View payload, ParsedReques
     out.node_request.call = call;
     if (outcome != ReadOutcome::fine) return outcome;
     out.node_request.table = args->request.table;
-    if (args->request.__isset.options) take_options(args->request.options, out.options);
+    if constexpr (requires { args->request.options; })
+        if (args->request.__isset.options) take_options(args->request.options, out.options);
     fill(args->request, out);
     out.holder = std::move(args);
     return outcome;
@@ -171,6 +199,10 @@ ReadOutcome parse_request(ClientMethod method, WireFormat format, View payload, 
             return parse<thrift::Ashlar_settle_args>(Call::settle, format, payload, out);
         case ClientMethod::increment:
             return parse<thrift::Ashlar_increment_args>(Call::increment, format, payload, out);
+        case ClientMethod::wait_for_write:
+            return parse<thrift::Ashlar_wait_for_write_args>(Call::wait_for_write, format, payload, out);
+        case ClientMethod::changes:
+            return parse<thrift::Ashlar_changes_args>(Call::changes, format, payload, out);
         case ClientMethod::unknown:
         case ClientMethod::hello:
         case ClientMethod::ring:

@@ -1,4 +1,5 @@
-// The storage engine as the modules of a node see it: whatever they write or drop is reported to the Merkle trees.
+// The storage engine as the modules of a node see it: whatever they write or drop is reported to the Merkle trees, and
+// whatever they write also to the change feeds and watches.
 //
 // All writes pass through here, so none can be missed, and the engine itself knows nothing of the trees. A write costs
 // a copy of its key. Loop only, like the engine.
@@ -6,20 +7,26 @@
 
 #include "base/forwarding_engine.h"
 #include "repair/hash_tree/forest.h"
+#include "tables/feed_reads.h"
 
 namespace ashlar::repair {
 
 class WriteTrackingEngine final : public base::ForwardingEngine {
 public:
     WriteTrackingEngine(StorageEngine& engine, HashTrees& forest) : ForwardingEngine(engine), forest_(forest) {}
+    void connect(tables::WriteObserver& observer) { observer_ = &observer; }
 
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
         forest_.track(batch, engine_);
-        return engine_.apply(batch);
+        Result<Sequence> applied = engine_.apply(batch);
+        if (is_observed() && applied) observer_->written(batch);
+        return applied;
     }
     Result<Sequence> apply_update(const Write& write, Sequence seen) noexcept override {
         forest_.track(std::span<const Write>(&write, 1), engine_);
-        return engine_.apply_update(write, seen);
+        Result<Sequence> applied = engine_.apply_update(write, seen);
+        if (is_observed() && applied) observer_->written(std::span<const Write>(&write, 1));
+        return applied;
     }
     Result<void> retire(const Retirement& retirement) noexcept override {
         auto retired = engine_.retire(retirement);
@@ -39,7 +46,10 @@ public:
     }
 
 private:
+    bool is_observed() const { return observer_ != nullptr && observer_->is_active; }
+
     HashTrees& forest_;
+    tables::WriteObserver* observer_ = nullptr;
 };
 
 }  // namespace ashlar::repair

@@ -61,6 +61,7 @@ public:
     Epoch joint_proven() const;
     /// For gossip: the time since the oldest proof, as of the last check.
     Duration oldest() const { return oldest_; }
+    std::optional<Instant> in_sync_at() const { return partitions_.in_sync_at(pumped_at_.steady); }
     /// No version that this node creates from now on may have an earlier timestamp: a proof has reported its clock.
     WallTime stamps_from() const { return WallTime{tools_.told.us - tools_.limits.tombstone_grace.us}; }
     /// The clock is now far behind stamps_from(). Forgets what was derived from its earlier readings.

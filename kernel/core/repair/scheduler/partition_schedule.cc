@@ -359,6 +359,17 @@ void PartitionSchedule::tell(Convergence& out, Instant now) const {
     out.waiting_for.assign(waiting_for.begin(), waiting_for.end());
 }
 
+std::optional<Instant> PartitionSchedule::in_sync_at(Instant now) const {
+    std::optional<Instant> earliest = now;
+    const auto consider = [&earliest](const Comparison& age) {
+        if (!earliest || age.owners.size() < 2) return;
+        earliest = age.proven ? std::optional(std::min(*earliest, age.equal_at)) : std::nullopt;
+    };
+    for (const GroupState& group : groups_) consider(group);
+    for (const auto& [place, age] : apart_) consider(age);
+    return earliest;
+}
+
 Duration PartitionSchedule::oldest(Instant now) const {
     Instant oldest = now;
     for (const GroupState& group : groups_) oldest = std::min(oldest, group.equal_at);

@@ -132,6 +132,8 @@ public:
     /// Fills in the numbers of the tables.
     void tell(Convergence& out, Instant now) const;
     Duration oldest(Instant now) const;
+    /// Returns a time at which all replicas held everything that this node held, unless some have never been compared.
+    std::optional<Instant> in_sync_at(Instant now) const;
     const std::map<Place, PartitionState>& apart() const { return apart_; }
 
 private:

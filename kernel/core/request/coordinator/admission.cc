@@ -173,7 +173,8 @@ Result<bool> doubts_counters(const AdmissionContext& gate, View causal) {
 
 Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
                         const port::Request& request, const port::Item& item, Operation& op) {
-    if (auto fits = admit_sizes(gate.limits, item); !fits) return fits;
+    // A feed must be able to read a key that another node, with a higher limit, has accepted.
+    if (auto fits = admit_sizes(gate.limits, item); !fits && op.feed == nullptr) return fits;
     if (item.operation && !is_applied(table, item.value) && table.resolver.has_operations())
         return fail(Code::invalid_request,
                     "the value is not a valid CRDT operation (docs/client_author.md describes the encoding)");

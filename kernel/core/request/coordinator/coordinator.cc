@@ -89,6 +89,8 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
     if (!context_.guard.lets(request, (*table)->position))
         if (const auto refusal = context_.guard.judge(turn.now, request, (*table)->position))
             return turn.effects.refuse(request.ticket, *refusal);
+    if (port::may_wait(request.call))
+        return kit::existing(waiting_calls_, "a node has a feed").serve(turn, **table, request);
     if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
         return replies_.refuse(turn, request.ticket, increments_not_spoken(common_protocol_.get()));
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
@@ -133,6 +135,47 @@ void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table
         ops_.park(id);
     }
     replies_.all_begun(turn, batch, request);
+}
+
+void Coordinator::read_key(const port::Turn& turn, const Read& read, View key) {
+    port::Request request;
+    request.item.key = key;
+    begin_feed_read(turn, read, request);
+}
+
+void Coordinator::list_keys(const port::Turn& turn, const Read& read, const tables::ScanPlace& from,
+                            std::uint32_t limit) {
+    const Bytes page = encode_page(Page{read.table.table->id, false, from.token, from.key});
+    port::Request request;
+    request.call = port::Call::scan;
+    request.page = page;
+    request.has_page = request.keys_only = true;
+    request.limit = limit;
+    begin_feed_read(turn, read, request);
+}
+
+/// Such a read is no client's request, so it appears neither in the slow log nor in the latencies that pace background
+/// work.
+void Coordinator::begin_feed_read(const port::Turn& turn, const Read& read, port::Request& request) {
+    const port::Table& settings = *read.table.table;
+    if (!ops_.has_room(settings.id, 1)) return read.listener.failed(read.ticket, ops_.no_room(settings, 1));
+    request.ticket = read.ticket;
+    request.consistency.level = read.level;
+    request.strict = true;
+    request.deadline = read.deadline;
+    Operation& op = ops_.take(settings.id);
+    const base::SlotId id = op.id;
+    op.feed = &read.listener;
+    op.waits.begin(turn.now.steady, Duration{0});
+    const auto admitted = request.call == port::Call::scan
+                              ? scans_.admit(turn, read.table, request, op)
+                              : admit_item(context_, turn, read.table, request, request.item, op);
+    if (!admitted) {
+        ops_.end(id);
+        return read.listener.failed(read.ticket, admitted.error());
+    }
+    proceed(turn, id);
+    ops_.park(id);
 }
 
 void Coordinator::proceed(const port::Turn& turn, base::SlotId id) {
@@ -190,7 +233,7 @@ void Coordinator::deliver(const port::Turn& turn, base::SlotId id, port::Reply& 
 void Coordinator::refuse(const port::Turn& turn, base::SlotId id, const Error& error) {
     Operation& op = ops_.at(id);
     if (op.scanning.segment.given()) return scans_.end_segment(turn, op, error);
-    op.is_touching() ? touch_.reply(turn, op, false) : replies_.refuse(turn, op, error);
+    op.is_touching() && op.feed == nullptr ? touch_.reply(turn, op, false) : replies_.refuse(turn, op, error);
     answered(turn, id);
 }
 
@@ -225,7 +268,7 @@ bool Coordinator::has_writes() {
         // A queued write will be forwarded if this node is no longer a replica of its key.
         const bool is_made_here =
             op->stage() != Stage::queued && op->stage() != Stage::forwarded && op->stage() != Stage::with_leader;
-        if (op->touch.us != 0 || (op->writes() && is_made_here)) return true;
+        if (op->touch.us != 0 || op->feed != nullptr || (op->writes() && is_made_here)) return true;
     }
     return false;
 }

@@ -21,12 +21,13 @@
 
 namespace ashlar::request {
 
-class Coordinator final : private LocalReplica::Listener, private RequestLifecycle {
+class Coordinator final : public tables::FeedReads, private LocalReplica::Listener, private RequestLifecycle {
 public:
     Coordinator(AdmissionContext context, StorageEngine& engine, port::Works& works, tables::GroupCommit& syncs,
                 DotCounters& dots, const ledger::Changes& changes, member::Members& members, tables::HintStore& hints,
                 SerialLeader& leader, SilentNodes& silent, Meter& meter, std::uint64_t life);
 
+    void connect(tables::WaitingCalls& calls) { waiting_calls_ = &calls; }
     /// Must be called once, before the first request.
     void begin(const port::Turn& turn);
     /// Rejects requests until the given time, because this node was paused and their clients may have given up.
@@ -34,6 +35,9 @@ public:
     /// Rejects all further requests. Those in flight may finish.
     void close();
     void request(const port::Turn& turn, const port::Request& request);
+    void read_key(const port::Turn& turn, const Read& read, View key) override;
+    void list_keys(const port::Turn& turn, const Read& read, const tables::ScanPlace& from,
+                   std::uint32_t limit) override;
     /// Passes a message from another node to the part that handles it.
     template <class Message>
     void hear(const port::Turn& turn, NodeId from, const Message& message) {
@@ -70,6 +74,7 @@ public:
 private:
     bool too_early(const port::Turn& turn) const;
     void begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request);
+    void begin_feed_read(const port::Turn& turn, const Read& read, port::Request& request);
     void proceed(const port::Turn& turn, base::SlotId id) override;
     void deliver(const port::Turn& turn, base::SlotId id, port::Reply& reply) override;
     void refuse(const port::Turn& turn, base::SlotId id, const Error& error) override;
@@ -81,6 +86,7 @@ private:
     AdmissionContext context_;
     member::Members& members_;
     Meter::Counter& requests_;
+    tables::WaitingCalls* waiting_calls_ = nullptr;
     LocalReplica replica_;
     Operations ops_;
     RecentRequests recent_;

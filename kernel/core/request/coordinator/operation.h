@@ -16,6 +16,7 @@
 #include "request/coordinator/stage.h"
 #include "request/replica/waits.h"
 #include "ring/placement.h"
+#include "tables/feed_reads.h"
 #include "tables/replica_selection.h"
 #include "wire/message.h"
 
@@ -49,6 +50,7 @@ struct ReplicaRequest {
     bool returned = false;   ///< The replica was down until recently, so it counts only if too few others respond.
     bool finishes = false;   ///< The node may only complete its copy of a forwarded write, and not make the write.
     Instant heard{0};        ///< When the replica last responded, since a hash may be followed by the entry.
+    ring::Sides sides = ring::both_sides;  ///< For a feed's read of a moving partition, the rings in which it counts.
 };
 
 /// The parts of an operation whose memory the next request in the slot reuses.
@@ -80,8 +82,9 @@ struct Buffers {
 struct OperationHead {
     base::SlotId id;
     port::Ticket ticket;
-    base::SlotId batch;       ///< Set if the request is an item of a multi_get or multi_put.
-    std::uint32_t place = 0;  ///< The position of the item in its batch.
+    tables::FeedListener* feed = nullptr;  ///< Set if the read serves a change feed, which then receives the result.
+    base::SlotId batch;                    ///< Set if the request is an item of a multi_get or multi_put.
+    std::uint32_t place = 0;               ///< The position of the item in its batch.
     TableId table;
     Token token = 0;
     Consistency read_level;

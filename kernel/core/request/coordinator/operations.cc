@@ -152,6 +152,21 @@ void Operations::choose_readers(Operation& op, const tables::ServedTable& table,
     op.candidates = table.orders->readers(walk, context_.catalogue.self(), context_.health, !op.strict);
 }
 
+bool Operations::reads_both_rings(const Operation& op) const {
+    return op.feed != nullptr && context_.catalogue.topology().span_of(op.token).stage == port::MoveStage::joint;
+}
+
+Result<void> Operations::choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const {
+    const auto needs = table.placement->write_needs(op.read_level, op.token);
+    if (!needs) return needs.error();
+    const Walk& walk = table.placement->writers(op.token);
+    begin_quorum(op, *needs, table, walk, TokenRange{op.token, op.token});
+    op.reading.counts_returned = false;
+    op.reading.count_returned_at = port::never;
+    tables::choose_readers(walk, context_.catalogue.self(), context_.health, false, op.candidates);
+    return {};
+}
+
 const std::vector<tables::Target>& Operations::writers(const tables::ServedTable& table, const Walk& walk) const {
     table.orders->as_of(members_.changes());
     return table.orders->writers(walk, context_.catalogue.self(), context_.health);
@@ -182,8 +197,8 @@ void Operations::count_read(Operation& op, ReplicaRequest& ask, ReplicaRequest::
     if (!counts) {
         for (ReplicaRequest& other : op.asks) other.settled = false;
     }
-    op.quorum.add(
-        Quorum::Answer{counts, ask.target.owner(), false, false, table.placement->datacentre_of(ask.target.node)});
+    op.quorum.add(Quorum::Answer{counts, ask.target.owner(), false, false,
+                                 table.placement->datacentre_of(ask.target.node), ask.sides});
 }
 
 bool Operations::count_returned(Operation& op) {
@@ -196,7 +211,8 @@ bool Operations::count_returned(Operation& op) {
         if (!std::exchange(ask.returned, false)) continue;
         any = true;
         ask.state = ReplicaRequest::State::yes;
-        op.quorum.admit(Quorum::Answer{true, true, false, false, table->placement->datacentre_of(ask.target.node)});
+        op.quorum.admit(
+            Quorum::Answer{true, true, false, false, table->placement->datacentre_of(ask.target.node), ask.sides});
     }
     return any;
 }

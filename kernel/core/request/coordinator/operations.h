@@ -86,6 +86,10 @@ public:
                       const Walk& walk, const TokenRange& tokens) const;
     /// Begins a read quorum for `tokens`, with the replicas of the token `first` as its candidates.
     void choose_readers(Operation& op, const tables::ServedTable& table, const TokenRange& tokens, Token first) const;
+    /// Whether this is a feed's read of a partition whose next replicas take writes, but do not serve other reads yet.
+    /// A write that only they hold would otherwise appear later, without a new record in any change log.
+    bool reads_both_rings(const Operation& op) const;
+    Result<void> choose_readers_of_both_rings(Operation& op, const tables::ServedTable& table) const;
     /// Returns all targets of a write. The list is valid until the next call.
     const std::vector<tables::Target>& writers(const tables::ServedTable& table, const Walk& walk) const;
     /// Removes and returns the first candidate whose response would help the quorum.

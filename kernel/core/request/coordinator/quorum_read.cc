@@ -61,7 +61,9 @@ Result<std::optional<View>> QuorumRead::advance(const port::Turn& turn, Operatio
 std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation& op, const tables::Target& target) {
     tables::ServedTable& table = context_.catalogue.at(op.table);
     op.asks.push_back(ReplicaRequest{target, turn.now.steady});
-    op.quorum.ask(table.placement->datacentre_of(target.node), false);
+    if (op.feed != nullptr && ops_.reads_both_rings(op))
+        op.asks.back().sides = table.placement->sides(op.token, target.node);
+    op.quorum.ask(table.placement->datacentre_of(target.node), false, op.asks.back().sides);
     EntryKey key{op.token, op.table, op.key};
     if (target.node == context_.catalogue.self()) {
         const bool complete = context_.catalogue.answers_for(table, TokenRange{op.token, op.token});
@@ -78,9 +80,10 @@ std::optional<LocalReadResult> QuorumRead::ask(const port::Turn& turn, Operation
 
 void QuorumRead::count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer) {
     // Only a replica with complete data can say that a key is missing: one that has lost data may hold an older version
-    // than it acknowledged, and a fallback node holds only the hints that it was given.
+    // than it acknowledged, and a fallback node holds only the hints that it was given. A next replica of a moving
+    // partition never calls itself complete, but a feed asks it only for the writes that it has recorded.
     bool holds = !answer.entry.empty() || answer.hash != 0;
-    bool counts = answer.ok && (ask.target.owner() ? answer.complete : holds);
+    bool counts = answer.ok && (ask.target.owner() ? answer.complete || ask.sides == ring::wanted_side : holds);
     ask.returned = counts && ask.target.owner() && answer.returned && !op.reading.counts_returned;
     if (!answer.ok) op.trouble = answer.error;
     ask.hash = answer.hash;
@@ -146,6 +149,13 @@ Result<bool> QuorumRead::take(const port::Turn& turn, Operation& op, NodeId from
     count(op, *ask, other ? LocalReadResult{false, not_asked(), {}, true, 0} : answer);
     if (auto kept = keep(op, *table, answer, ask->hash); !kept) return kept.error();
     return true;
+}
+
+bool QuorumRead::is_any_behind(const Operation& op, bool shows_value) {
+    return op.asks.size() > 1 && std::ranges::any_of(op.asks, [&](const ReplicaRequest& ask) {
+               return ask.state == ReplicaRequest::State::yes &&
+                      is_behind(ask.hash, op.reading.gathered_hash, shows_value);
+           });
 }
 
 void QuorumRead::repair_replicas(const port::Turn& turn, Operation& op, View entry, bool shows_value) {

@@ -34,6 +34,8 @@ public:
     bool add_stand_in(Operation& op, const tables::Target& absent);
     /// Sends the joined entry to every replica whose response was stale.
     void repair_replicas(const port::Turn& turn, Operation& op, View entry, bool shows_value);
+    /// Whether a replica that counted towards the quorum lacks part of the entry that was read.
+    static bool is_any_behind(const Operation& op, bool shows_value);
 
 private:
     void count(Operation& op, ReplicaRequest& ask, const LocalReadResult& answer);

@@ -23,8 +23,13 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
     tables::ServedTable* table = context_.catalogue.find(op.table);
     if (table == nullptr) return lifecycle_.refuse(turn, op.id, table_dropped());
     op.enter(Stage::reading);
-    if (const auto own = replicas_.read_alone(turn, op, *table)) return complete(turn, op, *own, true);
-    ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
+    if (op.feed != nullptr && ops_.reads_both_rings(op)) {
+        if (auto chosen = ops_.choose_readers_of_both_rings(op, *table); !chosen)
+            return lifecycle_.refuse(turn, op.id, chosen.error());
+    } else {
+        if (const auto own = replicas_.read_alone(turn, op, *table)) return complete(turn, op, *own, true);
+        ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
+    }
     op.trouble = {};
     advance(turn, op);
 }
@@ -77,6 +82,11 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
         if (reading_.values > 1) op.quorum.mark_merged();
         versions_.observe_stamps(turn, op, table, reading_);
         if (op.touch.us != 0 && touch_.prepare(turn, op, entry, reading_)) return writes_.begin(turn, op, op.value);
+        if (op.feed != nullptr && !is_own && replicas_.is_any_behind(op, reading_.values > 0)) {
+            if (auto ready = touch_.prepare_write_back(turn, op, entry); !ready)
+                return lifecycle_.refuse(turn, op.id, ready.error());
+            return writes_.begin(turn, op, op.value);
+        }
     }
     const bool has_value = reading != nullptr && reading->values > 0;
     replicas_.repair_replicas(turn, op, entry, has_value);

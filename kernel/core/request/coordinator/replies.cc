@@ -114,6 +114,7 @@ void Replies::send_not_stored(const port::Turn& turn, const Operation& op, const
 }
 
 void Replies::send(const port::Turn& turn, const Operation& op, port::Reply& reply) {
+    if (op.feed != nullptr) return op.feed->found(op.ticket, reply.item);
     reply.call = op.call;
     reply.item.key = op.key;
     reply.item.achieved = achieved(op);
@@ -131,6 +132,7 @@ void Replies::send(const port::Turn& turn, const Operation& op, port::Reply& rep
 }
 
 void Replies::refuse(const port::Turn& turn, const Operation& op, const Error& error) {
+    if (op.feed != nullptr) return op.feed->failed(op.ticket, error);
     port::Failure failure = failure_of(op, error);
     refusals_.add();
     if (op.batch.given()) {

@@ -51,7 +51,7 @@ Result<void> ScanCoordinator::admit(const port::Turn& turn, const tables::Served
     op.scanning.page = pages_.take();
     pages_.at(op.scanning.page)
         .plan.emplace(std::move(from), ScanBounds{entries, std::min<std::uint64_t>(bytes, limits.page_bytes)},
-                      ScanFilter{std::move(keys), request.keys_only}, turn.now.steady + half);
+                      ScanFilter{std::move(keys), request.keys_only, op.feed != nullptr}, turn.now.steady + half);
     return {};
 }
 
@@ -67,7 +67,7 @@ void ScanCoordinator::advance_page(const port::Turn& turn, Operation& op) {
         return;
     }
     if (!plan.moved()) return lifecycle_.refuse(turn, op.id, *plan.failure());
-    send_page(turn, op);
+    op.feed != nullptr ? send_keys_to_feed(turn, op) : send_page(turn, op);
 }
 
 bool ScanCoordinator::try_to_reserve(const Operation& op) {
@@ -172,6 +172,21 @@ void ScanCoordinator::release(const port::Turn& turn, Operation& op) {
         lifecycle_.finish(turn, segment.request);
     }
     pages_.give_back(op.scanning.page);
+}
+
+void ScanCoordinator::send_keys_to_feed(const port::Turn& turn, Operation& op) {
+    ScanPlan& plan = plan_of(op);
+    const ring::Separator separator = context_.catalogue.at(op.table).separator;
+    std::vector<tables::ScanPlace> keys;
+    keys.reserve(plan.entries().size());
+    for (std::size_t i = 0; i < plan.entries().size(); ++i) {
+        const View key = plan.entries().item(i).key;
+        keys.push_back({ring::token_of(context_.partitioner, key, separator), Bytes(key)});
+    }
+    std::optional<tables::ScanPlace> next;
+    if (plan.next()) next = tables::ScanPlace{plan.next()->token, plan.next()->key};
+    op.feed->listed(op.ticket, keys, std::move(next));
+    lifecycle_.answered(turn, op.id);
 }
 
 void ScanCoordinator::send_page(const port::Turn& turn, Operation& op) {

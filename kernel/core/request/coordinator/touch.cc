@@ -62,8 +62,20 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
     return true;
 }
 
+Result<void> Touch::prepare_write_back(const port::Turn& turn, Operation& op, View entry) {
+    auto needs = context_.catalogue.at(op.table).placement->write_needs(op.read_level, op.token);
+    if (!needs) return needs.error();
+    op.value.assign(entry);
+    op.write_level = op.read_level;
+    op.write_needs = std::move(*needs);
+    op.sync = Sync::always;
+    op.reading.count_returned_at = port::never;
+    op.touched_at = turn.now.wall;
+    return {};
+}
+
 void Touch::reply(const port::Turn& turn, Operation& op, bool is_stored) {
-    (is_stored ? touches_ : missed_).add();
+    if (op.feed == nullptr) (is_stored ? touches_ : missed_).add();
     const tables::ServedTable* table = context_.catalogue.find(op.table);
     const Result<void> opened =
         table == nullptr ? Result<void>(table_dropped())

@@ -23,7 +23,7 @@ Result<void> ScanWork::walk() {
         if (keys.is_list && is_behind_stop(key.key, keys.stop(reverse_), reverse_)) return {};
         if (!keys.holds(key.key)) continue;
         if (auto read = resolver_.read(gathered_->entry(), now_, reading); !read) return read;
-        if (reading.values == 0) continue;
+        if (reading.values == 0 && !filter_.with_removed) continue;
         if (entries.empty())
             entries.reserve(std::min<std::size_t>(gathered_->lines_about(), bounds_.entries),
                             filter_.keys_only ? 0 : std::min<std::uint64_t>(gathered_->bytes_about(), bounds_.bytes));

@@ -23,6 +23,7 @@ struct ScanBounds {
 struct ScanFilter {
     KeyWindow keys;
     bool keys_only = false;
+    bool with_removed = false;  ///< Keys without values are returned too.
 };
 
 /// The result for a segment.

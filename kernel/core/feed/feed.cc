@@ -1,0 +1,121 @@
+#include "feed/feed.h"
+
+#include "kit/text.h"
+
+namespace ashlar::feed {
+
+Feed::Feed(Parts parts, LogFiles* files, port::Works& works, Log& log, const WallTime& wall)
+    : parts_(std::move(parts)),
+      wall_(wall),
+      send_(
+          [this](const port::Turn& turn, NodeId to, const wire::Message& message) { return send(turn, to, message); }),
+      logs_(files, works, parts_.limits, log, parts_.meter, parts_.life),
+      waiting_(parts_.meter.metric("ashlar_waiting_clients", "Calls of watchers and followers that are in progress.")),
+      messages_(parts_.meter.metric("ashlar_feed_messages_total",
+                                    "Messages that were sent to other nodes for watches and change feeds, without the "
+                                    "reads of keys.")) {
+    logs_.open(parts_.agreed());
+    update_activity();
+}
+
+bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message) {
+    if (to == parts_.catalogue.self()) {
+        hear(turn, to, message);
+        return true;
+    }
+    const port::Peer peer = parts_.members.peer(to, port::Channel::link);
+    if (peer.protocol < wire::protocol_of_feeds || !turn.effects.send(peer, port::Channel::link, message)) return false;
+    messages_.add();
+    return true;
+}
+
+void Feed::serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
+    if (request.following->wait.us < 0)
+        return refuse_call(turn, request.ticket, fail(Code::invalid_request, "wait_ms must not be negative"));
+    if (const std::size_t calls = watches_.waiting() + followers_.waiting(); calls >= parts_.limits.waits)
+        return refuse_call(turn, request.ticket,
+                           fail(Code::overloaded, kit::text(calls,
+                                                            " watchers and followers are already waiting, which is "
+                                                            "the limit (limits.waits)")));
+    const Duration wait = std::min(request.following->wait, wire::subscription_time);
+    is_stirring_ = true;
+    if (request.call == port::Call::changes)
+        followers_.serve(turn, table, request, wait);
+    else
+        watches_.serve(turn, table, request, wait);
+}
+
+/// Only a replica records a write. That leaves out what a fallback node keeps for another, and the data that a
+/// partition's next replicas receive before they take writes, all of which the present replicas have recorded.
+void Feed::written(std::span<const Write> batch) {
+    for (const Write& write : batch) {
+        const EntryKey& key = write.key;
+        if (subscriptions_.has_watches()) subscriptions_.notify_watches(key.table, key.token);
+        ChangeLog* log = logs_.find(key.table);
+        tables::ServedTable* table = log == nullptr ? nullptr : parts_.catalogue.find(key.table);
+        if (table == nullptr || !tables::is_owner(table->placement->writers(key.token), parts_.catalogue.self()))
+            continue;
+        logs_.record(*log, key, wall_);
+        subscriptions_.notify_shares(key.table, key.token);
+    }
+    if (subscriptions_.has_notices() && !is_closed_) is_stirring_ = true;
+}
+
+void Feed::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
+    const Instant now = turn.now.steady;
+    if (const auto* request = std::get_if<wire::LogRequest>(&message)) return server_.hear(turn, from, *request);
+    if (const auto* response = std::get_if<wire::LogResponse>(&message)) return followers_.hear(now, from, *response);
+    if (const auto* response = std::get_if<wire::WatchResponse>(&message)) return watches_.hear(from, *response);
+    if (const auto* request = std::get_if<wire::WatchRequest>(&message)) {
+        const bool is_subscribed = !is_closed_ && subscriptions_.add_watch(now, from, request->table, request->token);
+        update_activity();
+        (void)send(turn, from, wire::WatchResponse{request->ref, request->table, request->token, is_subscribed});
+    } else if (const auto* notice = std::get_if<wire::WriteNotice>(&message)) {
+        if (notice->table.value == 0 || notice->is_for_watch) watches_.hear(now, from, *notice);
+        if (!notice->is_for_watch) followers_.hear(now, from, *notice);
+    }
+}
+
+void Feed::lost(const port::Turn& turn, NodeId peer) {
+    subscriptions_.lost(turn.now.steady, peer);
+    watches_.hear(turn.now.steady, peer, wire::WriteNotice{});
+    followers_.lost(turn.now.steady, peer);
+}
+
+void Feed::decided(const port::Turn& turn, const ledger::Agreed& before, const ledger::Agreed& now) {
+    if (logs_.follow(before, now)) {
+        server_.forget_repairs();
+        subscriptions_.notify_everyone();
+    }
+    update_activity();
+    watches_.end_all(turn);
+    followers_.end_waits(turn);
+}
+
+void Feed::forget_logs() {
+    logs_.begin_again(parts_.agreed());
+    server_.forget_repairs();
+    subscriptions_.notify_everyone();
+}
+
+void Feed::pump(const port::Turn& turn) {
+    is_stirring_ = false;
+    subscriptions_.pump(turn);
+    watches_.pump(turn);
+    followers_.pump(turn);
+    logs_.pump(turn, !parts_.health.takes_writes(parts_.catalogue.self()));
+    update_activity();
+    waiting_.set(static_cast<std::int64_t>(watches_.waiting() + followers_.waiting()));
+}
+
+void Feed::close(const port::Turn& turn) {
+    is_closed_ = true;
+    is_stirring_ = false;
+    server_.close();
+    watches_.end_all(turn);
+    followers_.close(turn);
+    subscriptions_.notify_everyone();
+    subscriptions_.pump(turn);
+}
+
+}  // namespace ashlar::feed

@@ -1,0 +1,479 @@
+#include "feed/followers.h"
+
+#include <algorithm>
+
+#include "feed/gap_rules.h"
+#include "kit/text.h"
+
+namespace ashlar::feed {
+namespace {
+
+/// Each attempt may hold a page in memory.
+constexpr std::size_t attempts_most = 16;
+/// One call begins at most this many reads in a turn, and all calls together use at most a quarter of
+/// limits.requests_in_flight, so that other clients are neither delayed nor rejected.
+constexpr std::size_t reads_at_once_most = 256, in_flight_part = 4;
+/// A waiting call tries again this often while some member cannot send it a notice, or has a gap that may be repaired.
+constexpr Duration attempt_pause = seconds(1);
+/// Right after a feed was switched on, the first call waits this long for all members to learn of it.
+constexpr Duration not_ready_pause = milliseconds(50), not_ready_most = seconds(1);
+/// A call that may not wait still pauses this long if it could do nothing, so that its client does not spin.
+constexpr Duration stalled_pause = milliseconds(100);
+
+bool is_local_level(Level level) {
+    return level == Level::local_one || level == Level::local_quorum;
+}
+
+bool is_fetched(const FetchedLog& log) {
+    return log.state == FetchedLog::State::fetched;
+}
+
+Error too_few_logs() {
+    return fail(Code::unavailable,
+                "the feed must begin with a snapshot, but too many nodes are unreachable; `ashlar status` shows them");
+}
+
+/// Returns the last token that a snapshot may list from its present place on, or nothing if it must pause. The next
+/// replicas of a partition that was already moving when the snapshot began may hold writes that were recorded before
+/// that, and that a scan will find only once those replicas are read.
+std::optional<Token> listable_through(const Position& position, const ledger::Agreed& state) {
+    if (state.epoch() < position.snapshot->began) return std::nullopt;
+    const Token from = position.snapshot->after.token;
+    const std::vector<port::RingSpan>& spans = state.move.spans;
+    for (std::size_t i = 0; i < spans.size() && spans[i].first <= position.tokens.last; ++i) {
+        if (spans[i].stage != port::MoveStage::joint || position.snapshot->began < spans[i].term) continue;
+        if (from < spans[i].first) return spans[i].first - 1;
+        if (i + 1 == spans.size() || from < spans[i + 1].first) return std::nullopt;
+    }
+    return position.tokens.last;
+}
+
+}  // namespace
+
+Followers::Followers(const Parts& parts, const Send& send, bool& is_stirring)
+    : parts_(parts),
+      is_stirring_(is_stirring),
+      logs_(parts, send),
+      delivered_(parts.meter.metric("ashlar_feed_changes_total", "Changes that this node delivered to followers.")),
+      snapshots_(parts.meter.metric("ashlar_feed_resyncs_total",
+                                    "Snapshots that were begun because a follower may have missed changes.")) {}
+
+Result<Position> Followers::admit_position(const tables::ServedTable& table, const port::Request& request) const {
+    const std::string& name = table.table->name;
+    const Level level = request.consistency.level;
+    if (level != Level::table_default && level != Level::quorum && level != Level::local_quorum)
+        return fail(Code::invalid_request, "a change feed is read at consistency level quorum or local_quorum");
+    const auto tokens = tokens_of_share(request.following->share, request.following->shares);
+    if (!tokens) return tokens.error();
+    const std::string& datacentre = parts_.catalogue.seat().datacentre;
+    if (!request.following->position) {
+        Position out;
+        out.cluster = parts_.agreed().origin;
+        out.table = table.table->id;
+        out.tokens = *tokens;
+        out.is_local = is_local_level(level == Level::table_default ? table.table->read.level : level);
+        if (out.is_local) out.datacentre = datacentre;
+        return out;
+    }
+    auto position = decode_position(*request.following->position);
+    if (!position) return position;
+    const auto foreign = [](const std::string& what) {
+        return fail(Code::conflict, kit::text("the position belongs to ", what,
+                                              "; to begin again with a snapshot, follow without a position"));
+    };
+    if (position->cluster != parts_.agreed().origin) return foreign("another cluster");
+    if (parts_.agreed().epoch() < position->epoch)
+        return fail(Code::unavailable, kit::text("the position is from epoch ", position->epoch.value,
+                                                 ", which this node has not reached yet; try again in a second"));
+    if (position->table != table.table->id)
+        return foreign(kit::text("another table, or to an earlier table '", name, "' that was dropped"));
+    if (tokens->first < position->tokens.first || position->tokens.last < tokens->last)
+        return foreign(kit::text("a share that does not include share ", request.following->share, " of ",
+                                 request.following->shares));
+    if (level != Level::table_default && level != position->level())
+        return foreign(position->is_local ? "consistency level local_quorum" : "consistency level quorum");
+    if (position->is_local && position->datacentre != datacentre)
+        return foreign(
+            kit::text("data centre ", View(position->datacentre).substr(0, 64), ", and this node is in ", datacentre));
+    narrow(*position, *tokens);
+    return position;
+}
+
+void Followers::serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait) {
+    const Instant now = turn.now.steady;
+    const std::string& name = table.table->name;
+    auto position = admit_position(table, request);
+    if (position && table.table->changes.us == 0)
+        position = fail(Code::unsupported,
+                        kit::text("table '", name, "' has no change feed. To switch it on: ashlar table alter ", name,
+                                  " --changes 24h"));
+    if (!position) return refuse_call(turn, request.ticket, position.error());
+    if (!request.following->position && request.user != nullptr) parts_.guard.audit().follows(now, request);
+
+    while (calls_.contains(++last_id_)) continue;
+    Call& call = calls_[last_id_];
+    call.id = last_id_;
+    call.ticket = request.ticket;
+    call.position = std::move(*position);
+    call.given_epoch = call.position.epoch;
+    call.is_from_now = request.following->is_from_now && !request.following->position;
+    call.waits = wait.us != 0;
+    call.limit = request.limit == 0 ? parts_.limits.page_entries : std::min(request.limit, parts_.limits.page_entries);
+    call.timeout = request.deadline - now;
+    call.began = now;
+    call.wait_until = now + wait;
+    by_share_.emplace(call.share(), call.id);
+    const auto gathering = gathering_.find(call.share());
+    const bool gathers = call.waits && !call.position.is_behind && gathering != gathering_.end();
+    look_at(gathers ? gathering->second : now, call);
+}
+
+void Followers::advance(const port::Turn& turn, Call& call) {
+    using Stage = Call::Stage;
+    const Instant now = turn.now.steady;
+    if (call.reads != 0) return;
+    tables::ServedTable* table = parts_.catalogue.find(call.position.table);
+    if (table == nullptr) return refuse(turn, call, fail(Code::not_found, "the table was dropped"));
+    switch (call.stage) {
+        case Stage::idle:
+            if (call.wait_until <= now && call.notified_at == port::never) return answer(turn, call, call.idle_reply);
+            [[fallthrough]];
+        case Stage::due:
+            call.deadline = now + call.timeout;
+            if (attempts_ < attempts_most && queue_.empty()) return begin_attempt(turn, call, *table);
+            call.stage = Stage::queued;
+            queue_.push_back(call.id);
+            return look_at(call.deadline, call);
+        case Stage::queued:
+            if (now < call.deadline) return begin_attempt(turn, call, *table);
+            return refuse(turn, call, fail(Code::overloaded, "this node is serving too many followers at once"));
+        case Stage::fetching:
+            if (call.fetch->awaited != 0) logs_.give_up(now, *call.fetch);
+            return judge_logs(turn, call, *table);
+        case Stage::listing:
+            call.stage = Stage::reading;
+            call.page.emplace(call.fetch, std::exchange(call.listing, std::nullopt), call.position.snapshot_first,
+                              PageBuilder::Bounds{call.limit, parts_.limits.page_bytes});
+            [[fallthrough]];
+        case Stage::reading:
+            return read_keys(turn, call, *table);
+    }
+}
+
+void Followers::begin_attempt(const port::Turn& turn, Call& call, tables::ServedTable& table) {
+    Position& position = call.position;
+    const auto unreplicated = is_unreplicated(*table.placement, parts_.catalogue.topology(), position.level());
+    if (!unreplicated) return refuse(turn, call, unreplicated.error());
+    position.was_unreplicated = position.was_unreplicated || *unreplicated;
+    follow_members(position, parts_.agreed());
+    const auto is_repaired = [](const LogCursor& log) { return log.state == LogCursor::State::repaired; };
+    const auto is_down = [this](const LogCursor& log) { return parts_.health.state(log.node) == PeerState::down; };
+    call.may_heal = (position.lost_logs != 0 || position.was_unreplicated != *unreplicated ||
+                     std::ranges::any_of(position.logs, is_repaired)) &&
+                    std::ranges::none_of(position.logs, is_down);
+    ++attempts_;
+    call.stage = Call::Stage::fetching;
+    call.notified_at = port::never;
+    look_at(turn.now.steady + response_time_most, call);
+    call.fetch =
+        logs_.fetch(turn, position, {call.limit, call.waits, call.waits && !call.may_heal}, [this, id = call.id] {
+            const auto found = calls_.find(id);
+            if (found != calls_.end()) look_at(Instant{0}, found->second);
+        });
+}
+
+void Followers::judge_logs(const port::Turn& turn, Call& call, tables::ServedTable& table) {
+    const Instant now = turn.now.steady;
+    Position& position = call.position;
+    const std::vector<FetchedLog>& logs = call.fetch->logs;
+    const bool is_first = call.given_epoch.value == 0;
+    if (is_first && now < call.began + not_ready_most &&
+        std::ranges::count(logs, FetchedLog::State::not_ready, &FetchedLog::state) != 0) {
+        end_attempt(call);
+        position.epoch = {};
+        position.logs.clear();
+        return look_at(now + not_ready_pause, call);
+    }
+    for (std::size_t place = 0; place < logs.size(); ++place) {
+        LogCursor& cursor = position.logs[place];
+        if (!is_fetched(logs[place])) continue;
+        if (logs[place].has_gap || (cursor.has_gap() && cursor.next == 0)) note_gap(cursor, logs[place].end);
+        if (cursor.state == LogCursor::State::joined) cursor.state = LogCursor::State::complete;
+    }
+    position.needs_snapshot =
+        position.needs_snapshot || is_first || may_have_missed_changes(position, parts_.agreed(), *table.placement);
+    if (position.needs_snapshot && begin_snapshot(call, table)) {
+        if (!is_first) snapshots_.add();
+        port::Followed followed;
+        followed.snapshot_begins = position.snapshot.has_value();
+        followed.is_caught_up = !followed.snapshot_begins;
+        followed.unreachable = static_cast<std::uint32_t>(std::ssize(logs) - std::ranges::count_if(logs, is_fetched));
+        return answer(turn, call, followed);
+    }
+    if (is_first) return refuse(turn, call, too_few_logs());
+    list_keys(turn, call, table);
+}
+
+/// Moves the cursors to the ends of the logs. Returns false, and changes nothing, if so many members are unreachable
+/// that the snapshot would have to begin again at once.
+bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
+    Position next = call.position;
+    Epoch began = next.epoch;
+    for (std::size_t place = 0; place < next.logs.size(); ++place) {
+        const FetchedLog& log = call.fetch->logs[place];
+        LogCursor& cursor = next.logs[place];
+        if (is_fetched(log)) {
+            cursor = {cursor.node, LogCursor::State::complete, log.end, log.epoch};
+            began = std::max(began, log.epoch);
+        } else if (cursor.next != 0) {
+            cursor = {cursor.node, LogCursor::State::complete, cursor.next, cursor.epoch};
+        } else {
+            cursor = {cursor.node, LogCursor::State::gap, 0, next.epoch, 0, next.epoch};
+        }
+    }
+    const auto unreplicated = is_unreplicated(*table.placement, parts_.catalogue.topology(), next.level());
+    next.was_unreplicated = !unreplicated || *unreplicated;
+    next.lost_logs = 0;
+    next.needs_snapshot = false;
+    if (next.epoch != parts_.agreed().epoch() || may_have_missed_changes(next, parts_.agreed(), *table.placement))
+        return false;
+    next.is_behind = !call.is_from_now;
+    if (!call.is_from_now) next.snapshot = Snapshot{{next.tokens.first, {}}, began};
+    call.position = std::move(next);
+    return true;
+}
+
+void Followers::list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table) {
+    const Position& position = call.position;
+    call.stage = Call::Stage::listing;
+    // A snapshot that has to begin again must not end, because its end would claim that the follower is complete.
+    const bool lists = position.snapshot && !position.needs_snapshot;
+    const bool is_past_share = lists && position.tokens.last < position.snapshot->after.token;
+    if (is_past_share) call.listing.emplace();
+    const auto through = lists && !is_past_share ? listable_through(position, parts_.agreed()) : std::nullopt;
+    if (!through) return advance(turn, call);
+    call.listed_through = *through;
+    ++call.reads, ++reads_;
+    const Instant half = turn.now.steady + Duration{call.timeout.us / 2};
+    parts_.reads.list_keys(turn, {*this, port::Ticket{std::uint64_t{call.id} << 32}, table, position.level(), half},
+                           position.snapshot->after, call.limit);
+}
+
+void Followers::read_keys(const port::Turn& turn, Call& call, tables::ServedTable& table) {
+    const Instant now = turn.now.steady;
+    const std::size_t allowed = parts_.limits.requests_in_flight / in_flight_part;
+    const std::size_t room = std::clamp<std::size_t>(allowed - std::min(allowed, reads_), 1, reads_at_once_most);
+    // Reads get half of the remaining time, so that a key that times out leaves time for the others. The first reads
+    // are made however late it is, so that a slow member or listing cannot keep the feed from advancing.
+    const Duration time = std::max(Duration{(call.deadline - now).us / 2}, Duration{call.timeout.us / 8});
+    const bool has_time = now + time < call.deadline || call.page->is_empty();
+    const std::vector<std::size_t> numbers = has_time ? call.page->choose(room) : std::vector<std::size_t>{};
+    if (numbers.empty()) return finish_page(turn, call, table);
+    call.reads += numbers.size();
+    reads_ += numbers.size();
+    for (const std::size_t number : numbers)
+        parts_.reads.read_key(
+            turn,
+            {*this, port::Ticket{std::uint64_t{call.id} << 32 | number}, table, call.position.level(), now + time},
+            call.page->key(number));
+}
+
+void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTable& table) {
+    const Instant now = turn.now.steady;
+    Position& position = call.position;
+    const std::vector<FetchedLog>& logs = call.fetch->logs;
+    const PageBuilder::Page page = call.page->finish(position);
+    if (const auto& failure = call.page->failure() ? call.page->failure() : call.listing_failure;
+        failure && !page.has_moved)
+        return refuse(turn, call, *failure);
+
+    const auto is_of_this_epoch = [&](const FetchedLog& log) { return is_fetched(log) && log.epoch <= position.epoch; };
+    const bool heals = call.may_heal && page.is_at_end && position.epoch == parts_.agreed().epoch() &&
+                       std::ranges::all_of(logs, is_of_this_epoch);
+    if (heals) {
+        const auto unreplicated = is_unreplicated(*table.placement, parts_.catalogue.topology(), position.level());
+        position.was_unreplicated = !unreplicated || *unreplicated;
+        position.lost_logs = 0;
+    }
+    for (std::size_t place = 0; place < logs.size(); ++place) {
+        LogCursor& cursor = position.logs[place];
+        if (heals && cursor.state == LogCursor::State::repaired) cursor.state = LogCursor::State::complete;
+        if (logs[place].is_gap_repaired && cursor.state == LogCursor::State::gap)
+            cursor.state = LogCursor::State::repaired;
+    }
+
+    port::Followed followed;
+    followed.snapshot_ends = page.snapshot_ends;
+    followed.is_caught_up = page.is_at_end && !position.snapshot && !position.needs_snapshot;
+    followed.lag = page.oldest ? now - *page.oldest : Duration{0};
+    followed.unreachable = static_cast<std::uint32_t>(std::ssize(logs) - std::ranges::count_if(logs, is_fetched));
+    position.is_behind = !followed.is_caught_up;
+    // A position with new members is returned at once, so that the follower stores it before any of them can leave.
+    if (page.has_moved || position.epoch != call.given_epoch || position.epoch != parts_.agreed().epoch()) {
+        parts_.guard.charge(position.table, page.changes.size());
+        delivered_.add(static_cast<std::int64_t>(page.changes.size()));
+        return answer(turn, call, followed, page.changes);
+    }
+    if (position.needs_snapshot && !call.waits) return refuse(turn, call, too_few_logs());
+    if (!followed.is_caught_up) call.wait_until = std::max(call.wait_until, call.began + stalled_pause);
+    if (call.wait_until <= now) return answer(turn, call, followed);
+    wait(now, call, followed);
+}
+
+void Followers::wait(Instant now, Call& call, const port::Followed& reply) {
+    Instant next = call.wait_until;
+    const Instant soon = now + attempt_pause;
+    for (const FetchedLog& log : call.fetch->logs)
+        next = std::min(next, log.quiet_until.us == 0 ? soon : log.quiet_until);
+    if (!reply.is_caught_up || call.may_heal || std::ranges::any_of(call.position.logs, &LogCursor::has_gap))
+        next = std::min(next, soon);
+    if (call.notified_at != port::never) next = std::min(next, call.notified_at);
+    end_attempt(call);
+    call.stage = Call::Stage::idle;
+    call.idle_reply = reply;
+    look_at(std::max(next, now + gather_time), call);
+}
+
+void Followers::answer(const port::Turn& turn, Call& call, port::Followed followed,
+                       std::span<const port::ReplyItem> changes) {
+    const Position& position = call.position;
+    const Bytes bytes = encode_position(position);
+    followed.position = bytes;
+    if (position.snapshot) {
+        const Token covered = std::min(position.snapshot->after.token, position.tokens.last) - position.tokens.first;
+        followed.snapshot_milli =
+            static_cast<std::uint32_t>(covered / ((position.tokens.last - position.tokens.first) / 1000 + 1));
+    }
+    port::Reply reply;
+    reply.call = port::Call::changes;
+    reply.items = changes;
+    reply.followed = &followed;
+    turn.effects.reply(call.ticket, reply);
+    end(call);
+}
+
+void Followers::refuse(const port::Turn& turn, Call& call, Error error) {
+    refuse_call(turn, call.ticket, std::move(error));
+    end(call);
+}
+
+void Followers::end_attempt(Call& call) {
+    if (call.fetch != nullptr) --attempts_;
+    call.stage = Call::Stage::due;
+    call.page.reset();
+    call.fetch.reset();
+    call.listing.reset();
+    call.listing_failure.reset();
+}
+
+void Followers::end(Call& call) {
+    end_attempt(call);
+    timers_.erase({call.timer, call.id});
+    by_share_.erase({call.share(), call.id});
+    const std::uint32_t id = call.id;
+    calls_.erase(id);
+}
+
+/// Makes sure that advance() is called for the call no later than `when`.
+void Followers::look_at(Instant when, Call& call) {
+    if (call.timer <= when) return;
+    timers_.erase({call.timer, call.id});
+    call.timer = when;
+    timers_.emplace(when, call.id);
+}
+
+/// Returns the call to which a read belongs, or nullptr if it has ended.
+Followers::Call* Followers::finish_read(port::Ticket ticket) {
+    --reads_;
+    const auto found = calls_.find(static_cast<std::uint32_t>(ticket.value >> 32));
+    if (found == calls_.end()) return nullptr;
+    if (--found->second.reads == 0) {
+        look_at(Instant{0}, found->second);
+        is_stirring_ = true;
+    }
+    return &found->second;
+}
+
+void Followers::found(port::Ticket ticket, const port::ReplyItem& item) {
+    if (Call* call = finish_read(ticket)) call->page->found(static_cast<std::uint32_t>(ticket.value), item);
+}
+
+void Followers::listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
+                       std::optional<tables::ScanPlace> next) {
+    Call* call = finish_read(ticket);
+    if (call == nullptr) return;
+    const Token last = call->listed_through;
+    Listing& listing = call->listing.emplace();
+    listing.keys.assign(keys.begin(), std::ranges::upper_bound(keys, last, {}, &tables::ScanPlace::token));
+    if (next && next->token <= last)
+        listing.next = std::move(next);
+    else if (last != call->position.tokens.last)
+        listing.next = tables::ScanPlace{last + 1, {}};
+}
+
+void Followers::failed(port::Ticket ticket, const Error& error) {
+    Call* call = finish_read(ticket);
+    if (call == nullptr) return;
+    if (call->stage == Call::Stage::listing)
+        call->listing_failure = error;
+    else
+        call->page->failed(static_cast<std::uint32_t>(ticket.value), error);
+}
+
+void Followers::hear(Instant now, NodeId from, const wire::WriteNotice& notice) {
+    logs_.hear(from, notice);
+    const LogClient::Share share{notice.table, notice.tokens};
+    const bool concerns_all = notice.table.value == 0;
+    if (!concerns_all) gathering_.try_emplace(share, now + gather_time);
+    for (auto at = concerns_all ? by_share_.begin() : by_share_.lower_bound({share, 0});
+         at != by_share_.end() && (concerns_all || at->first == share); ++at) {
+        Call& call = calls_.at(at->second);
+        call.notified_at = std::min(call.notified_at, now);
+        if (call.stage == Call::Stage::idle) look_at(now + gather_time, call);
+    }
+}
+
+/// Only a member that had promised a notice wakes the calls. Any other is asked again after `attempt_pause` anyway, and
+/// one that is failing may break its connection at each attempt.
+void Followers::lost(Instant now, NodeId node) {
+    logs_.lost(node);
+    if (logs_.has_promise(node)) hear(now, node, wire::WriteNotice{});
+}
+
+void Followers::end_waits(const port::Turn& turn) {
+    logs_.forget_promises();
+    for (auto at = calls_.begin(); at != calls_.end();) {
+        Call& call = (at++)->second;
+        call.wait_until = turn.now.steady;
+        if (call.stage == Call::Stage::idle) answer(turn, call, call.idle_reply);
+    }
+}
+
+void Followers::close(const port::Turn& turn) {
+    while (!calls_.empty())
+        refuse(turn, calls_.begin()->second, fail(Code::closed, "this node is stopping; use another node"));
+}
+
+void Followers::pump(const port::Turn& turn) {
+    const Instant now = turn.now.steady;
+    std::erase_if(gathering_, [now](const auto& one) { return one.second <= now; });
+    const auto move_on = [&](std::uint32_t id) {
+        Call& call = calls_.at(id);
+        timers_.erase({std::exchange(call.timer, port::never), id});
+        advance(turn, call);
+    };
+    // A call that becomes due again continues in the next turn, so that other requests are served in between.
+    std::vector<std::uint32_t> due;
+    for (auto at = timers_.begin(); at != timers_.end() && at->first <= now; ++at) due.push_back(at->second);
+    for (const std::uint32_t id : due) move_on(id);
+    while (!queue_.empty() && attempts_ < attempts_most) {
+        const std::uint32_t id = queue_.front();
+        queue_.pop_front();
+        if (calls_.contains(id)) move_on(id);
+    }
+    if (now < next_expiry_) return;
+    next_expiry_ = now + wire::subscription_time;
+    logs_.drop_expired(now);
+}
+
+}  // namespace ashlar::feed

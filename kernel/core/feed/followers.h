@@ -1,0 +1,101 @@
+// Serves the call `changes`. Loop only.
+//
+// A call makes one or more attempts at a page. An attempt fetches the members' records, decides whether a snapshot must
+// begin (gap_rules.h), lists the next keys of a snapshot, and reads the keys of the page. If there is nothing to
+// deliver, the call waits for a notice and tries again. Results only mark a call as due, and pump() moves it on.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "feed/log_client.h"
+#include "feed/page_builder.h"
+
+namespace ashlar::feed {
+
+class Followers final : private tables::FeedListener {
+public:
+    /// `is_stirring` is set when a call becomes due because its reads have ended.
+    Followers(const Parts& parts, const Send& send, bool& is_stirring);
+
+    void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait);
+    void hear(Instant now, NodeId from, const wire::LogResponse& response) { logs_.hear(now, from, response); }
+    void hear(Instant now, NodeId from, const wire::WriteNotice& notice);
+    void lost(Instant now, NodeId node);
+    /// Ends all waits, so that the next calls are judged by the present cluster metadata.
+    void end_waits(const port::Turn& turn);
+    /// Fails all calls, because the node is stopping.
+    void close(const port::Turn& turn);
+
+    void pump(const port::Turn& turn);
+    Instant due() const { return timers_.empty() ? port::never : timers_.begin()->first; }
+    std::size_t waiting() const { return calls_.size(); }
+
+private:
+    struct Call {
+        enum class Stage : std::uint8_t { due, queued, fetching, listing, reading, idle };
+        std::uint32_t id = 0;
+        port::Ticket ticket;
+        Position position;
+        Epoch given_epoch;  ///< The epoch of the position that the client sent, or 0 if it sent none.
+        bool is_from_now = false;
+        bool waits = false;
+        std::uint32_t limit = 0;
+        Duration timeout{0};
+        Instant began{0}, wait_until{0};
+
+        Stage stage = Stage::due;
+        Instant timer = port::never;
+        Instant deadline{0};                ///< Of the present attempt.
+        Instant notified_at = port::never;  ///< The first notice since the present attempt began.
+        bool may_heal = false;              ///< The attempt began after all gaps that it may close were repaired.
+        std::shared_ptr<Fetch> fetch;
+        Token listed_through = 0;
+        std::optional<Listing> listing;
+        std::optional<Error> listing_failure;
+        std::optional<PageBuilder> page;
+        std::size_t reads = 0;      ///< The number of reads without a result.
+        port::Followed idle_reply;  ///< The reply if the wait ends without a change.
+
+        LogClient::Share share() const { return {position.table, position.tokens}; }
+    };
+
+    Result<Position> admit_position(const tables::ServedTable& table, const port::Request& request) const;
+    void advance(const port::Turn& turn, Call& call);
+    void begin_attempt(const port::Turn& turn, Call& call, tables::ServedTable& table);
+    void judge_logs(const port::Turn& turn, Call& call, tables::ServedTable& table);
+    bool begin_snapshot(Call& call, tables::ServedTable& table);
+    void list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table);
+    void read_keys(const port::Turn& turn, Call& call, tables::ServedTable& table);
+    void finish_page(const port::Turn& turn, Call& call, tables::ServedTable& table);
+    void wait(Instant now, Call& call, const port::Followed& reply);
+    void answer(const port::Turn& turn, Call& call, port::Followed followed,
+                std::span<const port::ReplyItem> changes = {});
+    void refuse(const port::Turn& turn, Call& call, Error error);
+    void end_attempt(Call& call);
+    void end(Call& call);
+    void look_at(Instant when, Call& call);
+    Call* finish_read(port::Ticket ticket);
+
+    void found(port::Ticket ticket, const port::ReplyItem& item) override;
+    void listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
+                std::optional<tables::ScanPlace> next) override;
+    void failed(port::Ticket ticket, const Error& error) override;
+
+    const Parts& parts_;
+    bool& is_stirring_;
+    LogClient logs_;
+    std::map<std::uint32_t, Call> calls_;
+    std::set<std::pair<Instant, std::uint32_t>> timers_;
+    std::set<std::pair<LogClient::Share, std::uint32_t>> by_share_;
+    std::map<LogClient::Share, Instant> gathering_;  ///< Until when the notices of a share's latest write may arrive.
+    std::deque<std::uint32_t> queue_;                ///< Calls that wait for their turn. Some may have ended.
+    std::uint32_t last_id_ = 0;
+    std::size_t attempts_ = 0, reads_ = 0;  ///< How many are in progress.
+    Instant next_expiry_{0};
+    Meter::Counter &delivered_, &snapshots_;
+};
+
+}  // namespace ashlar::feed

@@ -1,0 +1,164 @@
+#include "feed/log_client.h"
+
+#include <algorithm>
+
+namespace ashlar::feed {
+namespace {
+
+constexpr Duration silent_member_pause = seconds(1);
+/// A member that is an epoch behind is asked again soon, because a position must show that it was read in its last one.
+constexpr Duration lagging_member_pause = milliseconds(200);
+/// With many members, each is asked for its part of this many pages, but for at least `records_asked_least` records.
+constexpr std::size_t pages_asked = 8, records_asked_least = 64;
+constexpr std::size_t promises_most = 200'000;
+
+wire::LogRequest request_for(const Position& position, const LogCursor& cursor) {
+    using From = wire::LogRequest::From;
+    wire::LogRequest request;
+    request.table = position.table;
+    request.tokens = position.tokens;
+    // A member that has "joined after epoch 0" belongs to a position that has not been begun yet.
+    const bool has_joined = cursor.state == LogCursor::State::joined && cursor.epoch.value != 0;
+    request.from = cursor.next != 0 ? From::cursor : has_joined ? From::beginning : From::end;
+    request.cursor = cursor.next;
+    request.joined_after = cursor.epoch;
+    request.gap_end = cursor.state == LogCursor::State::gap ? cursor.gap_end : 0;
+    return request;
+}
+
+}  // namespace
+
+bool LogClient::answer_from_promise(Instant now, const Share& share, const LogCursor& cursor, FetchedLog& log) const {
+    const auto found = quiet_.find({cursor.node, share});
+    if (found == quiet_.end() || cursor.state != LogCursor::State::complete) return false;
+    const Quiet& quiet = found->second;
+    if (quiet.until <= now || cursor.next < quiet.from || quiet.end < cursor.next) return false;
+    log.state = FetchedLog::State::fetched;
+    log.epoch = quiet.epoch;
+    log.next = log.end = quiet.end;
+    log.quiet_until = quiet.until;
+    return true;
+}
+
+std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& position, const Options& options,
+                                        std::function<void()> on_complete) {
+    const Instant now = turn.now.steady;
+    const Share share{position.table, position.tokens};
+    const auto out = std::make_shared<Fetch>();
+    out->logs.resize(position.logs.size());
+    std::vector<std::size_t> asked;
+    for (std::size_t place = 0; place < position.logs.size(); ++place) {
+        const LogCursor& cursor = position.logs[place];
+        if (parts_.health.state(cursor.node) == PeerState::down ||
+            std::ranges::binary_search(parts_.agreed().move.dead, cursor.node))
+            out->logs[place].state = FetchedLog::State::unreachable;
+        else if (!options.trusts_notices || !answer_from_promise(now, share, cursor, out->logs[place]))
+            asked.push_back(place);
+    }
+    out->awaited = asked.size();
+    if (asked.empty()) on_complete();
+    for (const std::size_t place : asked) {
+        const NodeId node = position.logs[place].node;
+        wire::LogRequest request = request_for(position, position.logs[place]);
+        request.ref.value = parts_.life + ++requests_;
+        request.subscribes = options.subscribes;
+        request.limit = static_cast<std::uint32_t>(std::min<std::size_t>(
+            options.limit, std::max(records_asked_least, pages_asked * options.limit / asked.size())));
+        const Pending pending{out, place, node, share, now, on_complete};
+        if (const auto silent = silent_.find(node); silent != silent_.end()) {
+            finish(pending, FetchedLog::State::unreachable);
+            if (now < silent->second) continue;
+            silent->second = now + silent_member_pause;
+            (void)send_(turn, node, request);
+            continue;
+        }
+        pending_.emplace(request.ref.value, pending);
+        if (send_(turn, node, request)) continue;
+        pending_.erase(request.ref.value);
+        finish(pending, FetchedLog::State::unreachable);
+    }
+    return out;
+}
+
+void LogClient::finish(const Pending& pending, FetchedLog::State state) {
+    pending.fetch->logs[pending.place].state = state;
+    if (--pending.fetch->awaited == 0) pending.on_complete();
+}
+
+void LogClient::give_up(Instant now, Fetch& fetch) {
+    std::erase_if(pending_, [&](const auto& one) {
+        const Pending& pending = one.second;
+        if (pending.fetch.get() != &fetch) return false;
+        silent_[pending.node] = now;
+        fetch.logs[pending.place].state = FetchedLog::State::unreachable;
+        return true;
+    });
+    fetch.awaited = 0;
+}
+
+/// If an earlier promise still stands, no record of the share has been added since, so its range of cursors grows.
+void LogClient::keep_promise(const Pending& pending, FetchedLog& log) {
+    if (quiet_.size() >= promises_most) return;
+    const auto [at, is_new] = quiet_.try_emplace({pending.node, pending.share});
+    Quiet& quiet = at->second;
+    if (is_new || quiet.until <= pending.sent || log.has_gap || !log.records.empty() || log.end < quiet.end)
+        quiet.from = log.end;
+    quiet.end = log.end;
+    quiet.epoch = log.epoch;
+    const bool is_lagging = log.epoch < parts_.agreed().epoch();
+    log.quiet_until = quiet.until = pending.sent + (is_lagging ? lagging_member_pause : wire::subscription_time);
+}
+
+void LogClient::hear(Instant now, NodeId from, const wire::LogResponse& response) {
+    silent_.erase(from);
+    const auto found = pending_.find(response.ref.value);
+    if (found == pending_.end() || found->second.node != from) return;
+    const Pending pending = std::move(pending_.extract(found).mapped());
+    if (!response.fault.none()) {
+        const bool is_lagging = response.fault.error().code == Code::not_found;
+        return finish(pending, is_lagging ? FetchedLog::State::not_ready : FetchedLog::State::unreachable);
+    }
+    FetchedLog& log = pending.fetch->logs[pending.place];
+    log.epoch = response.epoch;
+    log.has_gap = response.has_gap;
+    log.is_gap_repaired = response.is_gap_repaired;
+    log.next = response.next;
+    log.end = response.end;
+    log.next_at = Instant{now.us - response.next_age.us};
+    log.records.reserve(response.records.size());
+    for (const wire::LogRecord& record : response.records)
+        log.records.push_back({record.number, Instant{now.us - record.age.us}, Bytes(record.key)});
+    if (response.is_subscribed)
+        keep_promise(pending, log);
+    else if (log.has_gap || !log.records.empty())
+        quiet_.erase({from, pending.share});
+    finish(pending, FetchedLog::State::fetched);
+}
+
+void LogClient::hear(NodeId from, const wire::WriteNotice& notice) {
+    if (notice.table.value != 0) {
+        quiet_.erase({from, {notice.table, notice.tokens}});
+        return;
+    }
+    for (auto at = quiet_.lower_bound({from, {}}); at != quiet_.end() && at->first.first == from;)
+        at = quiet_.erase(at);
+}
+
+bool LogClient::has_promise(NodeId node) const {
+    const auto first = quiet_.lower_bound({node, {}});
+    return first != quiet_.end() && first->first.first == node;
+}
+
+void LogClient::lost(NodeId node) {
+    std::erase_if(pending_, [node](const auto& one) {
+        if (one.second.node == node) finish(one.second, FetchedLog::State::unreachable);
+        return one.second.node == node;
+    });
+}
+
+void LogClient::drop_expired(Instant now) {
+    std::erase_if(quiet_, [now](const auto& one) { return one.second.until <= now; });
+    std::erase_if(silent_, [now](const auto& one) { return one.second + wire::subscription_time <= now; });
+}
+
+}  // namespace ashlar::feed

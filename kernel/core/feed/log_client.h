@@ -1,0 +1,95 @@
+// Fetches records from the change logs of the members, for all followers that call this node. Loop only.
+//
+// A member whose log has been read to its end promises a notice of its next record. Until that arrives, no follower of
+// the same share has to ask it again, so the messages follow the number of writes and not the size of the cluster.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "feed/parts.h"
+#include "feed/position.h"
+
+namespace ashlar::feed {
+
+/// What one member's log holds after a cursor.
+struct FetchedLog {
+    enum class State : std::uint8_t { awaited, fetched, unreachable, not_ready };
+    struct Record {
+        std::uint64_t number = 0;
+        Instant at;
+        Bytes key;
+    };
+    State state = State::awaited;
+    /// The fields of wire::LogResponse.
+    Epoch epoch;
+    bool has_gap = false;
+    bool is_gap_repaired = false;
+    std::uint64_t next = 0, end = 0;
+    Instant next_at{0};
+    std::vector<Record> records;
+    /// Until this time, a notice reports the next record, if no notice has arrived in the meantime.
+    Instant quiet_until{0};
+};
+
+/// The logs of all members of a position, in its order.
+struct Fetch {
+    std::vector<FetchedLog> logs;
+    std::size_t awaited = 0;
+};
+
+class LogClient {
+public:
+    using Share = std::pair<TableId, TokenRange>;
+    struct Options {
+        std::uint32_t limit = 0;
+        bool subscribes = false;
+        bool trusts_notices = false;  ///< A member that has promised a notice is not asked.
+    };
+
+    LogClient(const Parts& parts, const Send& send) : parts_(parts), send_(send) {}
+
+    /// Asks the members. `on_complete` is called when the last response arrives, possibly before this returns.
+    std::shared_ptr<Fetch> fetch(const port::Turn& turn, const Position& position, const Options& options,
+                                 std::function<void()> on_complete);
+    /// Stops waiting for the members that have not responded. Later fetches do not wait for them until they do.
+    void give_up(Instant now, Fetch& fetch);
+
+    void hear(Instant now, NodeId from, const wire::LogResponse& response);
+    /// A notice without a table concerns all shares.
+    void hear(NodeId from, const wire::WriteNotice& notice);
+    void lost(NodeId node);
+    bool has_promise(NodeId node) const;
+    void forget_promises() { quiet_.clear(); }
+    void drop_expired(Instant now);
+
+private:
+    /// A member has no record of the share between two cursors, and will send a notice of the next one.
+    struct Quiet {
+        std::uint64_t from = 0, end = 0;
+        Epoch epoch;
+        Instant until;
+    };
+    struct Pending {
+        std::shared_ptr<Fetch> fetch;
+        std::size_t place = 0;
+        NodeId node;
+        Share share;
+        Instant sent;
+        std::function<void()> on_complete;
+    };
+    bool answer_from_promise(Instant now, const Share& share, const LogCursor& cursor, FetchedLog& log) const;
+    void keep_promise(const Pending& pending, FetchedLog& log);
+    static void finish(const Pending& pending, FetchedLog::State state);
+
+    const Parts& parts_;
+    const Send& send_;
+    std::map<std::pair<NodeId, Share>, Quiet> quiet_;
+    std::map<std::uint64_t, Pending> pending_;
+    std::map<NodeId, Instant> silent_;  ///< Members that are not waited for, and when each is next asked.
+    std::uint64_t requests_ = 0;
+};
+
+}  // namespace ashlar::feed

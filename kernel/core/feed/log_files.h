@@ -1,0 +1,46 @@
+// The directory `feed` beside the ledger: one file for each closed segment of a change log and, after a clean stop,
+// the seal that lists them.
+//
+// A start removes the seal durably before the node serves. After a crash there is none, so the logs begin again, which
+// is how followers learn that records may be missing. All methods block.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "ashlar/disk.h"
+#include "feed/change_log.h"
+#include "ledger/ledger.h"
+
+namespace ashlar::feed {
+
+class LogFiles {
+public:
+    using Logs = std::map<TableId, ChangeLog::State>;
+
+    explicit LogFiles(Disk& disk) : disk_(disk) {}
+
+    /// Reads and removes the seal, and removes all files that it does not list. Call this after node::prepare and
+    /// before node::start_incarnation. `is_data_kept` says whether the engine keeps its data over a restart. It fails
+    /// only if the seal cannot be removed.
+    Result<void> take(const ledger::State& last, bool is_data_kept);
+    /// Hands over the logs that take() has found.
+    Logs taken() { return std::exchange(taken_, {}); }
+
+    Result<void> write(TableId table, const Segment& segment);
+    /// Fails with corrupt if the file is not what was written.
+    Result<Bytes> read(TableId table, const Segment& segment);
+    Result<void> remove(TableId table, std::uint64_t first);
+    /// Writes the segments that have no file yet, and then the seal. All segments must be closed.
+    Result<void> seal(NodeId node, std::uint32_t life, const Logs& logs);
+
+private:
+    Result<void> write_file(const std::string& name, View bytes);
+    Result<Bytes> read_file(const std::string& name, std::uint64_t bytes_max);
+
+    Disk& disk_;
+    Logs taken_;
+};
+
+}  // namespace ashlar::feed

@@ -1,0 +1,40 @@
+// Answers the requests of other nodes, and of this one, for the records of a change log. Loop only.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "feed/change_logs.h"
+#include "feed/subscriptions.h"
+
+namespace ashlar::feed {
+
+class LogServer {
+public:
+    LogServer(const Parts& parts, const Send& send, ChangeLogs& logs, Subscriptions& subscriptions)
+        : parts_(parts), send_(send), logs_(logs), subscriptions_(subscriptions) {}
+
+    void hear(const port::Turn& turn, NodeId from, const wire::LogRequest& request);
+    /// Forgets what anti-entropy has verified, because some logs may have begun again.
+    void forget_repairs();
+    void close() { is_closed_ = true; }
+
+private:
+    /// Relates the times of anti-entropy to the cursors of one log.
+    struct Repairs {
+        std::uint64_t through = 0;  ///< All replicas hold what this node held when its log ended here.
+        std::optional<std::pair<Instant, std::uint64_t>> awaited;  ///< A time, and the end of the log at that time.
+    };
+    bool is_repaired(Instant now, TableId table, const ChangeLog& log, std::uint64_t gap_end);
+    void refuse(const port::Turn& turn, NodeId from, wire::Ref ref, const Error& error);
+
+    const Parts& parts_;
+    const Send& send_;
+    ChangeLogs& logs_;
+    Subscriptions& subscriptions_;
+    std::map<TableId, Repairs> repairs_;
+    std::size_t loading_ = 0;
+    bool is_closed_ = false;
+};
+
+}  // namespace ashlar::feed

@@ -1,0 +1,75 @@
+// The messages of watches and change feeds. They use the peer link, and exist from protocol 14 on.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "ashlar/types.h"
+#include "wire/ref.h"
+
+namespace ashlar::wire {
+
+inline constexpr std::uint8_t protocol_of_feeds = 14;
+inline constexpr std::uint32_t log_records_max = 4096;
+/// A node relies on a subscription for this long after it has asked for it. The other node keeps it somewhat longer.
+inline constexpr Duration subscription_time = seconds(30);
+
+/// Asks a member for the records in its change log of a table that concern some tokens.
+struct LogRequest {
+    enum class From : std::uint8_t {
+        cursor,
+        beginning,  ///< The member joined the cluster after the epoch `joined_after`.
+        end,
+    };
+    Ref ref;
+    TableId table;
+    TokenRange tokens;
+    From from = From::cursor;
+    std::uint64_t cursor = 0;
+    Epoch joined_after;
+    std::uint32_t limit = 0;
+    std::uint64_t gap_end = 0;  ///< If set, the follower has missed records before this cursor.
+    bool subscribes = false;    ///< If the response reaches the end of the log, the next record causes a WriteNotice.
+};
+
+struct LogRecord {
+    std::uint64_t number = 0;
+    Duration age{0};  ///< An age does not depend on how well the clocks of the two nodes agree.
+    View key;
+};
+
+struct LogResponse {
+    Ref ref;
+    Fault fault;
+    Epoch epoch;
+    bool has_gap = false;  ///< The log no longer has the requested place, so `next` is its end.
+    /// All replicas hold everything that this member held when its log ended at LogRequest::gap_end.
+    bool is_gap_repaired = false;
+    bool is_subscribed = false;
+    std::uint64_t next = 0;  ///< The cursor after the records that were examined.
+    Duration next_age{0};    ///< Unless `next` is the end, the age of the last record that was examined.
+    std::uint64_t end = 0;
+    std::vector<LogRecord> records;
+};
+
+/// Asks a replica for a WriteNotice when it next stores a write of this token.
+struct WatchRequest {
+    Ref ref;
+    TableId table;
+    Token token = 0;
+};
+struct WatchResponse {
+    Ref ref;
+    TableId table;
+    Token token = 0;
+    bool is_subscribed = false;
+};
+
+/// Ends a subscription. Without a table, it ends all of the receiver's subscriptions at the sender.
+struct WriteNotice {
+    TableId table;
+    TokenRange tokens;
+    bool is_for_watch = false;
+};
+
+}  // namespace ashlar::wire
