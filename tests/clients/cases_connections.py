@@ -50,19 +50,23 @@ def who_has_read_writes_before_others_begin(t: Trial) -> None:
     expect(read < count / 2, f"of {count} puts {read} had read before a quarter of them wrote")
 
 
-@case(nodes=2, timeout_ms=4000)
+@case(nodes=2)
 def one_call_asks_a_node_that_hangs(t: Trial) -> None:
-    """The others go on without it."""
-    calls = [{"do": "get", "key": "a"}] * 40
-    t.ask("many", calls=calls)
+    """When the node's pause is over, one call may try it again, and the others go on without it."""
+    def read(key: str) -> int:
+        """Makes 40 calls at once, and returns how many of them went to the first node."""
+        said = t.ask("many", calls=[{"do": "get", "key": key}] * 40)
+        expect(all("ok" in one for one in said), "not all were answered by the other node")
+        return sum(one.request["key"] == key.encode() for one in t.nodes[0].calls("get"))
+    read("before")
     t.nodes[0].does(get=[hang])
-    t.ask("many", calls=calls)
-    before = len(t.nodes[0].calls("get"))
-    for _ in range(5):
-        time.sleep(1)
-        expect(all("ok" in one for one in t.ask("many", calls=calls)), "not all were answered by the other node")
-    tries = len(t.nodes[0].calls("get")) - before
-    expect(tries <= 5, f"{tries} of 200 calls waited for the node that hangs")
+    read("hangs")
+    for at in range(8):
+        time.sleep(0.5)
+        if tries := read(f"round {at}"):
+            break
+    expect(tries <= 1, f"{tries} of 40 calls waited for the node that hangs")
+    expect(read("after") <= 1, "the node was taken for healthy although it has not answered")
 
 
 @case()

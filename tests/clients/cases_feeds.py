@@ -5,7 +5,7 @@ import time
 from typing import Any
 
 from contract import CONSTANTS
-from scripted_node import Arrival, answer, cut, error, half, hang, in_turn, unknown_method
+from scripted_node import Arrival, answer, cut, error, half, hang, in_turn, ring, unknown_method
 from scripted_waits import idle, page
 from trial import Trial, case, expect
 
@@ -89,6 +89,21 @@ def feed_survives_failures(t: Trial) -> None:
     expect(events(t, 2) == [("change", "b", "tea", "p2")], "the other node was not asked")
 
 
+@case(nodes=2, datacentre="near")
+def feed_stays_in_its_data_centre(t: Trial) -> None:
+    """Its level may be local_quorum, so the CONFLICT of another data centre must not end it. With quorum, any node will do."""
+    near, far = t.nodes
+    for node in t.nodes:
+        node.ring = ring([near.address, far.address], centres=["near", "far"])
+    near.does(changes=[error("UNAVAILABLE")] * 3 + [page("p1", caught_up=True), error("UNAVAILABLE")])
+    far.does(changes=[error("CONFLICT")])
+    t.ask("changes", since="p0", follow=False)
+    expect(events(t, 2) == [("progress", None, None, "p1")], "it did not wait for its own data centre")
+    far.does(changes=[page("p2", caught_up=True)])
+    t.ask("changes", since="p1", follow=False, consistency="quorum")
+    expect(events(t, 2) == [("progress", None, None, "p2")], "the other data centre was not asked")
+
+
 @case(timeout_ms=1000)
 def feed_waits_longer_than_the_timeout(t: Trial) -> None:
     """The wait is added to the timeout, so a node that holds a request is not taken for one that hangs."""
@@ -118,7 +133,8 @@ def feed_ends_with_a_permanent_error(t: Trial) -> None:
     said = t.ask("next", fails="rejected")
     expect(said["code"] == CONSTANTS["ERROR_UNSUPPORTED"] and "0.11.0" in said["detail"], f"the error does not name the release that is needed: {said}")
     t.nodes[0].does(changes=[page("p1", snapshot_begins=True)])
-    for wrong in ({"share": [0, 8]}, {"share": [9, 8]}, {"share": [1, 65537]}, {"since": ""}):
+    arguments: list[dict[str, Any]] = [{"share": [0, 8]}, {"share": [9, 8]}, {"share": [1, 65537]}, {"since": ""}]
+    for wrong in arguments:
         said = t.told({"do": "changes", **wrong})
         said = t.told({"do": "next"}) if "ok" in said else said
         expect(said.get("error") == "rejected" or "skipped" in said, f"{wrong} gave {said}")

@@ -157,7 +157,8 @@ def waits_have_connections_of_their_own(t: Trial) -> None:
     t.ask("changes", since="p0", name="feed")
     t.ask("start", calls=[{"do": "next", "name": "watch"}, {"do": "next", "name": "feed"}, {"do": "lock", "key": "a", "ttl_s": 3600, "wait_ms": 600_000}])
     until("there are not three waits on three connections", lambda: len({one.connection for one in long_polls(t)}) >= 3)
-    t.ask("many", calls=[{"do": "get", "key": "b"}] * 8)
+    said = t.ask("many", calls=[{"do": "get", "key": "b"}] * 8)
+    expect(all("ok" in one for one in said), f"other calls failed during the waits: {said}")
     shared = {one.connection for one in long_polls(t)} & {one.connection for one in t.calls("get") if one.request["key"] == b"b"}
     expect(not shared, "another call was sent on the connection of a wait")
     t.nodes[0].does(changes=[page("p1", {"a": "tea"}), idle])

@@ -79,7 +79,7 @@ def page(position: str, changes: dict[str, str | list[str] | None] | None = None
     """A page of a feed. A list stands for siblings, and None for a key that is gone."""
     entries = [{"key": key, "values": [value(one) for one in ([held] if isinstance(held, str) else held or [])], "context": "of " + key}
                for key, held in (changes or {}).items()]
-    return answer(**{"position": position, "changes": entries, "caught_up": False, **fields})
+    return answer(position=position, changes=entries, caught_up=fields.pop("caught_up", False), **fields)
 
 
 def idle(arrival: Arrival) -> None:

@@ -82,8 +82,10 @@ class Groups(WholeCluster):
         with self.cluster.store(0) as store, self.cluster.store(1, protocol="compact") as compact:
             fill(store, "binary", ["ann\0a", "ann\0b", "ann\0c", "ann\1a"])
             request = ScanRequest(table="binary", prefix=b"ann\0", from_key=b"ann\0b", limit=1, options=ALL)
-            page = store.scan(request)
-            self.assertEqual(([entry.key for entry in page.entries], page), ([b"ann\0b"], compact.scan(request)))
+            page, other = store.scan(request), compact.scan(request)
+            for achieved in page.achieved, other.achieved:  # A slow request also reports its timing.
+                achieved.server_us = achieved.wait_cause = achieved.wait_node = achieved.wait_us = None
+            self.assertEqual(([entry.key for entry in page.entries], page), ([b"ann\0b"], other))
             self.assertIn(RingTable(name="binary", group_by=b"\0"), store.ring(RingRequest()).tables)
             self.assertNotIn("default", [table.name for table in store.ring(RingRequest()).tables])
 

@@ -14,6 +14,7 @@ Fields = Dict[int, Any]
 
 BOOL, BYTE, DOUBLE, I16, I32, I64, BYTES, STRUCT, MAP, SET, LIST = 2, 3, 4, 6, 8, 10, 11, 12, 13, 14, 15
 ANSWER_MAX = 256 << 20  # bytes; nodes keep far below
+UNKNOWN_CALL = "the node runs an older release that does not support this call"
 
 _text, _i32, _i64 = struct.Struct(">BhI"), struct.Struct(">Bhi"), struct.Struct(">Bhq")
 _head = struct.Struct(">I4sI")
@@ -141,7 +142,7 @@ def answer(data: bytes, number: int) -> Tuple[Optional[Fields], Optional[Fields]
     if end != len(data):
         raise BadFrame("malformed response")
     if data[3] == 3:  # Thrift's own exception: the node does not know the call
-        return None, failure(api.ERROR_UNSUPPORTED, b"the node runs an older release that does not support this call: " + result.get(1, b""), True)
+        return None, failure(api.ERROR_UNSUPPORTED, UNKNOWN_CALL.encode() + b": " + result.get(1, b""), True)
     good, bad = result.get(0), result.get(1)
     if not isinstance(good if bad is None else bad, dict):
         raise BadFrame("malformed response: it has no result")

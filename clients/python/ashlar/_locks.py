@@ -7,7 +7,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
-import random
 import threading
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Optional, Set
 
@@ -17,9 +16,9 @@ from ._entry import VALUE, WRITTEN, Entry
 from ._nodes import log
 from ._rules import Limits, Steps
 from ._values import Key, Ttl, key_bytes, seconds_of, whole_seconds
+from ._waits import PAUSE_MAX, Backoff, Waiter, until_expiry
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
-PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds, at most, between the first and the last looks at a lock that somebody holds
 BACKGROUND: Set["asyncio.Task[None]"] = set()  # an event loop keeps only weak references to its tasks
 RELEASES = 3  # tries while renewals that were under way arrive
 
@@ -62,7 +61,8 @@ class Lease:
         seconds = 2 * self.ttl if wait is None else seconds_of(wait)
         if not seconds >= 0:
             raise Rejected(f"wait must be a positive number of seconds, or 0 for a single attempt, not {wait}")
-        end, pause, looks = self.clock() + seconds, PAUSE_MIN, False
+        end, looks = self.clock() + seconds, False
+        waiter, backoff = Waiter(self.calls, self.key, self.timeout), Backoff()
         while True:
             failure: Optional[AshlarError] = None
             try:
@@ -85,8 +85,11 @@ class Lease:
                 raise Unavailable(f"the lock was not acquired within {seconds:g} s: {failure.args[0]}", failure.code, failure.tries)
             if left <= 0:
                 raise KeyTaken(f"another client still holds the lock after {seconds:g} s: try again later, or use a longer wait", CONFLICT)
-            yield min(random.uniform(0, pause), left)
-            pause, looks = min(2 * pause, PAUSE_MAX), True
+            if failure:
+                yield min(backoff.pause(), left)
+            else:
+                yield from waiter.wait(min(left, until_expiry([entry])))
+            looks = True
 
     def left_behind(self, failure: BaseException) -> Optional[OutcomeUnknown]:
         """The write that may still hold the lock after lock() has failed or was cancelled."""
@@ -149,13 +152,14 @@ class Lock:
         threading.Thread(target=self._keep, name="ashlar-lock", daemon=True).start()
 
     @staticmethod
-    def take(lease: Lease, wait: Optional[Ttl], run: Run) -> Lock:
+    def take(lease: Lease, wait: Optional[Ttl], run: Run, run_waiting: Run) -> Lock:
+        """`run_waiting` has a separate connection for long polls."""
         def clean_up(unknown: OutcomeUnknown) -> None:
             with contextlib.suppress(AshlarError):  # Otherwise the lock ends with its TTL.
                 if unknown.settle():
                     run(lease.abandon())
         try:
-            run(lease.lock(wait))
+            run_waiting(lease.lock(wait))
         except BaseException as why:
             if unknown := lease.left_behind(why):
                 threading.Thread(target=clean_up, args=(unknown,), name="ashlar-lock", daemon=True).start()
@@ -212,12 +216,12 @@ class TaskLock:
         self._keeper = asyncio.ensure_future(self._keep())
 
     @staticmethod
-    async def take(lease: Lease, wait: Optional[Ttl], run: RunTask) -> TaskLock:
+    async def take(lease: Lease, wait: Optional[Ttl], run: RunTask, run_waiting: RunTask) -> TaskLock:
         async def clean_up(unknown: OutcomeUnknown) -> None:
             if await unknown.settle():
                 await run(lease.abandon())
         try:
-            await run(lease.lock(wait))
+            await run_waiting(lease.lock(wait))
         except (asyncio.CancelledError, AshlarError) as why:
             if unknown := lease.left_behind(why):
                 in_background(clean_up(unknown))

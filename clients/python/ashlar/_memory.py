@@ -17,8 +17,10 @@ from ._calls import SPARE, TABLE
 from ._codec import Fields
 from ._increment import INT64
 from ._memory_cell import Cell, Version, saw_nothing
+from ._memory_feed import ChangeLog
 from ._memory_merging import Refused, changed, kind_of, shown, steps_of
 from ._values import MARK
+from ._waits import NEXT_WRITE
 from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, Rejected
 
 ADDRESS = "memory://"
@@ -48,6 +50,7 @@ class Table:
     def __init__(self, resolver: str = "", ttl: int = 0, separator: bytes = b"") -> None:
         self.resolver, self.ttl, self.separator = resolver, ttl, separator
         self.cells: Dict[bytes, Cell] = {}
+        self.log = ChangeLog(separator)
 
     def cell(self, key: bytes) -> Cell:
         return self.cells.get(key) or self.cells.setdefault(key, Cell())
@@ -60,7 +63,11 @@ class Table:
 
     def order(self, key: bytes) -> Tuple[int, bytes]:
         """As on nodes it means something within a group alone."""
-        return zlib.crc32(self.separator and key.partition(self.separator)[0] or key), key
+        return zlib.crc32(self.log.group_of(key)), key
+
+    def scan_entry(self, key: bytes, with_values: bool = True) -> Fields:
+        cell = self.cells[key]
+        return {api.SCAN_ENTRY_KEY: key, api.SCAN_ENTRY_VALUES: [one.fields(with_values) for one in cell.alive()], api.SCAN_ENTRY_CONTEXT: cell.context()}
 
 
 class Place:
@@ -144,12 +151,12 @@ class Place:
         table, key = self.entry(wanted, api.GET_REQUEST_KEY)
         cell = table.cells.get(key) or Cell()
         if api.GET_REQUEST_TOUCH_S in wanted:
-            self.touch(table, cell, wanted[api.GET_REQUEST_TOUCH_S] * 1_000_000)
+            self.touch(table, key, cell, wanted[api.GET_REQUEST_TOUCH_S] * 1_000_000)
         return {api.GET_RESPONSE_VALUES: [one.fields(not wanted.get(api.GET_REQUEST_WITHOUT_VALUES)) for one in cell.alive()],
                 api.GET_RESPONSE_CONTEXT: cell.context(), api.GET_RESPONSE_LATEST_WINS: table.resolver == "last_write_wins",
                 api.GET_RESPONSE_SERIAL: table.resolver == "serial"}
 
-    def touch(self, table: Table, cell: Cell, life: int) -> None:
+    def touch(self, table: Table, key: bytes, cell: Cell, life: int) -> None:
         if life > TTL_MAX * 1_000_000:
             raise Refused(INVALID_REQUEST, "the time of a touch must not exceed 1,000 years")
         if table.resolver in ("crdt", "serial"):
@@ -159,6 +166,7 @@ class Place:
         if any(one.expires < now + life for one in expiring):
             for one in expiring:
                 one.expires = max(one.expires, now + int(SPARE * life))
+            table.log.record(key)
 
     def end(self, table: Table, ttl: Optional[int], expires: Optional[int]) -> int:
         now = int(time.time() * 1e6)
@@ -178,6 +186,7 @@ class Place:
         elif saw_nothing(context) and len(cell.alive()) >= SIBLINGS_MAX:
             raise Refused(INVALID_REQUEST, f"the key has {len(cell.alive())} siblings, the limit is {SIBLINGS_MAX} (limits.siblings_refuse): "
                                            "read it and write with the context of the read")
+        table.log.record(key)
         return cell.replace(context, value, self.now(), end)
 
     def put(self, wanted: Fields) -> Fields:
@@ -196,6 +205,7 @@ class Place:
         if any(not one.leaves for one in held):
             raise Refused(INVALID_REQUEST, "the key holds a plain value")
         leaves = changed(held and held[0].leaves or {}, steps, cell.last + 1)
+        table.log.record(key)
         cell.last += 1
         cell.versions = [Version(cell.last, written=self.now(), leaves=leaves)] if leaves else []
         if all(leaf[0] != cell.last for leaf in leaves.values()):  # An operation that only removes leaves a tombstone.
@@ -267,9 +277,29 @@ class Place:
         if last:
             keys = [key for key in keys if key != last and (table.order(key) < table.order(last)) == reverse]
         some = keys[:wanted.get(api.SCAN_REQUEST_LIMIT) or None]
-        return {api.SCAN_RESPONSE_ENTRIES: [{api.SCAN_ENTRY_KEY: key, api.SCAN_ENTRY_VALUES: [one.fields(with_values) for one in cells[key].alive()],
-                                             api.SCAN_ENTRY_CONTEXT: cells[key].context()} for key in some],
+        return {api.SCAN_RESPONSE_ENTRIES: [table.scan_entry(key, with_values) for key in some],
                 api.SCAN_RESPONSE_PAGE: PAGE + some[-1] if len(some) < len(keys) else b""}
+
+    def wait_for_write(self, wanted: Fields) -> Fields:
+        table, key = self.entry(wanted, api.WAIT_REQUEST_KEY)
+        mark = table.log.mark(key, bool(wanted.get(api.WAIT_REQUEST_GROUP)))
+        changed = mark != wanted.get(api.WAIT_REQUEST_MARK)
+        out: Fields = {api.WAIT_RESPONSE_MARK: mark, api.WAIT_RESPONSE_CHANGED: changed}
+        return out if changed else {**out, NEXT_WRITE: table.log.next_write()}
+
+    def changes(self, wanted: Fields) -> Fields:
+        """Every table has a feed."""
+        table, given = self.table(wanted), wanted.get(api.CHANGES_REQUEST_POSITION)
+        level = wanted[api.CHANGES_REQUEST_OPTIONS].get(api.REQUEST_OPTIONS_CONSISTENCY, {}).get(api.CONSISTENCY_LEVEL)
+        begin = table.log.position(given, wanted.get(api.CHANGES_REQUEST_SHARE, 1), wanted.get(api.CHANGES_REQUEST_SHARES, 1), level,
+                                   bool(wanted.get(api.CHANGES_REQUEST_FROM_NOW)))
+        keys, end = ([], begin) if given is None else table.log.page(begin)
+        out: Fields = {api.CHANGES_RESPONSE_CHANGES: [table.scan_entry(key) for key in keys], api.CHANGES_RESPONSE_POSITION: end.encoded(),
+                       api.CHANGES_RESPONSE_SNAPSHOT_BEGINS: given is None and begin.in_snapshot,
+                       api.CHANGES_RESPONSE_SNAPSHOT_ENDS: begin.in_snapshot and not end.in_snapshot,
+                       api.CHANGES_RESPONSE_CAUGHT_UP: end.number == table.log.last and not end.in_snapshot}
+        is_idle = end.encoded() == given and wanted[api.CHANGES_REQUEST_WAIT_MS]
+        return {**out, NEXT_WRITE: table.log.next_write()} if is_idle else out
 
 
 PLACES: Dict[str, Place] = {}

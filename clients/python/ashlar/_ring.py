@@ -106,6 +106,10 @@ class Ring:
             self._of_key[key] = found
         return found
 
+    def is_remote(self, node: str) -> bool:
+        """Whether the node is known to be in another data centre than the program."""
+        return bool(self._near) and node not in self._near and node in self.nodes
+
     def place(self, key: bytes) -> Optional[int]:
         """The key's token; None: it may go to any node."""
         if not self.routed:

@@ -66,6 +66,10 @@ class Elsewhere(Lost):
         super().__init__("", False, busy=True)
 
 
+class Stopped(Exception):
+    """The program has closed the watch, the feed or the store whose steps were running."""
+
+
 def given_up(request: Optional[Try], why: BaseException) -> None:
     """The program ended the call itself. Of a write that was sent, the cause of its exception says so."""
     if request and request.kind and why.__cause__ is None:
@@ -90,7 +94,7 @@ class Try:
     """A call on its way, changed for each try."""
 
     __slots__ = ("name", "table", "before", "place", "level", "rid", "after", "kind", "node", "number", "began", "span", "whole", "end", "opening", "trace",
-                 "landed", "repeated", "settle", "sent", "received")
+                 "landed", "repeated", "settle", "sent", "received", "wait")
 
     def __init__(self, name: bytes, table: str, before: bytes, place: int, kind: int = READ, rid: bytes = b"", after: bytes = b"") -> None:
         self.name, self.table, self.before, self.place = name, table, before, place
@@ -100,11 +104,14 @@ class Try:
         self.settle: Optional[Callable[[OutcomeUnknown, Optional[float]], Any]] = None  # of the write of one key in a serial table
         self.level, self.node, self.number, self.began, self.span, self.whole, self.end, self.sent, self.received = b"", "", 0, 0.0, 0.0, 0.0, 0.0, 0, 0
         self.opening = NEVER  # seconds that it waits for a connection at most
+        self.wait = 0.0  # the part of `span` for which the node may hold a long poll
 
     def frame(self, span: float) -> bytes:
         """The node hears less time than the socket waits: what it says in the end arrives."""
         if not self.place:
             return codec.frame(self.name, self.number, self.before)
+        if self.wait:
+            span = max(span - self.wait, PATIENCE)
         left = codec.i32(api.REQUEST_OPTIONS_TIMEOUT_MS, int(max(span - TAIL, 0.8 * span) * 1000) or 1)
         return codec.frame(self.name, self.number, self.before, b"\x0c\0", bytes((self.place,)), self.level, left, self.rid, self.trace,
                            REPEATED if self.repeated or self.landed and self.rid else b"", b"\0", self.after)
@@ -136,6 +143,7 @@ class Core(Nodes):
         self.run: Callable[[Steps[Any]], Any]  # as the program makes its calls
         self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
         self.without_touch: Set[str] = set()  # nodes whose last hello had an API version before TOUCH_SINCE
+        self.polls_until = 0.0  # a node did not know wait_for_write, so watches and lock waiters poll until then
         self.contention = Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
         self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
@@ -237,11 +245,7 @@ class Core(Nodes):
             elif observed and bad:
                 note_timing(observed, bad.get(api.STORE_ERROR_ACHIEVED))
             if self.on_call:
-                try:
-                    self.on_call(Event(request.name.decode(), request.table, node, len(tries) + 1, self.clock() - request.began, code,
-                                       request.sent, request.received))
-                except Exception:
-                    self.hook_failed("on_call")
+                self.report(request, len(tries) + 1, code)
             if good is not None:
                 if self.resting or self.silent:
                     self.answered(node)
@@ -276,6 +280,15 @@ class Core(Nodes):
                     raise self.failure("the store was closed during the call", code, request.landed, tries) from None
             if request.settle and not request.landed:  # a busy key may have forgotten requests as old as this one by now
                 request.rid = new_id()
+
+    def report(self, request: Try, attempt: int, code: int) -> None:
+        """Tells the on_call hook of an attempt that has just ended."""
+        try:
+            if self.on_call:
+                self.on_call(Event(request.name.decode(), request.table, request.node, attempt, self.clock() - request.began, code,
+                                   request.sent, request.received))
+        except Exception:
+            self.hook_failed("on_call")
 
     def over(self, code: int, left: float, request: Try, key: Optional[bytes]) -> str:
         """Why there is no other try; empty if there is one."""

@@ -18,7 +18,7 @@ from typing import Any, Callable, Deque, Dict, List, Optional, Set
 from . import _codec as codec
 from ._connection import CLOSED, OPENING, READY, Connection, Late, addresses_of, host_and_port, sentence, written
 from ._contention import Wait
-from ._rules import OPERATION, Core, Elsewhere, Lost, Steps, T, Try, given_up
+from ._rules import OPERATION, Core, Elsewhere, Lost, Steps, Stopped, T, Try, given_up
 from .errors import AshlarError
 
 IDLE_MAX = 300.0  # seconds; nodes close a connection after 600
@@ -131,10 +131,12 @@ def close_all(peers: Dict[str, Peer]) -> None:
 
 
 class Pool:
-    def __init__(self, core: Core, tls: Callable[[], Optional[ssl.SSLContext]], most: int) -> None:
+    def __init__(self, core: Core, tls: Callable[[], Optional[ssl.SSLContext]], most: int, is_main: bool = True) -> None:
         self.core, self.tls, self.most, self.closed = core, tls, most, threading.Event()
         self.peers: Dict[str, Peer] = {}
-        core.left, core.rests, core.run = self.left, self.rests, self.run
+        self.channels: Set["weakref.ref[Pool]"] = set()  # Unlike a WeakSet, this can be copied while other threads add to it.
+        if is_main:
+            core.left, core.rests, core.run = self.left, self.rests, self.run
         POOLS.add(self)
         weakref.finalize(self, close_all, self.peers)  # also at the end of the program, which need not close() the store
 
@@ -163,13 +165,14 @@ class Pool:
                         answer = self.ask(step)
                     except Lost as lost:
                         step = steps.throw(lost)
-                    except BaseException:
-                        self.core.unanswered(step.node)
+                    except BaseException as why:
+                        if not step.wait and type(why) is not Stopped:
+                            self.core.unanswered(step.node)
                         raise
                     else:
                         step = steps.send(answer)
                 elif type(step) is Wait:
-                    concurrent.futures.wait([step.future], step.seconds)
+                    self.wait(step)
                     step = next(steps)
                 else:
                     self.closed.wait(step)  # type: ignore[arg-type]
@@ -182,6 +185,9 @@ class Pool:
                 given_up(request, why)
                 steps.close()  # now: the program may keep the exception, and with it what the steps hold
             raise
+
+    def wait(self, step: Wait) -> None:
+        concurrent.futures.wait([step.future], step.seconds)
 
     def ask(self, request: Try) -> Any:
         if self.core.answer:
@@ -250,7 +256,7 @@ class Pool:
         turn: Optional[Turn] = None
         try:
             while True:
-                if self.core.closed:
+                if self.closed.is_set():
                     raise Lost(CLOSED, False, busy=True)
                 found = turn.got if turn else None
                 if found:
@@ -299,7 +305,7 @@ class Pool:
                 raise Elsewhere
             name = host_and_port(core.names.get(node, node))[0]
             made.open(addresses, name, self.tls(), core.hello(), lambda *answer: core.greeted(node, *answer), until)
-            if core.closed:  # close() may not have seen it
+            if self.closed.is_set():  # close() may not have seen it
                 raise Lost(CLOSED, False, busy=True)
         except Late:
             if time.monotonic() < made.begun + OPENING:
@@ -317,8 +323,14 @@ class Pool:
             raise
 
     def close(self) -> None:
-        """Ends what is under way."""
         self.core.closed = True
+        self.abort()
+        for reference in list(self.channels):
+            if channel := reference():
+                channel.close()
+
+    def abort(self) -> None:
+        """Ends what is under way."""
         self.closed.set()
         for peer in list(self.peers.values()):
             for one in list(peer.all):
@@ -334,7 +346,7 @@ class Pool:
         """In the child: the parent goes on with the connections, so only the copies are closed."""
         close_all(self.peers)
         self.peers.clear()
-        if not self.core.closed:
+        if not self.closed.is_set():
             self.closed = threading.Event()
         self.core.after_fork()
 

@@ -13,7 +13,7 @@ from . import _codec as codec
 from ._connection import CLOSED, OPENING, Answer, host_and_port, keep_alive, sentence, written
 from ._contention import Wait
 from ._dialing import dial
-from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, T, Try, given_up
+from ._rules import OPERATION, TOO_LATE, Core, Elsewhere, Lost, Steps, Stopped, T, Try, given_up
 from .errors import AshlarError
 
 CALLS_MAX = 128  # on one connection; nodes answer in the order of the requests, so a slow call holds up those behind it
@@ -139,8 +139,11 @@ class Peer:
 class Loop:
     """What the store has in one event loop: connections serve no other. A program may have one in each thread."""
 
-    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
-        self.loop, self.process = loop, os.getpid()
+    def __init__(self, loop: asyncio.AbstractEventLoop, parent: Optional[Loop] = None) -> None:
+        self.loop, self.process, self.parent = loop, os.getpid(), parent
+        self.children: Set[Loop] = set()  # those of the store's channels, which end with this one
+        if parent:
+            parent.children.add(self)
         self.peers: Dict[str, Peer] = {}
         self.closed: "asyncio.Future[None]" = loop.create_future()
         self.guard = self.until_the_end()
@@ -171,6 +174,10 @@ class Loop:
     def end(self) -> None:
         if not self.closed.done():
             self.closed.set_result(None)
+        if self.parent:
+            self.parent.children.discard(self)
+        for child in list(self.children):
+            child.end()
         for node, peer in self.peers.items():
             for one in peer.connections:
                 one.end(CLOSED)
@@ -188,11 +195,11 @@ class Loop:
 
 
 class Streams:
-    def __init__(self, core: Core, tls: Callable[[], Optional[ssl.SSLContext]], most: int) -> None:
+    def __init__(self, core: Core, tls: Callable[[], Optional[ssl.SSLContext]], most: int, is_main: bool = True) -> None:
         self.core, self.tls, self.most = core, tls, most
         self.loops: Dict[asyncio.AbstractEventLoop, Loop] = {}
-        core.left, core.rests = self.left, self.rests
-        core.run = self.run
+        if is_main:
+            core.left, core.rests, core.run = self.left, self.rests, self.run
 
     def alive(self) -> List[Loop]:
         """Without loops that have ended, and those of the parent process."""
@@ -227,13 +234,14 @@ class Streams:
                         answer = await self.ask(step)
                     except Lost as lost:
                         step = steps.throw(lost)
-                    except BaseException:
-                        self.core.unanswered(step.node)
+                    except BaseException as why:
+                        if not step.wait and type(why) is not Stopped:
+                            self.core.unanswered(step.node)
                         raise
                     else:
                         step = steps.send(answer)
                 elif type(step) is Wait:
-                    await asyncio.wait([asyncio.wrap_future(step.future)], timeout=step.seconds)
+                    await self.wait(step)
                     step = next(steps)
                 else:
                     loop = asyncio.get_running_loop()
@@ -248,6 +256,9 @@ class Streams:
                 given_up(request, why)
                 steps.close()  # now: the program may keep the exception, and with it what the steps hold
             raise
+
+    async def wait(self, step: Wait) -> None:
+        await asyncio.wait([asyncio.wrap_future(step.future)], timeout=step.seconds)
 
     async def ask(self, request: Try) -> Answer:
         if self.core.answer:

@@ -8,14 +8,18 @@ from typing import Any, AsyncIterator, Callable, Generic, Iterable, List, Litera
 from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
 from ._calls import Calls
+from ._channels import TaskChannel
 from ._connect import Nodes, Tls
 from ._entry import Entry
 from ._around import Around, within_task
+from ._feed import Change, Feed, Share
 from ._lists import Cursor, Page, range_of
 from ._locks import Lease, Locking, TaskLock as Lock
 from ._rules import Event, Limits
 from ._streams import Streams
+from ._subscriptions import Source, TaskSubscription as Subscription
 from ._values import Consistency, Data, Key, Module, Ttl, step
+from ._watches import GroupWatch, KeyWatch
 
 V = TypeVar("V")
 W = TypeVar("W")
@@ -121,6 +125,7 @@ class Table(Generic[V]):
 
     def __init__(self, streams: Streams, calls: "Calls[V]", around: Optional[Around] = None) -> None:
         self._run, self._calls = within_task(streams.run, calls.core, around, calls.table), calls
+        self._streams, self._around = streams, around
 
     async def get(self, key: Key, *, touch: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
         """Reads a key. If it does not exist, `entry.exists` is false and `entry.value` is None.
@@ -164,7 +169,13 @@ class Table(Generic[V]):
         """Acquires a lock in a serial table: `async with table.lock("invoice-7", ttl=30) as lock:`. The lock is renewed until it is
         released, and expires within `ttl` seconds if its holder dies. Raises KeyTaken if another client still holds it after `wait`
         seconds, which defaults to twice the TTL."""
-        return Locking(lambda: Lock.take(Lease(self._calls, key, ttl, timeout), wait, self._run))
+        async def take() -> Lock:
+            lease, channel = Lease(self._calls, key, ttl, timeout), TaskChannel(self._streams, only_long_polls=True)
+            try:
+                return await Lock.take(lease, wait, self._run, within_task(channel.run, self._calls.core, self._around, self._calls.table))
+            finally:
+                await channel.close()
+        return Locking(take)
 
     async def remove(self, what: Union[Key, Entry[V]], *, timeout: Seconds = None, consistency: Level = None) -> bool:
         """Removes a key's current value, or the version that an entry was read from. Returns whether there was a value."""
@@ -213,6 +224,27 @@ class Table(Generic[V]):
         """Removes the entries that scan() would return, and returns their number. Concurrent writes survive, except in a
         last_write_wins table. `timeout` applies to each key."""
         return await self._run(_lists.remove_all(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
+
+    def watch(self, key: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[Entry[V]]:
+        """`async for entry in table.watch("checkout"):` yields the key's current entry, and then each one that differs from the last, also after
+        a removal or expiry. States in quick succession may be skipped. Failures that may pass are retried without limit."""
+        return self._subscribe(KeyWatch(self._calls, key, timeout, consistency))
+
+    def watch_group(self, prefix: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[List[Entry[V]]]:
+        """Like watch(), for the keys with a prefix that lies within one key group. It yields a list of all their entries, and then lists of
+        those that differ, including removed ones. Every write lists the keys again, so use changes() for large groups."""
+        return self._subscribe(GroupWatch(self._calls, prefix, timeout, consistency))
+
+    def changes(self, since: Optional[bytes] = None, *, share: Share = None, from_now: bool = False, follow: bool = True,
+                timeout: Seconds = None, consistency: Level = None) -> Subscription[Change[V]]:
+        """Iterates over the table's change feed, from the `position` of the last event that was processed. Without `since`, the feed begins
+        with a snapshot of the table, or with `from_now` at the present. `share=(3, 8)` follows the third of eight shares of the keys. With
+        `follow=False`, the iteration ends once it has caught up. Failures that may pass are retried without limit."""
+        return self._subscribe(Feed(self._calls, since, share, from_now, follow, timeout, consistency))
+
+    def _subscribe(self, source: Source[W]) -> Subscription[W]:
+        channel = TaskChannel(self._streams)
+        return Subscription(source, channel, within_task(channel.run, self._calls.core, self._around, self._calls.table))
 
     def counter(self, key: Key) -> Counter:
         return Counter(self, key)
@@ -294,4 +326,4 @@ def connect(nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = N
                  on_call=on_call, trace=trace, around=around, addresses=addresses)
 
 
-__all__ = ["Counter", "Lock", "Map", "Register", "Set", "Store", "Table", "connect"]
+__all__ = ["Counter", "Lock", "Map", "Register", "Set", "Store", "Subscription", "Table", "connect"]

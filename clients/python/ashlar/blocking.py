@@ -7,14 +7,18 @@ from typing import Any, Callable, Generic, Iterable, Iterator, List, Literal, Ma
 from . import _admin, _batches, _connect, _increment, _lists
 from ._batches import Items
 from ._calls import Calls
+from ._channels import Channel
 from ._connect import Nodes, Tls
 from ._entry import Entry
 from ._around import Around, within
+from ._feed import Change, Feed, Share
 from ._lists import Cursor, Page, range_of
 from ._locks import Lease, Lock
 from ._rules import Event, Limits
 from ._sockets import Pool
+from ._subscriptions import Source, Subscription
 from ._values import Consistency, Data, Key, Module, Ttl, key_bytes, step
+from ._watches import GroupWatch, KeyWatch
 
 V = TypeVar("V")
 W = TypeVar("W")
@@ -120,6 +124,7 @@ class Table(Generic[V]):
 
     def __init__(self, pool: Pool, calls: "Calls[V]", around: Optional[Around] = None) -> None:
         self._run, self._calls = within(pool.run, calls.core, around, calls.table), calls
+        self._pool, self._around = pool, around
 
     def get(self, key: Key, *, touch: Optional[Ttl] = None, timeout: Seconds = None, consistency: Level = None) -> Entry[V]:
         """Reads a key. If it does not exist, `entry.exists` is false and `entry.value` is None.
@@ -164,7 +169,8 @@ class Table(Generic[V]):
         released, and expires within `ttl` seconds if its holder dies. Raises KeyTaken if another client still holds it after `wait`
         seconds, which defaults to twice the TTL."""
         lease = Lease(self._calls, key, ttl, timeout)
-        return Lock.take(lease, wait, self._run)
+        with contextlib.closing(Channel(self._pool, only_long_polls=True)) as channel:
+            return Lock.take(lease, wait, self._run, within(channel.run, self._calls.core, self._around, self._calls.table))
 
     def remove(self, what: Union[Key, Entry[V]], *, timeout: Seconds = None, consistency: Level = None) -> bool:
         """Removes a key's current value, or the version that an entry was read from. Returns whether there was a value."""
@@ -212,6 +218,27 @@ class Table(Generic[V]):
         """Removes the entries that scan() would return, and returns their number. Concurrent writes survive, except in a
         last_write_wins table. `timeout` applies to each key."""
         return self._run(_lists.remove_all(Cursor(self._calls, range_of(prefix, from_key, to_key), None, timeout, consistency, keys_only=True)))
+
+    def watch(self, key: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[Entry[V]]:
+        """`for entry in table.watch("checkout"):` yields the key's current entry, and then each one that differs from the last, also after
+        a removal or expiry. States in quick succession may be skipped. Failures that may pass are retried without limit."""
+        return self._subscribe(KeyWatch(self._calls, key, timeout, consistency))
+
+    def watch_group(self, prefix: Key, *, timeout: Seconds = None, consistency: Level = None) -> Subscription[List[Entry[V]]]:
+        """Like watch(), for the keys with a prefix that lies within one key group. It yields a list of all their entries, and then lists of
+        those that differ, including removed ones. Every write lists the keys again, so use changes() for large groups."""
+        return self._subscribe(GroupWatch(self._calls, prefix, timeout, consistency))
+
+    def changes(self, since: Optional[bytes] = None, *, share: Share = None, from_now: bool = False, follow: bool = True,
+                timeout: Seconds = None, consistency: Level = None) -> Subscription[Change[V]]:
+        """Iterates over the table's change feed, from the `position` of the last event that was processed. Without `since`, the feed begins
+        with a snapshot of the table, or with `from_now` at the present. `share=(3, 8)` follows the third of eight shares of the keys. With
+        `follow=False`, the iteration ends once it has caught up. Failures that may pass are retried without limit."""
+        return self._subscribe(Feed(self._calls, since, share, from_now, follow, timeout, consistency))
+
+    def _subscribe(self, source: Source[W]) -> Subscription[W]:
+        channel = Channel(self._pool)
+        return Subscription(source, channel, within(channel.run, self._calls.core, self._around, self._calls.table))
 
     def __getitem__(self, key: Key) -> V:
         entry = self.get(key)
@@ -319,4 +346,4 @@ def connect(nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = N
                  on_call=on_call, trace=trace, around=around, addresses=addresses)
 
 
-__all__ = ["Counter", "Lock", "Map", "Register", "Set", "Store", "Table", "connect"]
+__all__ = ["Counter", "Lock", "Map", "Register", "Set", "Store", "Subscription", "Table", "connect"]

@@ -118,6 +118,26 @@ def entry_answer(entry, c=None):
     return out
 
 
+def subscribed(table, c, how):
+    if c["do"] == "changes":
+        since = {"since": c["since"].encode("latin-1")} if "since" in c else {}
+        return table.changes(**since, **{name: c[name] for name in ("share", "from_now", "follow") if name in c}, **how)
+    return table.watch(key_of(c), **how) if c["do"] == "watch" else table.watch_group(c["prefix"].encode("latin-1"), **how)
+
+
+def item_answer(item):
+    """Of a watch or a feed."""
+    if isinstance(item, list):
+        return [item_answer(one) for one in item]
+    if isinstance(item, ashlar.Change):
+        change = {"key": said(item.key_bytes), "entry": item.entry and item_answer(item.entry)} if item.kind == "change" else {}
+        return {"kind": item.kind, "position": said(item.position), **change}
+    try:
+        return {"key": said(item.key_bytes), **entry_answer(item)}
+    except ashlar.SiblingsError:
+        return {"key": said(item.key_bytes), "exists": True, "siblings": sorted(map(said, item.siblings))}
+
+
 def merged_answer(value):
     if isinstance(value, dict):
         return {name: merged_answer(one) for name, one in value.items()}

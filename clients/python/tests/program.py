@@ -1,4 +1,5 @@
 """The test program of the blocking client: tests/clients/README.md says what it reads and answers."""
+import itertools
 import json
 import os
 import pathlib
@@ -12,10 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, changed, field_changed  # noqa: E402
-from common import cancelled_answer, increment_of, lock_of, settled, unknown  # noqa: E402
+from common import cancelled_answer, increment_of, item_answer, lock_of, settled, subscribed, unknown  # noqa: E402
 
 kept = {}
 locks = {}
+subscriptions = {}
+started = []
 events = []
 given_up = []  # a program may keep its exceptions, and with them all that their frames hold
 
@@ -116,6 +119,18 @@ def do(c):
     if what == "many":
         with ThreadPoolExecutor(64) as threads:
             return list(threads.map(answer, c["calls"]))
+    if what in ("watch", "watch_group", "changes"):
+        subscriptions[c.get("name")] = subscribed(table, c, how)
+        return None
+    if what == "next":
+        return [item_answer(one) for one in itertools.islice(subscriptions[c.get("name")], c.get("count", 1))]
+    if what == "stop":
+        return subscriptions[c.get("name")].close()
+    if what == "start":
+        started[:] = [ThreadPoolExecutor(1).submit(answer, one) for one in c["calls"]]
+        return None
+    if what == "finish":
+        return [one.result() for one in started]
     if what == "events":
         return [{**one._asdict(), "try": one.attempt} for one in events]
     if what == "calls":

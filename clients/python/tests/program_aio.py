@@ -9,10 +9,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 import ashlar  # noqa: E402
 import ashlar.aio  # noqa: E402
 from common import Own, arguments, entry_answer, error_answer, key_of, listed, pair, log_lines, whole_calls, merged_answer, options, changing, raw, said, changed, field_changed  # noqa: E402
-from common import cancelled_answer, increment_of, lock_of, settled, unknown  # noqa: E402
+from common import cancelled_answer, increment_of, item_answer, lock_of, settled, subscribed, unknown  # noqa: E402
 
 kept = {}
 locks = {}
+subscriptions = {}
+started = []
 events = []
 given_up = []  # a program may keep its exceptions, and with them all that their frames hold
 
@@ -111,6 +113,23 @@ async def do(c):
         return merged_answer(await getattr(table, c["type"])(key).value(**how))
     if what == "many":
         return await asyncio.gather(*map(answer, c["calls"]))
+    if what in ("watch", "watch_group", "changes"):
+        subscriptions[c.get("name")] = subscribed(table, c, how)
+        return None
+    if what == "next":
+        items = []
+        async for one in subscriptions[c.get("name")]:
+            items.append(item_answer(one))
+            if len(items) == c.get("count", 1):
+                break
+        return items
+    if what == "stop":
+        return await subscriptions[c.get("name")].close()
+    if what == "start":
+        started[:] = [asyncio.ensure_future(answer(one)) for one in c["calls"]]
+        return None
+    if what == "finish":
+        return await asyncio.gather(*started)
     if what == "events":
         return [{**one._asdict(), "try": one.attempt} for one in events]
     if what == "calls":

@@ -1,0 +1,172 @@
+"""The rules of long polls, which are the calls that a node may hold until something is written."""
+from __future__ import annotations
+
+import math
+import random
+import time
+from typing import Any, Iterable, Optional, Set
+
+from . import _api as api, _codec as codec
+from ._calls import Calls
+from ._codec import Fields, flag, i32, text
+from ._connection import OPENING
+from ._contention import Wait
+from ._entry import EXPIRES, WRITTEN, Entry
+from ._nodes import log
+from ._rules import READ, TAIL, Elsewhere, Lost, Steps, Try
+from .errors import NOT_AUTHORIZED, NOT_FOUND, UNAVAILABLE, UNSUPPORTED, Rejected, Unavailable
+
+LONG_POLLS = (b"wait_for_write", b"changes")
+WAIT = 10.0  # seconds that one call waits at a node. A node that hangs goes unnoticed for this long.
+PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds; the limits of the random pause between polls or retries
+POLLING = 30.0  # seconds for which a store polls after a node did not know wait_for_write
+RING_AGE = 60.0  # seconds until the ring is checked, since the response to a long poll has no epoch
+OVERDUE_MIN, OVERDUE_MAX = 0.05, 1.0  # seconds between reads of a value that has expired by this machine's clock but not by the node's
+NEXT_WRITE = -1  # The in-memory store cannot hold a call, so it responds with a future in this field, which no node can send.
+
+
+class Backoff:
+    """Random pauses whose limit doubles until reset()."""
+
+    def __init__(self) -> None:
+        self.limit = PAUSE_MIN
+
+    def reset(self) -> None:
+        self.limit = PAUSE_MIN
+
+    def pause(self) -> float:
+        limit, self.limit = self.limit, min(2 * self.limit, PAUSE_MAX)
+        return random.uniform(0, limit)
+
+
+class LongPolls:
+    """Sends the long polls of one watch, follower or lock waiter. They go to the same node until it fails, because a mark is valid only
+    at the node that issued it. They do not use the store's retry budget, which endless retries would exhaust."""
+
+    def __init__(self, calls: Calls[Any], timeout: Optional[float], key: Optional[bytes], stays_local: bool = False) -> None:
+        self.calls, self.core, self.key, self.stays_local = calls, calls.core, key, stays_local
+        self.timeout = calls._timeout if timeout is None else timeout
+        calls.limits(timeout, None)  # rejects a wrong timeout
+        self.node, self.failures, self.retry_after, self.quiet_until = "", 0, 0.0, 0.0
+        self.tried: Set[str] = set()
+
+    def attempt(self, request: Try) -> Steps[Optional[Fields]]:
+        """Returns None after a failure that may pass; the caller then pauses for at least `retry_after`. Raises a permanent error."""
+        core, self.retry_after = self.core, 0.0
+        try:
+            if core.closed:
+                raise Rejected("the store is closed")
+            if not core.mapped:
+                yield from core.first_ring(self.calls.limits(self.timeout, None), False)
+            good = yield from self.exchange(request)
+        except Unavailable as why:
+            self.tried.add(self.node)
+            self.node, self.failures = "", self.failures + 1
+            self.warn(why)
+            return None
+        self.failures = 0
+        self.tried.clear()
+        core.answered(self.node)
+        if NEXT_WRITE in good:
+            yield Wait(good[NEXT_WRITE], request.wait)
+            return (yield from self.exchange(request))
+        if not core.answer:
+            core.again = min(core.again, core.clock() + RING_AGE)
+            if core.clock() >= core.again:
+                yield from core.renew(self.node, core.clock() + self.timeout, READ)
+        return good
+
+    def warn(self, why: Unavailable) -> None:
+        """The program hears of no error while it is retried, so the log does, once a minute."""
+        if self.core.clock() >= self.quiet_until and not self.core.closed:
+            self.quiet_until = self.core.clock() + 60
+            log.warning("waiting for changes in table %s failed and will be retried: %s", self.calls.table, why)
+
+    def choose_node(self) -> str:
+        core, table = self.core, self.calls.table
+        if self.node and not core.is_resting(self.node):
+            return self.node
+        walk = core.walk(self.key and core.ring.group_of(table, self.key), self.calls.serial)
+        if self.stays_local:
+            walk = [one for one in walk if not core.ring.is_remote(one)]
+        if self.tried.issuperset(walk):
+            self.tried.clear()
+            core.look_again()
+        return next(one for one in walk if one not in self.tried)
+
+    def exchange(self, request: Try) -> Steps[Fields]:
+        core = self.core
+        node = request.node = self.node = self.choose_node()
+        request.number, request.began = next(core.numbers) & 0x7FFFFFFF, core.clock()
+        request.span = request.whole = request.wait + self.timeout + TAIL
+        request.end, request.opening = request.began + request.span, min(core.opening(node), max(self.timeout / 4, OPENING))
+        request.trace = core.traced()
+        good: Optional[Fields] = None
+        try:
+            good, bad = yield request
+            code, sentence, _ = codec.refusal(bad) if bad else (0, "", False)
+        except Elsewhere:
+            self.node = ""
+            return (yield from self.exchange(request))
+        except Lost as lost:
+            bad, sentence = lost.failure, str(lost)
+            code = bad[api.STORE_ERROR_ERROR_CODE] if bad else -1
+            if not lost.busy and code != NOT_AUTHORIZED:
+                core.failed(node, sentence, silent=core.clock() - request.began > 0.9 * min(request.span, request.opening))
+        if code == NOT_FOUND and core.new_tables.get(request.table, 0.0) > request.began:
+            code = UNAVAILABLE
+        core.report(request, self.failures + 1, code)
+        if good is None:
+            self.retry_after = (bad or {}).get(api.STORE_ERROR_RETRY_AFTER_MS, 0) / 1000
+            raise core.failure("the call failed", code, "", [(node, sentence)])
+        return good
+
+
+class Waiter:
+    """Waits for writes of a key or a key group, and falls back to polling while that is not possible.
+
+    To miss no write, call wait() before the first read, and read whenever it returns True.
+    """
+
+    def __init__(self, calls: Calls[Any], key: bytes, timeout: Optional[float], is_group: bool = False) -> None:
+        self.polls, self.backoff = LongPolls(calls, timeout, key), Backoff()
+        self.subject = calls._name + text(api.WAIT_REQUEST_KEY, key) + (flag(api.WAIT_REQUEST_GROUP, True) if is_group else b"")
+        self.mark, self.marked_at = b"", ""
+
+    def wait(self, seconds: float) -> Steps[bool]:
+        """Waits for at most `seconds`, and returns False only if nothing was written since the previous call."""
+        polls, core = self.polls, self.polls.core
+        if core.clock() < core.polls_until:
+            yield min(self.backoff.pause(), seconds)
+            return True
+        wait = min(seconds, WAIT) if self.mark else 0.0
+        fields = self.subject + (text(api.WAIT_REQUEST_MARK, self.mark) if self.mark else b"") + i32(api.WAIT_REQUEST_WAIT_MS, math.ceil(wait * 1000))
+        request = Try(b"wait_for_write", polls.calls.table, fields, 0)
+        request.wait = wait
+        try:
+            good = yield from polls.attempt(request)
+        except Rejected as why:
+            if why.code != UNSUPPORTED:
+                raise
+            core.polls_until = core.clock() + POLLING
+            return True
+        if good is None:
+            yield min(max(self.backoff.pause(), polls.retry_after), seconds)
+            return True
+        has_waited = self.marked_at == request.node
+        if has_waited:  # A node that refuses waits still issues marks, so only this shows that waiting works.
+            self.backoff.reset()
+        self.mark, self.marked_at = good.get(api.WAIT_RESPONSE_MARK, b""), request.node
+        return bool(good.get(api.WAIT_RESPONSE_CHANGED)) or not has_waited
+
+
+def until_expiry(entries: Iterable[Entry[Any]]) -> float:
+    """Seconds after which entries that were just read must be read again, because the expiry of a value ends no wait."""
+    soonest, now = math.inf, time.time()
+    for version in (one for entry in entries for one in entry._versions if one.get(EXPIRES)):
+        left, life = version[EXPIRES] / 1e6 - now, (version[EXPIRES] - version.get(WRITTEN, 0)) / 1e6
+        if left <= 0:
+            left = min(max(-left, OVERDUE_MIN), OVERDUE_MAX)
+        # However far this machine's clock is behind, a value cannot have more time left than its whole life.
+        soonest = min(soonest, left, max(life, OVERDUE_MIN) if life > 0 else math.inf)
+    return soonest
