@@ -138,7 +138,8 @@ FAULTS: dict[str, list[Patch]] = {
                                                 ("_streams.py", "            connection.load -= 1\n            self.give_place(peer)\n",
                                                  "            connection.load -= 1\n            self.give_place(peer)\n            await asyncio.sleep(0)\n")],
     "one-call-asks-a-node-that-hangs": [("_nodes.py", "            rest.until, rest.tried = now + max(", "            rest.tried = bool(now + max("), ("_nodes.py", "+ PATIENCE, True\n", "+ PATIENCE)\n")],
-    "given-up-at-any-moment": [("_sockets.py", "            if connection and used:\n                connection.close()\n            connection = None", "            pass")],
+    "given-up-at-any-moment": [("_sockets.py", "            if connection and used:\n                connection.close()\n", ""),
+                               ("_sockets.py", "    release_frames(why)\n", "    pass\n")],
     "nothing-is-sent-too-late": [ASYNC, ("_streams.py", "self.waiting.pop(number, None) if now >= end else None", "None"),
                                  ("_streams.py", "for frame, _, end in unsent if now < end", "for frame, _, end in unsent")],
     "update-goes-on-from-the-latest": [("_calls.py", "self.settled(entry, latest=True)", "self.settled(entry)")],
@@ -270,7 +271,7 @@ def main() -> int:
         for at, (name, why) in enumerate(zip(wanted, said), 1):
             wrong += bool(why)
             if tap or why:
-                print(f"{'not ok' if why else 'ok'} {at} {name}" + (f"\n# {why}" if why else ""), flush=True)
+                print(f"{'not ok' if why else 'ok'} {at} {name}" + (f"\n#   {why}" if why else ""), flush=True)
     print(f"# {len(wanted) - wrong} faults are found, {wrong} are not")
     return 1 if wrong else 0
 

@@ -44,7 +44,7 @@ def who_has_read_writes_before_others_begin(t: Trial) -> None:
     t.told({"do": "connect", **t.options, "connections": 2})  # skipped where calls share connections: there are two anyway
     t.ask("get", key="a")
     before, count = len(t.nodes[0].seen), 1000
-    t.ask("many", calls=[{"do": "put", "key": "a", "value": "new"}] * count)
+    t.ask("many", calls=[{"do": "put", "key": "a", "value": "new", "timeout_ms": 60_000}] * count)
     calls = [one.call for one in t.nodes[0].seen[before:] if one.call in ("get", "put")]
     read = calls[:[at for at, one in enumerate(calls) if one == "put"][count // 4]].count("get")
     expect(read < count / 2, f"of {count} puts {read} had read before a quarter of them wrote")
@@ -79,6 +79,8 @@ def given_up_at_any_moment(t: Trial) -> None:
     for at in range(300):
         said = t.told({"do": "get", "key": "a", "cancel_ms": 1 + at % 3})
         expect("ok" in said or said.get("error") == "cancelled", f"a call that was given up gave {said}")
+        if at % 10 == 9:  # On a busy machine, abandoned connections would otherwise queue up faster than the node accepts them.
+            t.ask("get", key="a")
     # On a busy machine, few of those calls are given up while they wait for their answers. These are.
     t.nodes[0].does(get=[answer(after=0.2)])
     for _ in range(10):

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
+import os
 import pathlib
 import shutil
 import sys
@@ -87,8 +88,10 @@ def main() -> int:
             why = "" if word == "skipped" else why
         else:
             print(f"{word} {made.name} ({took:.1f} s)")
-        if why:
-            print(f"#   {why}" if asked.tap else f"    {why}")
+        if word == "failed":  # tests/count.py repeats these lines at the end of tools/test.
+            why += f" (after {took:.1f} s, at a load average of {os.getloadavg()[0]:.0f})"
+        for line in why.splitlines():
+            print(f"#   {line}" if asked.tap else f"    {line}")
         sys.stdout.flush()
     print(("# " if asked.tap else "") + ", ".join(f"{count} {word}" for word, count in counts.items()))
     return 1 if counts["failed"] else 0

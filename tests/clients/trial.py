@@ -18,6 +18,7 @@ import scripted_node
 from scripted_node import Node
 
 PATIENCE = 40  # seconds for any command: a program that hangs fails its case
+PATIENCE_PER_CALL = 0.25  # further seconds for each call of a `many`, which a busy machine may serve one at a time
 # The deadline of calls where a case says nothing of it. A library gives a node a quarter of it to answer, and asks another one then:
 # a busy machine must not be taken for a node that hangs.
 TIMEOUT_MS = 30_000
@@ -103,12 +104,13 @@ class Program:
 
     def told(self, command: dict[str, Any]) -> dict[str, Any]:
         assert self.process.stdin
+        patience = self.patience + PATIENCE_PER_CALL * len(command.get("calls", ()))
         try:
             self.process.stdin.write(json.dumps(command) + "\n")
             self.process.stdin.flush()
-            line = self.lines.get(timeout=self.patience)
+            line = self.lines.get(timeout=patience)
         except queue.Empty:
-            raise Failed(f"no answer to {str(command)[:200]} within {self.patience} s") from None
+            raise Failed(f"no answer to {str(command)[:200]} within {patience:g} s") from None
         except OSError:
             line = ""
         if not line:

@@ -44,11 +44,11 @@ class Channel(Pool):
             self.node = request.node
             self.disconnect(keep=request.node)
         try:
-            if not (self.closed.is_set() or self.core.closed):
+            if not (self.closed.is_set or self.core.closed):
                 return super().ask(request)
         except Lost:
             self.disconnect()
-            if not self.closed.is_set():
+            if not self.closed.is_set:
                 raise
         raise Stopped
 

@@ -12,6 +12,7 @@ import socket
 import ssl
 import threading
 import time
+import traceback
 import weakref
 from typing import Any, Callable, Deque, Dict, List, Optional, Set
 
@@ -42,6 +43,21 @@ class Turn:
             pass
 
 
+class Latch:
+    """Like threading.Event, whose lock an exception from a signal handler can leave held, so that all later waits hang."""
+
+    def __init__(self) -> None:
+        self.is_set, self.turn = False, Turn()
+
+    def set(self) -> None:
+        self.is_set = True
+        self.turn.comes()
+
+    def wait(self, seconds: float) -> None:
+        if not self.is_set and self.turn.lock.acquire(True, max(seconds, 0)):
+            self.turn.comes()  # for the next thread that waits
+
+
 class Peer:
     """The connections to one node."""
 
@@ -54,6 +70,13 @@ class Peer:
         self.lock = threading.RLock()
         self.queue: Deque[Turn] = collections.deque()
         self.left = False  # the ring: then no connection outlives its call
+
+    def connections(self) -> List[Connection]:
+        while True:
+            try:
+                return list(self.all)
+            except RuntimeError:  # Another thread has opened or closed one meanwhile.
+                pass
 
     def serve(self) -> None:
         """Gives what is free to those who wait, in their order."""
@@ -125,14 +148,22 @@ class Peer:
 
 def close_all(peers: Dict[str, Peer]) -> None:
     for peer in peers.values():
-        for one in list(peer.all):
+        for one in peer.connections():
             if one.plug:
                 one.plug.close()
 
 
+def release_frames(why: Optional[BaseException]) -> None:
+    """The program may keep an exception, whose traceback would then keep a connection from being closed. Exceptions that the program itself
+    was handling are left alone."""
+    while why and why.__traceback__ and why.__traceback__.tb_frame.f_globals.get("__name__", "").startswith(__name__.rpartition(".")[0] + "."):
+        traceback.clear_frames(why.__traceback__)
+        why = why.__context__
+
+
 class Pool:
     def __init__(self, core: Core, tls: Callable[[], Optional[ssl.SSLContext]], most: int, is_main: bool = True) -> None:
-        self.core, self.tls, self.most, self.closed = core, tls, most, threading.Event()
+        self.core, self.tls, self.most, self.closed = core, tls, most, Latch()
         self.peers: Dict[str, Peer] = {}
         self.channels: Set["weakref.ref[Pool]"] = set()  # Unlike a WeakSet, this can be copied while other threads add to it.
         if is_main:
@@ -166,6 +197,7 @@ class Pool:
                     except Lost as lost:
                         step = steps.throw(lost)
                     except BaseException as why:
+                        release_frames(why)
                         if not step.wait and type(why) is not Stopped:
                             self.core.unanswered(step.node)
                         raise
@@ -231,7 +263,6 @@ class Pool:
             used = connection and connection.user is request
             if connection and used:
                 connection.close()
-            connection = None  # the program may keep the exception, and with it all that stands here
             if used and (isinstance(why, codec.BadFrame) or isinstance(why, OSError) and why.errno is not None):
                 peer.drop_idle()
                 raise Lost(sentence(why), True) from None
@@ -256,7 +287,7 @@ class Pool:
         turn: Optional[Turn] = None
         try:
             while True:
-                if self.closed.is_set():
+                if self.closed.is_set:
                     raise Lost(CLOSED, False, busy=True)
                 found = turn.got if turn else None
                 if found:
@@ -288,7 +319,6 @@ class Pool:
                 self.open(peer, found, request)
             return found
         finally:
-            found = None
             if turn:
                 turn.got = None
                 try:
@@ -305,7 +335,7 @@ class Pool:
                 raise Elsewhere
             name = host_and_port(core.names.get(node, node))[0]
             made.open(addresses, name, self.tls(), core.hello(), lambda *answer: core.greeted(node, *answer), until)
-            if self.closed.is_set():  # close() may not have seen it
+            if self.closed.is_set:  # close() may not have seen it
                 raise Lost(CLOSED, False, busy=True)
         except Late:
             if time.monotonic() < made.begun + OPENING:
@@ -333,7 +363,7 @@ class Pool:
         """Ends what is under way."""
         self.closed.set()
         for peer in list(self.peers.values()):
-            for one in list(peer.all):
+            for one in peer.connections():
                 try:
                     if one.plug:
                         one.plug.shutdown(socket.SHUT_RDWR)
@@ -346,8 +376,8 @@ class Pool:
         """In the child: the parent goes on with the connections, so only the copies are closed."""
         close_all(self.peers)
         self.peers.clear()
-        if not self.closed.is_set():
-            self.closed = threading.Event()
+        if not self.closed.is_set:
+            self.closed = Latch()
         self.core.after_fork()
 
 
