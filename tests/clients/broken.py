@@ -226,6 +226,7 @@ FAULTS: dict[str, list[Patch]] = {
     "watch-yields-each-state-that-differs": [("_watches.py", "self.must_read, self.expires_at = False, 0.0", "self.must_read, self.expires_at = True, 0.0")],
     "watch-sees-expiry": [("_watches.py", "clock() + until_expiry(entries)", "clock() + 3")],
     "watch-of-a-group": [("_watches.py", " or states.get(key) != before.get(key)]", " or states != before]")],
+    "watch-of-a-serial-group": [("_watches.py", "if self.calls.serial else entries", "if False else entries")],
     "watch-survives-failures": [("_watches.py", "self.waiter.polls.warn(why)", "raise")],
     "watch-ends-with-a-permanent-error": [("_waits.py", "if why.code != UNSUPPORTED:\n                raise", "if why.code != UNSUPPORTED:\n                raise Rejected(str(why))")],
     "watch-polls-an-older-node": [("_waits.py", "if why.code != UNSUPPORTED:", "if True:")],

@@ -91,6 +91,27 @@ def watch_of_a_group(t: Trial) -> None:
     expect(differences("ann") == [["ann/a", None]], "not exactly the removed key is yielded after a scan failed midway")
 
 
+@case()
+def watch_of_a_serial_group(t: Trial) -> None:
+    """A scan may show writes and removals that are not committed. Only a get goes through the leader."""
+    def state() -> list[list[Any]]:
+        return [[one["key"], one["value"]] for one in t.ask("next")[0]]
+
+    def from_the_leader(arrival: Arrival) -> None:
+        answer(values=committed.get(arrival.request["key"], []), serial=True)(arrival)
+    table, committed = Watched(t.nodes), {b"ann/a": ["tea"], b"ann/b": ["tea"]}
+    t.nodes[0].ring["tables"] = [{"name": "t", "serial": True, "group_by": "/"}]
+    table.fates(get=[from_the_leader])
+    for key, scanned in (("ann/a", "uncommitted"), ("ann/b", "tea"), ("ann/c", "uncommitted")):
+        table.store(key, scanned)
+    t.ask("watch_group", prefix="ann/")
+    expect(state() == [["ann/a", "tea"], ["ann/b", "tea"]], "the first state has a write that is not committed")
+    table.store("ann/b")
+    committed[b"ann/a"] = ["milk"]
+    table.store("ann/a", "milk")
+    expect(state() == [["ann/a", "milk"]], "a removal that is not committed was yielded")
+
+
 @case(nodes=2, timeout_ms=1000)
 def watch_survives_failures(t: Trial) -> None:
     """The failures last longer than a call may take. A read that has failed is retried without waiting for another write."""

@@ -87,7 +87,16 @@ class GroupWatch(Watch[V, List[Entry[V]]]):
         entries: List[Entry[V]] = []
         while not cursor.ended:
             entries += yield from cursor.scan()
-        return entries
+        yield from self.calls.ready(self.key, self.calls.limits(self.timeout, self.consistency))
+        return (yield from self.committed(entries)) if self.calls.serial else entries
+
+    def committed(self, scanned: List[Entry[V]]) -> Steps[List[Entry[V]]]:
+        """A scan of a serial table may show a write or a removal that is not committed, so each key that differs is read through its leader."""
+        known, found = self.states or {}, {one.key_bytes: one for one in scanned}
+        for key in sorted({*known, *found}):
+            if key not in found or state_of(found[key]) != known.get(key):
+                found[key] = yield from self.calls.read(key, self.calls.limits(self.timeout, self.consistency))
+        return [one for one in found.values() if one.exists]
 
     def item(self, differing: List[Entry[V]]) -> List[Entry[V]]:
         return differing
