@@ -81,6 +81,7 @@ class EachCall(WithUsers):
         for user in users[1:] + ["admin"]:
             self.does("admin", "cluster grant %s %s" % (user, user))
         self.does("admin", "table create seats --resolver serial")
+        self.does("admin", "table alter default --changes 1h")
         self.does("admin", "cluster alter --restricted --tables-restricted")
         key = {"table": "default", "key": b"k"}
         of_clients = {
@@ -90,6 +91,7 @@ class EachCall(WithUsers):
             "remove": (RemoveRequest(**key), ["write"]), "multi_put": (MultiPutRequest(table="default", items=[]), ["write"]),
             "put_if": (PutIfRequest(value=b"v", expected=b"", **key), []),
             "increment": (IncrementRequest(table="seats", key=b"n", amount=1), []),
+            "wait_for_write": (WaitRequest(**key), ["read"]), "changes": (ChangesRequest(table="default"), ["read"]),
             "settle": (SettleRequest(table="seats", key=b"k", request_id=b"r" * 16), ["write"])}
         status = ["status", "operate", "backup"]
         of_operators = {

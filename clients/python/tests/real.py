@@ -1,8 +1,10 @@
 """What the library does on a real node; the process test cases_libraries.PythonOnANode runs it with ASHLAR_ENDPOINTS."""
+import asyncio
 import datetime
 import time
 
 import ashlar
+import ashlar.aio
 
 store = ashlar.connect(timeout=30)
 texts = store.table("playground", values="text")
@@ -69,6 +71,23 @@ assert list(found.values()) == [b"\xff\0\1"] and all(raw.get(key).exists for key
 raw.put_many({f"large-{at}": bytes(100_000) for at in range(100)})
 assert sum(len(entry.value) for entry in raw.get_many([f"large-{at}" for at in range(100)])) == 10_000_000
 assert raw.remove("ä€") and not raw.remove("ä€")
+
+
+async def cancelled_waits_lose_nothing(nodes, name):
+    table = ashlar.aio.connect(nodes, timeout=30).table(name, values="text")
+    async with table.watch("watched") as states:
+        for at in range(20):
+            await table.put("watched", str(at))
+            waiting = asyncio.ensure_future(states.__anext__())
+            await asyncio.sleep(at % 10 * 0.002)
+            waiting.cancel()
+            await asyncio.wait([waiting])
+            entry = await states.__anext__() if waiting.cancelled() else waiting.result()
+            assert entry.value == str(at), (entry.value, at)
+
+
+asyncio.run(cancelled_waits_lose_nothing(None, "playground"))
+asyncio.run(cancelled_waits_lose_nothing("memory://", "default"))
 
 refused(lambda: raw.put("cup", "tea"), "values=")
 refused(lambda: raw.get("cup", consistency="most"), "quorum")
