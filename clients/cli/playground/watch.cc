@@ -43,11 +43,10 @@ double rate_each(const Layout& layout) {
     return 2.0 * requests_each / static_cast<double>(replicas + replicas / 2 + 1);
 }
 
-/// The fewest nodes that the applications shall need.
+/// The number of nodes that the lowest load needs. The cluster shrinks only if the remaining nodes would be at most 80%
+/// loaded, and on a slow machine speculative reads add up to a third to the requests that the replicas serve.
 double least_needed(const Layout& layout) {
-    const auto founders = static_cast<double>(layout.founders());
-    return layout.founders() == layout.nodes.size() ? founders * 0.3
-                                                    : founders - 0.6 * static_cast<double>(layout.together());
+    return static_cast<double>(layout.founders()) * (layout.founders() == layout.nodes.size() ? 0.3 : 0.5);
 }
 
 class Watch {
