@@ -21,6 +21,9 @@ void heard_once(PeerNode& from, PeerNode& to, std::uint64_t ref) {
     }));
 }
 
+/// For tests that send a message only once: however long the machine stalls, it is not dropped.
+const PeerLimits patient{.handshake = seconds(60), .stale = seconds(60)};
+
 /// A ZeroMQ client that is not a node.
 class Intruder {
 public:
@@ -46,8 +49,8 @@ private:
 };
 
 TEST(Background, WhatIsSaidArrivesInOrderAndTogether) {
-    PeerNode a({.node = 1});
-    PeerNode b({.node = 2});
+    PeerNode a({.node = 1, .limits = patient});
+    PeerNode b({.node = 2, .limits = patient});
     heard_once(a, b, 0);
     std::int64_t frames = a.figure("background_frames_out");
     for (std::uint64_t turn = 0; turn < 20; ++turn)
@@ -65,8 +68,8 @@ TEST(Background, WhatIsSaidArrivesInOrderAndTogether) {
 }
 
 TEST(Background, TheFirstWordsWaitForTheConnection) {
-    PeerNode a({.node = 1});
-    PeerNode b({.node = 2});
+    PeerNode a({.node = 1, .limits = patient});
+    PeerNode b({.node = 2, .limits = patient});
     ASSERT_TRUE(a.whisper(b.background_at(), 5));
     EXPECT_TRUE(wait_for([&] { return b.heard_count() == 1; }));
     EXPECT_EQ(b.refs(a.id(), channel), std::vector<std::uint64_t>{5});
@@ -166,22 +169,23 @@ TEST(Background, AListOfSeedsMayNameTheReader) {
 }
 
 TEST(Background, StrangersAreCountedAndNodesServed) {
-    PeerNode a({.node = 1});
-    PeerNode b({.node = 2});
+    PeerNode a({.node = 1, .limits = patient});
+    PeerNode b({.node = 2, .limits = patient});
     Intruder intruder(b.background_at());
     ASSERT_TRUE(intruder.send("hello"));
     ASSERT_TRUE(intruder.send(""));
     Bytes bent = frame_of(guise(66), wire::Probe{});
     bent.back() = static_cast<char>(bent.back() ^ 1);
     ASSERT_TRUE(intruder.send(bent));
-    ASSERT_TRUE(intruder.send("several", true));
-    ASSERT_TRUE(intruder.send("parts"));
-    ASSERT_TRUE(wait_for([&] { return b.figure("background_refused_malformed") == 4; }));
+    ASSERT_TRUE(wait_for([&] { return b.figure("background_refused_malformed") == 3; }));
     ASSERT_TRUE(intruder.send(frame_of(guise(66, "staging"), wire::Probe{})));
     ASSERT_TRUE(wait_for([&] { return b.figure("background_refused_cluster") == 1; }));
     const std::size_t lines = b.log().lines_with("background: 127.0.0.1");
     EXPECT_LE(lines, 4u) << "one line for each problem of an address";
     for (int n = 0; n < 50; ++n) ASSERT_TRUE(intruder.send(bent));
+    // This message closes the connection, so anything sent after it could be lost.
+    ASSERT_TRUE(intruder.send("several", true));
+    ASSERT_TRUE(intruder.send("parts"));
     ASSERT_TRUE(wait_for([&] { return b.figure("background_refused_malformed") == 54; }));
     EXPECT_LE(b.log().lines_with("background: 127.0.0.1"), 4u) << "and none for each time";
     EXPECT_EQ(b.heard_count(), 0u);
