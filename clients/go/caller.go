@@ -43,6 +43,7 @@ type request struct {
 
 	dedicated *dedicated    // the connection of a request that waits at the node
 	wait      time.Duration // for how long it may do so
+	local     bool          // only a node in the client's data centre may serve it
 }
 
 // put writes all fields of the request.
@@ -300,8 +301,9 @@ func (c *caller) try(l *limit, n *node, stay, isGuess bool, q *request, trace st
 // knownFirst: those that have ever answered before others.
 func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
 	ring := c.ring.Load()
+	nodes := ring.candidates(q)
 	if knownFirst {
-		for _, one := range ring.nodes {
+		for _, one := range nodes {
 			if one.known.Load() && !contains(asked, one) && !one.resting() {
 				return one
 			}
@@ -309,7 +311,7 @@ func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
 	}
 	var last *node
 	fit := func(n *node) bool {
-		if contains(asked, n) {
+		if contains(asked, n) || q.local && !contains(nodes, n) {
 			return false
 		}
 		if n != last && !n.resting() {
@@ -325,14 +327,14 @@ func (c *caller) choose(q *request, asked []*node, knownFirst bool) *node {
 			return owner
 		}
 	}
-	from := int(random(int64(len(ring.nodes))))
-	for at := range ring.nodes {
-		if n := ring.nodes[(from+at)%len(ring.nodes)]; fit(n) {
+	from := int(random(int64(len(nodes))))
+	for at := range nodes {
+		if n := nodes[(from+at)%len(nodes)]; fit(n) {
 			return n
 		}
 	}
 	if last == nil {
-		last = ring.nodes[from]
+		last = nodes[from]
 	}
 	return last
 }

@@ -137,9 +137,6 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		s.leave(n)
 		d.asked, d.knownFirst, d.after = s.asked, s.knownFirst, bad.wait
 	}
-	if bad.code == CodeConflict && c.ring.Load().isRemote(n) { // A position at local_quorum is valid only in its own data centre.
-		bad.code = CodeUnavailable
-	}
 	return found{}, &Error{Code: bad.code, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
 }
 
@@ -158,6 +155,9 @@ func (d *dedicated) try(l *limit, n *node, q *request, trace string, out *found)
 		} else if n != d.node {
 			return nil, 0, errAgain
 		}
+	}
+	if q.local && c.ring.Load().remote[made.hello.node] {
+		return nil, 0, &lost{why: "the node is in another data centre", busy: true}
 	}
 	if made.hello.apiVersion < waitsSince {
 		return unknownCall(q.call + " requires version 0.11.0 or later"), 0, nil
@@ -181,9 +181,13 @@ func (d *dedicated) connect(l *limit, n *node) (*connection, *lost) {
 	if at == n && (time.Since(made.used) < idleMin || quiet(made.plain)) {
 		return made, nil
 	}
+	patience := l.share
+	if patience < openingMin { // No later attempt takes over a connection that is still being opened.
+		patience = openingMin
+	}
 	coming := make(chan opening)
 	go func() {
-		made, why := n.connect(l.after(l.share))
+		made, why := n.connect(l.after(patience))
 		select {
 		case coming <- opening{made: made, err: why}:
 		case <-l.ctx.Done():
@@ -223,9 +227,13 @@ func (d *dedicated) persistently(ctx context.Context, name, table string, work f
 		return work(ctx)
 	}
 	for {
-		if err := once(ctx); !errors.Is(err, ErrUnavailable) {
+		err := once(ctx)
+		if !errors.Is(err, ErrUnavailable) {
 			return err
-		} else if err := d.backOff(ctx, time.Time{}); err != nil {
+		} else if d.interruption(ctx) == nil && d.caller.isLogDue("table "+table) {
+			d.caller.print("waiting for changes in table %s failed and will be retried: %v", table, err)
+		}
+		if err := d.backOff(ctx, time.Time{}); err != nil {
 			return err
 		}
 	}

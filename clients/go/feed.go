@@ -154,6 +154,7 @@ func (f *Follower[T]) request() *request {
 	if f.table.level == Quorum || f.table.level == LocalQuorum {
 		q.level = f.table.level
 	}
+	q.local = q.level != Quorum // The position may be one at LocalQuorum, which other data centres reject.
 	// A request without a position does not wait, because its retry would skip the changes made in the meantime.
 	if f.feed.Since != nil && !f.feed.UntilCaughtUp {
 		q.wait = waitMax

@@ -127,6 +127,7 @@ func (c *caller) take(now ring, teller string) bool {
 			now.datacentre = one.datacentre
 		}
 	}
+	now.findRemote()
 	now.clean(c.options.Addresses)
 	known := map[string]*node{}
 	for _, one := range before.nodes {

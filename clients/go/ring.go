@@ -15,6 +15,7 @@ type ring struct {
 	datacentre       string // whose nodes are asked first
 	claims           []claim
 	members          []member
+	remote           map[string]bool      // the IDs of the members of other data centres; empty if the client's has no members
 	tables           map[string]ringTable // those that are not as usual
 	nodes            []*node              // the members, then those that only the program named
 	whole            bool                 // all that the node told could be read; else it is to be asked again
@@ -30,14 +31,37 @@ func (r *ring) has(n *node) bool {
 	return false
 }
 
-// isRemote tells whether the node is a member outside the client's data centre, while that data centre has members.
-func (r *ring) isRemote(n *node) bool {
-	hasLocal, isRemote := false, false
+// findRemote must precede clean, because a member without an address may still be reached as a seed.
+func (r *ring) findRemote() {
+	r.remote = map[string]bool{}
 	for _, one := range r.members {
-		hasLocal = hasLocal || one.datacentre == r.datacentre
-		isRemote = isRemote || one.node == n && one.datacentre != r.datacentre
+		if one.datacentre != r.datacentre {
+			r.remote[one.id] = true
+		}
 	}
-	return hasLocal && isRemote
+	if len(r.remote) == len(r.members) {
+		r.remote = nil
+	}
+}
+
+// candidates returns the nodes at which to try the request. A local request skips the members of other data centres, if any node remains.
+func (r *ring) candidates(q *request) (nodes []*node) {
+	if !q.local {
+		return r.nodes
+	}
+	skipped := map[*node]bool{}
+	for _, one := range r.members {
+		skipped[one.node] = r.remote[one.id]
+	}
+	for _, one := range r.nodes {
+		if !skipped[one] {
+			nodes = append(nodes, one)
+		}
+	}
+	if nodes == nil {
+		return r.nodes
+	}
+	return nodes
 }
 
 // known gives the node with this address; nil: there is none.

@@ -220,7 +220,7 @@ func (s *sending) leave(n *node) bool {
 	}
 	s.knownFirst = s.knownFirst || !n.known.Load() // others may be as far out of reach
 	s.asked = append(s.asked, n)
-	everybody := s.isBound() || len(s.asked) >= len(s.ring.Load().nodes)
+	everybody := s.isBound() || len(s.asked) >= len(s.ring.Load().candidates(s.q))
 	if everybody {
 		s.asked = s.asked[:0]
 		s.forget()

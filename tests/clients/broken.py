@@ -238,6 +238,7 @@ FAULTS: dict[str, list[Patch]] = {
     "feed-survives-failures": [("_feed.py", "        if page is None:\n", "        if page is None:\n            self.position = None\n")],
     "feed-stays-in-its-data-centre": [("_feed.py", "stays_local=self.level != QUORUM", "stays_local=False")],
     "feed-waits-longer-than-the-timeout": [("_rules.py", "max(span - self.wait, PATIENCE)", "span")],
+    "feed-over-a-slow-connection": [ASYNC, ("_channels.py", " for one in peer.connections if not one.ready):", " for one in list(peer.connections)):")],
     "feed-ends-with-a-permanent-error": [("_feed.py", "UNSUPPORTED) from None\n            raise", "UNSUPPORTED) from None\n            self.ended = True\n            return")],
 }
 

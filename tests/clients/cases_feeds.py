@@ -91,17 +91,24 @@ def feed_survives_failures(t: Trial) -> None:
 
 @case(nodes=2, datacentre="near")
 def feed_stays_in_its_data_centre(t: Trial) -> None:
-    """Its level may be local_quorum, so the CONFLICT of another data centre must not end it. With quorum, any node will do."""
+    """A position at local_quorum is valid only in the data centre that issued it. With quorum, any node will do."""
     near, far = t.nodes
     for node in t.nodes:
         node.ring = ring([near.address, far.address], centres=["near", "far"])
     near.does(changes=[error("UNAVAILABLE")] * 3 + [page("p1", caught_up=True), error("UNAVAILABLE")])
-    far.does(changes=[error("CONFLICT")])
-    t.ask("changes", since="p0", follow=False)
-    expect(events(t, 2) == [("progress", None, None, "p1")], "it did not wait for its own data centre")
     far.does(changes=[page("p2", caught_up=True)])
+    t.ask("changes", from_now=True, follow=False)
+    expect(events(t, 2) == [("progress", None, None, "p1")], "it did not wait for its own data centre")
     t.ask("changes", since="p1", follow=False, consistency="quorum")
     expect(events(t, 2) == [("progress", None, None, "p2")], "the other data centre was not asked")
+    # A node that has just started knows no address of the far member, which the program still has as a seed.
+    for node in t.nodes:
+        node.ring = ring([near.address, ""], centres=["near", "far"])
+    far.does(hello=[answer(node=far.ring["members"][1]["node"])])
+    near.does(changes=[error("UNAVAILABLE")] * 3 + [page("p3", caught_up=True)])
+    t.ask("connect", **t.options)
+    t.ask("changes", from_now=True, follow=False)
+    expect(events(t, 2) == [("progress", None, None, "p3")], "it took a position from a seed in the other data centre")
 
 
 @case(timeout_ms=1000)
@@ -115,6 +122,14 @@ def feed_waits_longer_than_the_timeout(t: Trial) -> None:
     t.ask("next", cancel_ms=30_000)
     waited = [one.request for one in t.calls("changes") if one.request["wait_ms"]]
     expect(0 < waited[0]["options"]["timeout_ms"] <= 1000, f"the wait is part of the timeout in {waited[0]}")
+
+
+@case(timeout_ms=2000)
+def feed_over_a_slow_connection(t: Trial) -> None:
+    """Connecting takes longer than one attempt of an ordinary call may take."""
+    t.nodes[0].does(hello=[answer(after=0.8)], changes=[page("p1", {"a": "tea"}, caught_up=True)])
+    t.ask("changes", since="p0", follow=False)
+    expect(events(t, 2) == [("change", "a", "tea", "p1")], "the change was not delivered")
 
 
 @case()

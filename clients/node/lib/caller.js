@@ -22,6 +22,7 @@ const FIRST_PAUSE_MS = 20
 const PAUSE_MOST_MS = 1000
 const TOUCH_SINCE = 7 // the first API version with touches
 const WAITS_SINCE = 9 // the first one with wait_for_write and changes
+const DEDICATED_OPENING_MS = 2000 // at least, because no later attempt takes over a connection that is still being opened
 const GLANCE_MS = 100 // for a connection to an address that never answered, once one was silent; it goes on without the call
 
 /** @typedef {import('./wire.js').Fields} Fields */
@@ -48,7 +49,7 @@ const GLANCE_MS = 100 // for a connection to an address that never answered, onc
  * @property {boolean} [operation] on a value that merges: only the node that may have taken it knows it again
  * @property {import('./dedicated.js').Dedicated} [dedicated] makes the call a single attempt on that connection
  * @property {number} [waitMs] the part of the call's time that the node may spend waiting for a write
- * @property {boolean} [local] a node in another data centre may refuse it with CONFLICT although it is valid
+ * @property {boolean} [local] only a node in the client's data centre may serve it
  */
 
 /** @param {Writer} writer @param {string | number | undefined} level @param {boolean} write */
@@ -173,7 +174,8 @@ class Caller {
       again = undefined
       const tryMs = this.#tryMs(limit.timeout - waitMs)
       const answerMs = dedicated ? limit.timeout - waitMs : tryMs // A page that is always too slow for a part of the timeout would stall its feed.
-      const openingMs = !dedicated && this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
+      const openingMs = dedicated ? Math.max(tryMs, DEDICATED_OPENING_MS)
+        : this.#far && !node.known && this.ring.all.some(one => this.#node(one).known) ? GLANCE_MS : tryMs
       const pool = dedicated?.poolAt(node) ?? node
       let began = performance.now()
       let queued = false // then nothing is wrong with the node
@@ -208,6 +210,9 @@ class Caller {
           continue // perhaps another node owns the key
         }
         if (isGuess && this.ring.epoch !== 0n) continue // the ring has arrived while this call was connecting
+        if (request.local && this.ring.remote.has(String(hello[api.HelloResponse.node]))) {
+          throw new Refused({ code: CODES.UNAVAILABLE, why: 'the node is in another data centre', landed: false, afterMs: 0 })
+        }
         if (dedicated && hello[api.HelloResponse.api_version] < WAITS_SINCE) {
           throw new Refused(unknownCall(`${request.call} requires version 0.11.0 or later`))
         }
@@ -263,7 +268,6 @@ class Caller {
       if (bad) {
         code = bad.code
         if (code === CODES.NOT_FOUND && (this.tables.made.get(request.table) ?? 0) > performance.now()) code = CODES.UNAVAILABLE
-        if (code === CODES.CONFLICT && request.local && this.ring.isRemote(node.address)) code = CODES.UNAVAILABLE
         tries.push({ node: node.address, why: bad.why })
         unsure ||= write && sent > 0 && bad.landed
         if (this.options.onCall) this.#tell(request, node, tries.length, began, code, sent)
@@ -278,7 +282,7 @@ class Caller {
 
       if (dedicated) {
         dedicated.failed(node, wait)
-        if (asked.size >= this.ring.all.length) this.#startOver(asked)
+        if (asked.size >= (request.local ? this.ring.local(this.ring.all) : this.ring.all).length) this.#startOver(asked)
         throw fail('')
       }
       if (operation && unsure) {
@@ -397,7 +401,7 @@ class Caller {
    */
   #choose(request, asked, knownFirst) {
     const owners = this.#owners(request)
-    const walk = owners ?? this.ring.all
+    const walk = request.local ? this.ring.local(owners ?? this.ring.all) : owners ?? this.ring.all
     const from = owners ? 0 : Math.floor(Math.random() * walk.length)
     const now = performance.now()
     /** @type {Node | undefined} */

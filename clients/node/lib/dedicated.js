@@ -1,7 +1,9 @@
 // The connection of one watcher, follower or lock waiter. A node answers the requests of a connection in order, so a request that waits
 // would delay every call behind it.
 
+const { Unavailable } = require('./errors.js')
 const { cancelled } = require('./failure.js')
+const { log } = require('./log.js')
 const { Node } = require('./node.js')
 
 /** The longest wait that is asked of a node. A node that hangs is noticed after this time plus the timeout. */
@@ -69,6 +71,15 @@ class Dedicated {
     this.close()
     this.asked.add(node.address)
     this.#afterMs = afterMs
+  }
+
+  /**
+   * Logs a failure that the program does not see, because the request is retried. Throws any other error.
+   * @param {unknown} why
+   */
+  tolerate(why) {
+    if (!(why instanceof Unavailable)) throw why
+    log(`table ${this.#requests.name}:`, `waiting for changes failed and will be retried: ${why.message}`)
   }
 
   /**

@@ -3,7 +3,7 @@
 const api = require('./api.js')
 const { WAIT_MS } = require('./dedicated.js')
 const { Entry } = require('./entry.js')
-const { Rejected, Unavailable } = require('./errors.js')
+const { Rejected } = require('./errors.js')
 const { crypto } = require('./system.js')
 
 /** @type {unknown[]} */
@@ -25,12 +25,13 @@ const IDLE_MS = 50 // at least, from the start of a request that brings nothing 
  */
 function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
   const inherited = requests.options.consistency
+  const consistency = dedicated.options.consistency ?? (FEED_LEVELS.includes(inherited) ? inherited : undefined)
   return dedicated.call({
     call: 'changes',
     table: requests.name,
     group: () => route,
-    local: true,
-    consistency: dedicated.options.consistency ?? (FEED_LEVELS.includes(inherited) ? inherited : undefined),
+    local: consistency !== 'quorum', // The position may be one at local_quorum, which other data centres reject.
+    consistency,
     size: (position?.length ?? 0) + 128,
     fields: (writer, request) => {
       writer.bytes(api.ChangesRequest.table, requests.nameBytes)
@@ -79,9 +80,7 @@ async function * follow(requests, dedicated, options) {
     const began = performance.now()
     // A request without a position does not wait, because its retry would skip the changes made in the meantime.
     const waitMs = follows && position ? WAIT_MS : 0
-    const page = await requests.told('changes', () => ask(requests, dedicated, options, position, waitMs, route)).catch(why => {
-      if (!(why instanceof Unavailable)) throw why
-    })
+    const page = await requests.told('changes', () => ask(requests, dedicated, options, position, waitMs, route)).catch(why => dedicated.tolerate(why))
     if (!page) {
       await dedicated.backOff()
       continue

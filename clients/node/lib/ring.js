@@ -37,6 +37,11 @@ class Ring {
   /** @type {Member[]} */
   #members = []
   /**
+   * The IDs of the members of other data centres, including those without an address. Empty if the client's data centre has no members.
+   * @type {Set<string>}
+   */
+  remote = new Set()
+  /**
    * Of the tables that have groups.
    * @type {Map<string, number>}
    */
@@ -80,6 +85,8 @@ class Ring {
     }))
     this.#members = told.filter(one => readable(one.address))
     this.datacentre ??= told.find(one => one.node === teller)?.datacentre
+    const remote = told.filter(one => one.datacentre !== this.datacentre)
+    this.remote = new Set(remote.length < told.length ? remote.map(one => one.node) : [])
     const partitioner = String(ring[api.RingResponse.partitioner])
     const known = ['equal_partitions', 'hash_ring', 'ordered'].includes(partitioner)
     this.#token = partitioner === 'ordered' ? ordered : xxh3
@@ -117,12 +124,13 @@ class Ring {
   }
 
   /**
-   * Whether this is the address of a member outside the client's data centre, while that data centre has members.
-   * @param {string} address
+   * Leaves out the members of other data centres, if any address remains.
+   * @param {string[]} addresses
    */
-  isRemote(address) {
-    const local = this.#members.filter(one => one.datacentre === this.datacentre)
-    return local.length > 0 && this.has(address) && !local.some(one => one.address === address)
+  local(addresses) {
+    const skipped = new Set(this.#members.filter(one => this.remote.has(one.node)).map(one => one.address))
+    const left = addresses.filter(one => !skipped.has(one))
+    return left.length ? left : addresses
   }
 
   /**

@@ -2,7 +2,6 @@
 
 const api = require('./api.js')
 const { Entry } = require('./entry.js')
-const { Unavailable } = require('./errors.js')
 const { Cursor } = require('./lists.js')
 const { expiryOf, Waiter } = require('./waiter.js')
 
@@ -34,7 +33,7 @@ async function persistently(requests, dedicated, read) {
     try {
       return await requests.told('watch', read)
     } catch (why) {
-      if (!(why instanceof Unavailable)) throw why
+      dedicated.tolerate(why)
     }
   }
 }

@@ -42,6 +42,9 @@ class Ring:
         self.nodes: List[str] = list(dict.fromkeys(told[at] for at in usable))
         near = {told[at] for at in usable if text(members[at].get(api.RING_MEMBER_DATACENTRE)) == centre}
         self._near = near if len(near) < len(self.nodes) else set()
+        # Any seed may be a member of another data centre whose address is missing.
+        self._seeds_are_remote = bool(near) and any(
+            not readable(address) and text(one.get(api.RING_MEMBER_DATACENTRE)) != centre for address, one in zip(told, members))
         self._firsts: List[int] = []
         self._owners: List[str] = []
         claims: List[Fields] = answer.get(api.RING_RESPONSE_CLAIMS) or []
@@ -107,8 +110,8 @@ class Ring:
         return found
 
     def is_remote(self, node: str) -> bool:
-        """Whether the node is known to be in another data centre than the program."""
-        return bool(self._near) and node not in self._near and node in self.nodes
+        """Whether the ring suggests that the node is in another data centre than the program."""
+        return bool(self._near) and node not in self._near if node in self.nodes else self._seeds_are_remote
 
     def place(self, key: bytes) -> Optional[int]:
         """The key's token; None: it may go to any node."""
