@@ -38,6 +38,7 @@ Cluster::Cluster(const Plan& plan)
                                                   [this] { strike_after_answer(); });
     if (plan_.counters)
         counters_ = std::make_unique<CounterClients>(*town_, random_.next(), [this] { strike_after_answer(); });
+    if (plan_.feed) make_feed_clients();
     trace_.note(agenda_.now(), verdict_.swarm);
 }
 
@@ -50,6 +51,8 @@ void Cluster::draw() {
     draw_more(storm_, swarm_, more_, plan_.recipe.partitioner);
     draw_healing(storm_, rare_);
     draw_older(storm_, SeededRandom(plan_.seed ^ 0x6f6c646572));
+    // Beside older nodes only watches work, and they need one node of this release.
+    if (plan_.feed && (storm_.older == storm_.nodes || plan_.seed % 2 == 0)) storm_.older = 0;
     if (plan_.rights || plan_.serial) storm_.older = 0;  // beside one of them nobody is granted anything, and no table is serial
     if (plan_.machines || plan_.quotas) storm_.older = 0;  // they could not read such a ring
     draw_merging(swarm_, plan_.seed, plan_.recipe.resolver);
@@ -73,6 +76,7 @@ void Cluster::draw() {
     for (const std::string& kind : plan_.without) {
         if (!switch_off(kind, swarm_, storm_)) complain("there is no kind of fault '" + kind + "'");
     }
+    if (plan_.feed) draw_feed(SeededRandom(plan_.seed ^ 0x66656564));
     if (storm_.nodes > 1) {
         // Behind a grace nothing that was under way is delivered, not by a machine that stood still either.
         Duration& grace = swarm_.limits.tombstone_grace;
@@ -82,6 +86,11 @@ void Cluster::draw() {
     }
     crowd_.resize(storm_.tables);
     verdict_.swarm = kit::text(storm_.describe(), "; ", storm_.tables, " more tables; ", swarm_.describe());
+    if (plan_.feed)
+        verdict_.swarm += kit::text("; change logs of ", swarm_.limits.feed_bytes, " bytes for ",
+                                    feed_faults_.retention.us, " us, switched off every ",
+                                    feed_faults_.switch_off_every.us, " us, dropped every ", feed_faults_.drop_every.us,
+                                    " us", feed_faults_.is_routine ? ", routine" : "");
 }
 
 void Cluster::build() {
@@ -103,6 +112,7 @@ void Cluster::build() {
     std::uint64_t founding_seed = random_.next();
     std::uint64_t bad_disk = random_.below(storm_.nodes);
     Recipe recipe = plan_.recipe;
+    recipe.has_feed_files = plan_.feed;
     if (!is_outside(PluginKind::failure_detector, recipe.detector)) recipe.detector = storm_.detector;
     if (!storm_.by_site.empty()) recipe.replicator = "datacentre_aware";
     for (std::uint32_t i = 0; i < storm_.nodes + storm_.newcomers; ++i) {
@@ -210,6 +220,7 @@ Verdict Cluster::run() {
     if (plan_.machines && std::ranges::count(plan_.without, "crash") == 0) schedule(seconds(15), &Cluster::crash_machine);
     make_crowd();
     if (serial_) make_serial_table();
+    if (feed_) start_feed();
     if (storm_.wrong_clocks) set_clocks_wrong();
     if (storm_.alters) schedule(Duration{storm_.ring_change_every.us / 2}, &Cluster::alter);
     if (storm_.death_within.us != 0)
@@ -228,6 +239,7 @@ Verdict Cluster::run() {
     verdict_.acked = serial_ ? serial_->acked() : model_->acked();
     if (counters_) verdict_.acked += counters_->acked();
     verdict_.checks = serial_ ? serial_->keys() : model_->checks();
+    if (feed_) verdict_.feed = feed_->counts();
     verdict_.frames = network_->carried();
     verdict_.lasted = agenda_.now() - Instant{0};
     return verdict_;

@@ -14,6 +14,7 @@
 
 #include "client.h"
 #include "counter_clients.h"
+#include "feed_clients.h"
 #include "serial_clients.h"
 #include "users.h"
 #include "verdict.h"
@@ -101,6 +102,22 @@ private:
     // cluster_rights.cc
     void change_rights();
     void use_rights();
+    void wait_as_user();
+    void expect_revoked_wait_to_end(std::size_t place, std::size_t user, Instant sent, std::shared_ptr<bool> is_open);
+
+    // cluster_feed.cc
+    void draw_feed(SeededRandom random);
+    void make_feed_clients();
+    void start_feed();
+    void start_following();
+    bool are_members_up() const;
+    void restart_one();
+    std::optional<port::AdminCall> feed_change() const;
+    void change_feed(port::AdminCall call);
+    void tend_feeds();
+    void switch_feed_off();
+    void drop_followed_table();
+    void judge_feed();
 
     // cluster_quotas.cc
     void change_quota();
@@ -185,6 +202,7 @@ private:
     /// Whether a machine is not to start: it is lost, or was returned.
     bool is_away(std::size_t place) const { return buried_ == place || posts_[place]->is_returned; }
     // cluster_losses.cc
+    static constexpr const char* altered_table = "altered";
     const ledger::Agreed* newest() const;
     bool may_die() const;
     void lose_one();
@@ -260,6 +278,17 @@ private:
         std::size_t leader = 0;          ///< the machine that has led last
         bool purges_soon = false;
     } serial_faults_;
+    std::unique_ptr<FeedClients> feed_;
+    struct FeedFaults {
+        SeededRandom random{0};
+        bool is_routine = false;    ///< There are only plans, and either rolling restarts or a single crash.
+        bool crashes_once = false;  ///< It chooses between those two.
+        Duration retention = seconds(86'400);
+        Duration switch_off_every{0}, drop_every{0};
+        std::optional<Terms> terms;  ///< Of the followers' own table, unless it has the defaults.
+        bool is_changing = false;    ///< The operator is waiting for a response.
+        bool is_settled = false;     ///< The cluster has converged, and clients call only its members.
+    } feed_faults_;
     SeededRandom clock_faults_{0};
     std::map<Epoch, Agreed> agreed_;              ///< as first seen
     std::map<TableId, std::string> table_names_;  ///< each has had one only

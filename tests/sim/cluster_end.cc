@@ -56,6 +56,7 @@ void Cluster::heal() {
     if (wrong()) return;
     // What waits in memory is lost once more.
     for (auto& post : posts_) {
+        if (feed_faults_.is_routine) break;
         if (persistent_ && post->machine->up() && (random_.one_in(3) || post->machine->writes_stopped()))
             post->machine->crash(static_cast<Loss>(random_.below(3)));
     }
@@ -63,14 +64,18 @@ void Cluster::heal() {
     start_all();
     quiet_since_ = agenda_.now();
     if (wrong() || !settle()) return;
+    if (serial_ && feed_) judge_feed();
+    if (wrong()) return;
     if (serial_ && plan_.quotas) check_quotas();
     if (serial_) return judge_serial();
     model_->converged();
     compare_tables();
     compare_unread();
+    if (!wrong() && feed_) judge_feed();
     if (wrong()) return;
     auto first = read_all(Consistency{Level::all, 0}, false);
     if (wrong()) return;
+    if (feed_) return verify_writes();  // The remaining checks do not concern feeds.
     agenda_.run(agenda_.now() + seconds(3));
     auto second = read_all(Consistency{Level::all, 0}, false);
     if (!wrong() && !ttls() && first != second) complain("two reads at level all differ");
@@ -140,6 +145,7 @@ std::string Cluster::unsettled() const {
     if (rival_busy_) return kit::text("table ", rival_, " is being changed");
     if (users_.is_changing) return "rights are being changed";
     if (isolation_.changes_quota || isolation_.changes_protection) return "a table's settings are being changed";
+    if (feed_ && (feed_faults_.is_changing || feed_change())) return "a change feed is not switched on";
     if (const std::string moves = moving(); !moves.empty()) return moves;
     if (buried_ && is_to_be_given_up(*serving().front()->machine))
         return kit::text("n", *buried_, " is still a member");

@@ -10,7 +10,6 @@
 namespace ashlar::sim {
 namespace {
 
-constexpr const char* altered_table = "altered";
 /// So many refusals, one a second, are no passing trouble.
 constexpr std::uint32_t refusals_most = 20;
 

@@ -108,4 +108,44 @@ void Cluster::use_rights() {
     });
 }
 
+/// A user begins a watch or a feed, and then waits as long as a node allows.
+void Cluster::wait_as_user() {
+    SeededRandom& random = feed_faults_.random;
+    const std::size_t place = random.below(posts_.size()), user = random.below(Users::count);
+    OwnedOrder order;
+    order.call = random.one_in(2) ? port::Call::wait_for_write : port::Call::changes;
+    order.table = Users::table;
+    order.user = user_name(user);
+    order.item.key = "a key that nobody writes";
+    order.following.is_from_now = true;
+    order.timeout = seconds(1);
+    const Users::User before = users_.users[user];
+    posts_[place]->machine->send(order, [=, this](const OwnedAnswer& answer) mutable {
+        if (answer.kind != OwnedAnswer::Kind::reply) return;
+        const Users::User& now = users_.users[user];
+        if (before.reads.changes + before.revoked.changes == now.reads.changes + now.revoked.changes &&
+            is_let_in(before.reads, before.revoked, place) == false && is_let_in(now.reads, now.revoked, place) == false)
+            return complain(kit::text("n", place, " allowed ", order.user, " to wait without the read permission"));
+        order.position = answer.position;
+        order.following.wait = FeedContext::longest_wait;
+        const auto is_open = std::make_shared<bool>(true);
+        posts_[place]->machine->send(order, [is_open](const OwnedAnswer&) { *is_open = false; });
+        expect_revoked_wait_to_end(place, user, agenda_.now(), is_open);
+    });
+}
+
+void Cluster::expect_revoked_wait_to_end(std::size_t place, std::size_t user, Instant sent,
+                                         std::shared_ptr<bool> is_open) {
+    agenda_.in(milliseconds(200), [=, this] {
+        if (!*is_open) return;
+        if (is_let_in(users_.users[user].reads, users_.users[user].revoked, place) != false)
+            return expect_revoked_wait_to_end(place, user, sent, is_open);
+        // A page that is being read may be finished within the call's timeout.
+        agenda_.in(seconds(3), [=, this] {
+            if (*is_open && posts_[place]->machine->paused_until() < sent)
+                complain(kit::text("a wait of ", user_name(user), " at n", place, " outlives its revoked permission"));
+        });
+    });
+}
+
 }  // namespace ashlar::sim

@@ -20,6 +20,7 @@ void Cluster::agreed(std::uint32_t place) {
         table.readers = table.writers = {};
         table.requests_a_second = 0;
         table.quota_bytes = 0;
+        table.changes = Duration{0};
         table.deletion_protection = false;
     }
     Epoch epoch = now.ring.epoch;

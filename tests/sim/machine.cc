@@ -98,6 +98,7 @@ void Machine::go_down(Loss loss) {
     node_begun_ = false;
     ledger_.reset();
     trees_.reset();
+    feed_files_.reset();
     bent_tracking_.reset();
     veil_.reset();
     earlier_engine_.reset();

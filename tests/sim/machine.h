@@ -19,6 +19,7 @@
 #include "bent_resolver.h"
 #include "bent_tracking.h"
 #include "faulty_disk.h"
+#include "feed/log_files.h"
 #include "network.h"
 #include "node/entry_joiner.h"
 #include "node/first_start.h"
@@ -68,6 +69,8 @@ struct OwnedOrder {
     bool keys_only = false;
     Bytes prefix, from_key, to_key;
     wire::Increment increment;
+    port::Following following;      ///< Its position is not used, because a view would not survive a copy.
+    std::optional<Bytes> position;  ///< The position in a change feed, or the mark of a watch.
 };
 
 struct OwnedAnswer {
@@ -86,6 +89,7 @@ struct OwnedAnswer {
         bool may_have_landed = false;  ///< the same
         port::Achieved achieved;
         std::vector<WallTime> expiries;  ///< of the values
+        WallTime written{0};             ///< of the first value
     };
     Kind kind = Kind::reply;
     One item;
@@ -101,8 +105,18 @@ struct OwnedAnswer {
     std::optional<port::RingReport> ring;
     port::Confirmation confirmation;
     std::optional<port::SlowReport> slow;
+    // For the calls that may wait. `table` is then the table as the node knew it when the call arrived.
+    port::Followed followed;  ///< Its position is in `position`.
+    Bytes position;
+    Epoch epoch;  ///< The node's epoch when the call arrived.
+    bool has_epoch_changed = false;
 };
 using Answered = std::function<void(const OwnedAnswer&)>;
+
+template <class... Kinds>
+bool holds_one_of(const wire::Message& message) {
+    return (std::holds_alternative<Kinds>(message) || ...);
+}
 
 /// What the machine is made of; the names are plugin names.
 struct Recipe {
@@ -112,6 +126,7 @@ struct Recipe {
     std::string replicator = "simple";
     std::string detector = "heartbeat";
     Sabotage sabotage = Sabotage::none;
+    bool has_feed_files = false;  ///< Change logs are kept on the disk. The extra disk calls change a seed's trace.
 };
 
 /// Where a machine stands in a cluster. Without a network it is alone.
@@ -227,7 +242,9 @@ public:
     Result<Held> held(const std::string& table, View key, WallTime wall) const;
     /// The bytes that its engine has under a key; empty: none.
     Bytes stored_under(const EntryKey& key) const;
-    Token token_of(View key) const;
+    Token token_of(View key, View group_by = {}) const;
+    /// How many messages of watches and change feeds it has sent, in all its lives.
+    std::uint64_t feed_messages() const { return feed_messages_; }
     bool stopping() const { return when_stopped_ != nullptr; }
     /// Partitions are on their way to other owners.
     bool moves() const { return ledger_ != nullptr && ledger_->state().agreed.move.any(); }
@@ -261,6 +278,9 @@ private:
     struct Open {
         Answered answered;
         bool administers = false;
+        bool may_wait = false;
+        std::optional<port::Table> table = {};
+        Epoch epoch = {};
     };
 
     // Effects.
@@ -300,6 +320,7 @@ private:
     void bend_consensus(wire::Message& message);
     bool pretends_survivor(const port::Peer& to, const wire::Message& message);
     // machine_groups.cc: planted bugs of lists and touches
+    static bool is_touched(View entry);
     void bend_groups(OwnedOrder& order, Answered& answered);
     void bend_groups(wire::Message& message) const;
     bool pretends_touched(const port::Peer& to, const wire::Message& message);
@@ -319,6 +340,16 @@ private:
     void bend_slow_log();
     void bend_waits(NodeId from, wire::Message& message);
     void bend_slow_call(port::AdminRequest& order);
+    // machine_feed.cc: the files of change logs, and planted bugs of watches and change feeds
+    Result<void> take_feed_files(const ledger::State& before, bool is_data_kept);
+    /// Returns true if it has sent other calls in the place of this one.
+    bool bend_feed_call(const OwnedOrder& order, const Answered& answered);
+    void bend_position(const OwnedOrder& order, Bytes& position);
+    void bend_feed(NodeId from, wire::Message& message);
+    const wire::Message& bend_log(const wire::Message& message, wire::Message& room) const;
+    bool bends_feed_read(const port::Peer& to, const wire::Message& message);
+    void bend_recording(const Write& write);
+    bool is_joint(Token token) const;
     // machine_peers.cc
     void say_what_was_gathered();
     void forget_early(const port::Peer& to, const wire::Message& message);
@@ -347,6 +378,7 @@ private:
     void step(const port::Event& event);
     void tell_busy();
     void end_turn_soon();
+    void deliver(OwnedOrder order, Answered answered);
     void take(const OwnedOrder& owned, const Answered& answered, Instant arrived);
     void expect_answer(port::Ticket ticket, Instant by);
     void start_lane(port::WorkQueue lane);
@@ -419,6 +451,16 @@ private:
     Bytes bent_entry_;                                     ///< of the message that is being heard
     std::optional<ledger::State> kept_ledger_;             ///< what the planted bug puts on the next, empty disk
     Bytes old_trees_;                                      ///< of the last clean stop, for the planted bug
+    std::uint64_t feed_messages_ = 0;
+    /// What the planted bugs of change feeds remember.
+    struct {
+        std::set<NodeId> with_gap;  ///< The members whose logs have a gap in the latest call.
+        std::set<std::uint64_t> read_entries;
+        std::set<std::pair<NodeId, std::uint64_t>> ignored_reads;
+        std::set<Bytes, std::less<>> unrecorded_keys;
+        Bytes seal;
+        ledger::State sealed_by;
+    } bent_feed_;
     TreeAudit audit_;
     SurveyAudit survey_audit_;
     bool is_auditing_ = false;  ///< the reads of the audit do not fail
@@ -445,6 +487,7 @@ private:
     std::unique_ptr<BentTracking> bent_tracking_;
     std::unique_ptr<ledger::Ledger> ledger_;
     std::unique_ptr<repair::TreeFile> trees_;
+    std::unique_ptr<feed::LogFiles> feed_files_;
     std::unique_ptr<node::IdentityCheck> inquiry_;  ///< while it starts
     node::RememberedIdentity past_;
     std::vector<Bytes> held_back_;  ///< said to it by link while it starts

@@ -1,6 +1,7 @@
 // Machine: orders in, answers out, and the lanes.
 #include <algorithm>
 
+#include "access/guard.h"
 #include "machine.h"
 
 namespace ashlar::sim {
@@ -17,6 +18,7 @@ OwnedAnswer::One own(const port::ReplyItem& item) {
     out.key = Bytes(item.key);
     for (const port::ReplyVersion& version : item.values) out.values.emplace_back(version.value);
     for (const port::ReplyVersion& version : item.values) out.expiries.push_back(version.expires);
+    if (!item.values.empty()) out.written = item.values.front().wall;
     out.context = Bytes(item.context);
     if (item.failure != nullptr) {
         out.error = item.failure->error;
@@ -36,6 +38,10 @@ constexpr Duration admin_max = seconds(10);
 
 void Machine::send(OwnedOrder owned, Answered answered) {
     bend_groups(owned, answered);
+    if (!bend_feed_call(owned, answered)) deliver(std::move(owned), std::move(answered));
+}
+
+void Machine::deliver(OwnedOrder owned, Answered answered) {
     agenda_.in(delay(milliseconds(1)), [this, owned = std::move(owned), answered = std::move(answered)] {
         take(owned, answered, agenda_.now());
     });
@@ -88,7 +94,18 @@ void Machine::take(const OwnedOrder& owned, const Answered& answered, Instant ar
     bend(order);
     port::Ticket ticket = order.ticket;
     open_[ticket] = Open{answered, false};
-    expect_answer(ticket, agenda_.now() + owned.timeout + answer_slack);
+    port::Following following = owned.following;
+    Bytes position = owned.position.value_or(Bytes());
+    if (port::may_wait(order.call)) {
+        bend_position(owned, position);
+        if (owned.position) following.position = position;
+        order.following = &following;
+        Open& open = open_[ticket];
+        open.may_wait = true;
+        open.epoch = agreed().epoch();
+        if (const port::Table* table = access::table_named(agreed(), owned.table)) open.table = *table;
+    }
+    expect_answer(ticket, agenda_.now() + owned.timeout + following.wait + answer_slack);
     trace_.note(agenda_.now(), seat_.name, " order ", ticket.value, " call ", static_cast<int>(order.call));
     step(&order);
     skips_read_ = false;
@@ -124,6 +141,11 @@ void Machine::answer(port::Ticket ticket, OwnedAnswer given) {
     trace_.note(agenda_.now(), seat_.name, " answer ", ticket.value, " kind ", static_cast<int>(given.kind), " values ",
                 given.item.values.size(), " items ", given.items.size(), " ",
                 given.kind == OwnedAnswer::Kind::failure ? View(given.failure.error.detail) : View());
+    if (Open& open = at->second; open.may_wait) {
+        given.table = std::move(open.table);
+        given.epoch = open.epoch;
+        given.has_epoch_changed = open.epoch != agreed().epoch();
+    }
     // Bytes that left the process arrive, crash or not.
     agenda_.in(delay(milliseconds(1)),
                [answered = std::move(at->second.answered), given = std::move(given)] { answered(given); });
@@ -140,6 +162,10 @@ void Machine::reply(port::Ticket ticket, const port::Reply& reply) {
     out.written = reply.item.values.empty() ? reply.written : reply.item.values.front().wall;
     out.page = Bytes(reply.page);
     out.has_page = reply.has_page;
+    if (reply.followed != nullptr) {
+        out.followed = *reply.followed;
+        out.position = std::exchange(out.followed.position, View());
+    }
     answer(ticket, std::move(out));
 }
 

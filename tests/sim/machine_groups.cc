@@ -5,18 +5,15 @@
 #include "machine.h"
 
 namespace ashlar::sim {
-namespace {
 
 /// Times to live are whole milliseconds here, and what a touch makes of them hardly ever is.
-bool is_touched(View entry) {
+bool Machine::is_touched(View entry) {
     bool any = false;
     kit::EntryWalk walk(kit::without_records(entry));
     for (kit::StoredVersion version; walk.next(version); any = true)
         if (version.expires.us == 0 || (version.expires.us - version.wall.us) % 1000 == 0) return false;
     return any;
 }
-
-}  // namespace
 
 void Machine::bend_groups(OwnedOrder& order, Answered& answered) {
     if (recipe_.sabotage == Sabotage::list_misses_first && !order.from_key.empty()) order.from_key.push_back('\0');

@@ -36,6 +36,11 @@ View detail_of(const wire::Message& message) {
     return {};
 }
 
+bool is_feed_message(const wire::Message& message) {
+    return holds_one_of<wire::LogRequest, wire::LogResponse, wire::WatchRequest, wire::WatchResponse,
+                        wire::WriteNotice>(message);
+}
+
 }  // namespace
 
 /// Every founder makes the same epoch 1 of the same seed.
@@ -112,6 +117,7 @@ wire::Message twice_given(const wire::Message& message) {
 bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Message& message) {
     if (seat_.network == nullptr) return false;
     audit_said(to.node, message);
+    if (is_feed_message(message)) ++feed_messages_;
     if (const auto problem = survey_audit_.said(self_.node, to.node, message)) reports_.complain(*problem);
     std::string address(to.address);
     // A link carries both directions: an answer needs no address.
@@ -131,12 +137,13 @@ bool Machine::send(const port::Peer& to, port::Channel channel, const wire::Mess
         return true;
     }
     if (pretends_stored(to, message) || pretends_vote(to, message) || pretends_touched(to, message)) return true;
+    if (bends_feed_read(to, message)) return true;
     if (!seat_.network->has_room(place_, address)) return false;
     const std::uint8_t spoken = seat_.network->common_protocol(place_, address);
     if (spoken < to.protocol) reports_.complain("a node was told what it cannot read");
     auto at = gathered_.try_emplace(std::move(address), self_, cluster(), spoken).first;
     wire::Message room;
-    return at->second.add(bend_answer(message, room));
+    return at->second.add(bend_log(bend_answer(message, room), room));
 }
 
 void Machine::say_what_was_gathered() {
@@ -185,6 +192,7 @@ void Machine::arrived(port::Channel channel, const Bytes& frame) {
         bend(message);
         bend_groups(message);
         bend_consensus(message);
+        bend_feed(reader->sender().node, message);
         bend_waits(reader->sender().node, message);
         if (bend_serial(reader->sender().node, message)) continue;
         audit_heard(reader->sender().node, message);

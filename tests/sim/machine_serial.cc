@@ -15,8 +15,8 @@ Bytes Machine::stored_under(const EntryKey& key) const {
     return found && found->state == Found::State::present ? Bytes(found->entry()) : Bytes();
 }
 
-Token Machine::token_of(View key) const {
-    return ring::token_of(*partitioner_, key, ring::separator_of({}));
+Token Machine::token_of(View key, View group_by) const {
+    return ring::token_of(*partitioner_, key, ring::separator_of(group_by));
 }
 
 /// Whether the message is not to be sent: this node is told yes in the other's name.

@@ -32,8 +32,8 @@ const char* usage =
     "usage: ashlar-sim [--plugin KIND_NAME.so [--set NAME=VALUE]...]\n"
     "                  [--seed N] [--seeds N] [--jobs N] [--engine NAME] [--resolver NAME] [--partitioner NAME|any]\n"
     "                  [--nodes N|any] [--scales] [--days N] [--rights] [--serial] [--without FAULT] [--seconds N]\n"
-    "                  [--counters] [--machines] [--groups] [--quotas] [--sabotage N] [--twice] [--shrink] "
-    "[--verbose]\n"
+    "                  [--counters] [--machines] [--groups] [--quotas] [--feed] [--sabotage N] [--twice] [--shrink]\n"
+    "                  [--verbose]\n"
     "Runs a deterministic simulation of 60 virtual seconds for each seed: of one node, or of a cluster with --nodes.\n"
     "  --plugin    uses this plugin instead of the built-in one of its kind; --set gives it a setting\n"
     "  --scales    simulates autoscaling under a load that rises and falls, --days times\n"
@@ -43,6 +43,7 @@ const char* usage =
     "  --counters  does the same, and lets crowds of clients increment counters\n"
     "  --machines  runs two nodes on each machine, which fail together\n"
     "  --groups    uses key groups, prefix scans and touches\n"
+    "  --feed      adds clients that follow change feeds and watch keys\n"
     "  --jobs      runs the seeds in this many processes; a seed that fails, crashes or hangs does not stop the "
     "others\n"
     "  --twice     runs each seed again and compares the traces\n"
@@ -142,6 +143,12 @@ void print(const Sums& sums, long long took_ms) {
         number(sums.ran), number(sums.failed.size()), number(sums.orders), number(sums.acked), number(sums.checks),
         number(sums.crashes), number(sums.frames), number(sums.differing), number(sums.traces), took_ms / 1000,
         took_ms / 100 % 10, static_cast<long long>(sums.lasted.us / 1000 / std::max(1LL, took_ms)));
+    if (const ashlar::sim::FeedCounts& feed = sums.feed; feed.pages + feed.watch_reads != 0)
+        std::printf(
+            "followers: %llu pages, %llu changes outside of snapshots (%llu of them duplicates), %llu first and %llu "
+            "later snapshots; watchers: %llu reads\n",
+            number(feed.pages), number(feed.changes), number(feed.duplicates), number(feed.first_snapshots),
+            number(feed.later_snapshots), number(feed.watch_reads));
     if (sums.failed.empty()) return;
     std::printf("failed:");
     for (std::uint64_t seed : sums.failed) std::printf(" %llu", number(seed));

@@ -216,6 +216,16 @@ void SerialClients::take_read(Key& key, SerialCall call, const OwnedAnswer& answ
     key.history.add(call);
 }
 
+void SerialClients::take_delivery(Instant began, const OwnedAnswer::One& item) {
+    const auto key = std::ranges::find(keys_, item.key, &Key::name);
+    if (key == keys_.end() || key->calls + 1 >= SerialHistory::calls_max) return;
+    ++key->calls;
+    OwnedAnswer read;
+    read.item = item;
+    read.written = item.written;
+    take_read(*key, SerialCall{began, town_.agenda.now()}, read);
+}
+
 void SerialClients::take_stored(Effort& effort, const OwnedAnswer& answer) {
     ++acked_;
     Key& key = *effort.key;

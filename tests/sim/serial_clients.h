@@ -24,6 +24,8 @@ public:
     void live();
     /// Reads each key a last time, by `ask`, and judges all histories.
     void judge(const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
+    /// Adds what a change feed has delivered to its key's history, as a read that began at `began` and ends now.
+    void take_delivery(Instant began, const OwnedAnswer::One& item);
     /// Moves the clock of the clients on the first machine.
     void shift_clock_of_one(Duration by) { clock_error_ = clock_error_ + by; }
     /// After judge(), with all clocks right: the keys take writes and can settle them, also beside a client whose clock

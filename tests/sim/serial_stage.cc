@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "kit/clockwise.h"
 #include "kit/serial_entry.h"
 #include "kit/text.h"
 
@@ -12,237 +11,42 @@ namespace {
 
 /// Of a client: a node that is to lead first waits for each owner before it.
 constexpr Duration stage_deadline = seconds(4);
-/// For a vote, a comparison or a start, also after tries that have failed.
-constexpr Duration stage_patience = seconds(15);
-
-template <class... Kinds>
-bool is_one_of(const wire::Message& message) {
-    return (std::holds_alternative<Kinds>(message) || ...);
-}
 
 }  // namespace
 
-SerialStage::SerialStage(Cast cast, Sabotage sabotage, bool verbose)
-    : trace_(verbose), network_(agenda_, trace_, storm_, 1) {
-    build(cast, sabotage);
-    start_all();
+SerialStage::SerialStage(Cast cast, Sabotage sabotage, bool verbose) : KeyStage(cast, sabotage, verbose) {
     port::CreateTable order{{kit::unsaid_table(), {}, table}};
     order.table.resolver = kit::serial_name;
-    order.table.replication.replicas = cast.owners;
-    if (const auto made = administer({std::move(order)}).table) stored_as_.table = made->id;
-    choose_key();
-    wait(seconds(1));
-    is_open_ = false;
+    begin(std::move(order));
     if (!read({0, all()})) complain("the table is not served");
-}
-
-void SerialStage::build(Cast cast, Sabotage sabotage) {
-    swarm_.limits.convergence_target = seconds(3);
-    swarm_.limits.tombstone_grace = seconds(10);
-    swarm_.engine_settings = {{"memtable_bytes", "64KiB"},     {"log_segment_bytes", "16KiB"},
-                              {"log_reserve_bytes", "4KiB"},   {"block_cache_bytes", "16KiB"},
-                              {"disk_reserve_bytes", "64KiB"}, {"sweep_interval", "1s"},
-                              {"l0_compact_tables", "2"},      {"partitions", "16"}};
-    const std::size_t last = cast.owners + cast.newcomers;
-    const node::Identity usual;
-    // The voter with the lowest id proposes.
-    std::vector<Member> founders{Member{NodeId{1}, usual.datacentre, usual.rack, 0}};
-    for (std::size_t place = 0; place < cast.owners; ++place)
-        founders.push_back(Member{NodeId{2 + place}, usual.datacentre, usual.rack, 1});
-    Recipe recipe;
-    recipe.engine = "lsm";
-    recipe.sabotage = sabotage;
-    for (std::size_t place = 0; place <= last; ++place) {
-        Seat seat;
-        seat.network = &network_;
-        seat.name = kit::text("n", place);
-        seat.seeds = {Network::background_address(0), Network::background_address(last)};
-        seat.replication.replicas = cast.owners;
-        seat.expect = cast.owners + 1;
-        seat.replace_dead_node_after = seconds(1);
-        seat.joins = place >= cast.owners && place != last;
-        if (!seat.joins) {
-            seat.node = NodeId{place == last ? 1 : 2 + place};
-            seat.founders = founders;
-            for (std::size_t other = 0; other < cast.owners; ++other) seat.founders_places.push_back(other);
-            seat.founders_places.insert(seat.founders_places.begin(), last);
-        }
-        Reports reports;
-        reports.crashed = [](Loss) {};
-        reports.sync_failed = [] {};
-        reports.complain = [this, place](const std::string& what) { complain(kit::text("n", place, ": ", what)); };
-        reports.intercepts = [this, place](const wire::Sender& sender, const wire::Message& message) {
-            return intercepts(place, sender, message);
-        };
-        machines_.push_back(std::make_unique<Machine>(agenda_, trace_, swarm_, recipe, 1 + place, reports, seat));
-    }
-}
-
-/// One whose first owners are the machines 0, 1 and 2.
-void SerialStage::choose_key() {
-    const Ring& ring = driver().agreed().ring;
-    for (int number = 0; number < 1000; ++number) {
-        key_ = kit::text("seat-", number);
-        stored_as_ = EntryKey{driver().token_of(key_), stored_as_.table, key_};
-        const std::vector<std::size_t> walk = kit::clockwise(ring, stored_as_.token);
-        const auto is_in_place = [&](std::size_t place) {
-            return ring.members[walk[place]].node == at(place).node_id();
-        };
-        if (is_in_place(0) && is_in_place(1) && is_in_place(2)) return;
-    }
-    complain("no key has its owners in the order of their places");
-}
-
-SerialStage::Places SerialStage::all() const {
-    Places out;
-    for (std::size_t place = 0; place < machines_.size(); ++place) out.insert(place);
-    return out;
-}
-
-void SerialStage::complain(const std::string& what) {
-    trace_.note(agenda_.now(), "COMPLAINT ", what);
-    if (outcome_.trouble.empty()) outcome_.trouble = what;
-}
-
-bool SerialStage::wait_until(Duration most, const std::function<bool()>& is_so) {
-    agenda_.run(agenda_.now() + most, is_so);
-    return is_so();
 }
 
 // Messages
 
-bool SerialStage::intercepts(std::size_t to, const wire::Sender& sender, const wire::Message& message) {
-    const auto machine = std::ranges::find(machines_, sender.node, [](const auto& one) { return one->node_id(); });
-    if (is_open_ || machine == machines_.end()) return false;
-    const std::size_t from = (*machine)->place();
+bool SerialStage::holds_back(std::size_t from, std::size_t to, const wire::Message& message) {
     const bool leads = via_ && via_->leader == from;
     // A node whose request no other one takes leads by itself.
-    if (is_one_of<wire::SerialRequest>(message)) return true;
-    if (is_one_of<wire::SerialRead>(message)) return !leads || !via_->reads.contains(to);
-    if (is_one_of<wire::SerialWrite>(message)) {
-        if (leads && via_->writes.contains(to)) return false;
-        wire::FrameWriter writer(sender, wire::cluster_mark(node::Identity{}.cluster));
-        writer.add(message);
-        late_writes_[to].from = from;
-        writer.take(late_writes_[to].frame);
-        return true;
-    }
-    if (is_one_of<wire::GroupRequest, wire::HashRequest, wire::FetchRequest, wire::PushEntries>(message))
-        return !comparing_.contains(from) || !comparing_.contains(to);
-    if (is_one_of<wire::Prepare, wire::Accept>(message))
-        return may_move_ != Move::arrived && (*machine)->moves() && move_at(**machine) == may_move_;
-    return is_one_of<wire::PushState, wire::Decided>(message) && ignorant_.contains(to);
-}
-
-void SerialStage::deliver_late_write(std::size_t place) {
-    const auto late = late_writes_.find(place);
-    if (late == late_writes_.end()) return complain("no write is on its way");
-    via_ = Via{late->second.from, {place}};
-    network_.send(late->second.from, Network::link_address(place), port::Channel::link, late->second.frame);
-    wait(milliseconds(100));
-    via_.reset();
-}
-
-void SerialStage::compare(const Places& among) {
-    trace_.note(agenda_.now(), "STAGE anti-entropy runs");
-    comparing_ = among;
-    wait(stage_patience);
-    comparing_.clear();
-    wait(milliseconds(100));
-}
-
-void SerialStage::copy(std::size_t from, std::size_t to) {
-    trace_.note(agenda_.now(), "STAGE a copy is awaited");
-    const Bytes entry = at(from).stored_under(stored_as_);
-    comparing_ = {from, to};
-    // A round first waits for the owners that do not answer.
-    for (int waited = 0; waited < 200 && at(to).stored_under(stored_as_) != entry; ++waited) wait(seconds(1));
-    if (at(to).stored_under(stored_as_) != entry) complain("the entry is not copied");
-    comparing_.clear();
-    wait(milliseconds(100));
+    if (holds_one_of<wire::SerialRequest>(message)) return true;
+    if (holds_one_of<wire::SerialRead>(message)) return !leads || !via_->reads.contains(to);
+    if (holds_one_of<wire::SerialWrite>(message)) return !leads || !via_->writes.contains(to);
+    return holds_one_of<wire::PushState, wire::Decided>(message) && ignorant_.contains(to);
 }
 
 void SerialStage::purge() {
     trace_.note(agenda_.now(), "STAGE a purge is awaited");
     comparing_ = all();
-    const auto holds = [this](const auto& machine) { return !machine->stored_under(stored_as_).empty(); };
+    const auto holds = [this](std::size_t place) { return !at(place).stored_under(stored_as_).empty(); };
     // An engine drops it when it next writes its files anew, so it is given something to write.
     OwnedOrder filler;
     filler.call = port::Call::put;
     filler.item.value = Bytes(9'000, 'x');
-    for (int waited = 0; waited < 100 && std::ranges::any_of(machines_, holds); ++waited) {
+    for (int waited = 0; waited < 100 && std::ranges::any_of(comparing_, holds); ++waited) {
         filler.item.key = kit::text("filler-", waited);
         at(0).send(filler, [](const OwnedAnswer&) {});
         wait(seconds(1));
     }
-    if (std::ranges::any_of(machines_, holds)) complain("the tombstone is not purged");
+    if (std::ranges::any_of(comparing_, holds)) complain("the tombstone is not purged");
     comparing_.clear();
-}
-
-// The ring
-
-OwnedAnswer SerialStage::administer(port::AdminRequest order) {
-    const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
-    driver().administer(std::move(order), [answer](const OwnedAnswer& given) { *answer = given; });
-    if (!wait_until(stage_patience, [&answer] { return answer->has_value(); })) return {};
-    if ((*answer)->kind != OwnedAnswer::Kind::reply)
-        complain("the operator is refused: " + (*answer)->failure.error.detail);
-    return **answer;
-}
-
-void SerialStage::change_ring(port::RingRequest request) {
-    trace_.note(agenda_.now(), "STAGE the ring changes");
-    may_move_ = Move::planned;
-    request.allow = {"few-nodes", "one-rack", "fewer-racks", "full-disk"};
-    const OwnedAnswer planned = administer({port::ChangeRing{request}});
-    if (request.action == port::RingRequest::Action::plan && planned.ring) {
-        port::RingRequest commit;
-        commit.action = port::RingRequest::Action::commit;
-        commit.plan = planned.ring->plan;
-        commit.allow = request.allow;
-        administer({port::ChangeRing{commit}});
-    }
-    wait(seconds(1));
-}
-
-SerialStage::Move SerialStage::move_at(const Machine& machine) const {
-    Move out = Move::arrived;
-    for (const port::RingSpan& span : machine.move().spans) {
-        if (span.first > stored_as_.token) break;
-        out = span.layout == machine.move().former.size() ? Move::arrived
-              : span.stage == port::MoveStage::settled    ? Move::planned
-              : span.stage == port::MoveStage::joint      ? Move::joint
-                                                          : Move::switched;
-    }
-    return out;
-}
-
-void SerialStage::let_move(Move until) {
-    may_move_ = until;
-    wait_until(stage_patience, [this, until] { return move_at(driver()) >= until; });
-    wait(seconds(1));
-    trace_.note(agenda_.now(), "STAGE the move may reach step ", static_cast<int>(until), " and is at ",
-                static_cast<int>(move_at(driver())));
-}
-
-// Machines
-
-void SerialStage::start_all() {
-    // A start that is refused ends with an empty disk, and the next one is that of a new node.
-    const auto is_in = [](const auto& machine) {
-        return machine->up() && (machine->joins() || machine->agreed().epoch().value != 0);
-    };
-    for (int waited = 0; waited < 60 && !std::ranges::all_of(machines_, is_in); ++waited) {
-        for (const auto& machine : machines_) machine->start();
-        wait(seconds(1));
-    }
-    if (!std::ranges::all_of(machines_, is_in)) complain("a node does not start");
-    wait(seconds(4));
-}
-
-void SerialStage::restart(const Places& places) {
-    for (const std::size_t place : places) at(place).crash(Loss::everything);
-    start_all();
 }
 
 // Clients
@@ -258,7 +62,7 @@ OwnedAnswer SerialStage::ask(const Via& via, OwnedOrder order) {
     lost.kind = OwnedAnswer::Kind::lost;
     const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
     at(via.leader).send(std::move(order), [answer](const OwnedAnswer& given) { *answer = given; });
-    wait_until(stage_patience, [&answer] { return answer->has_value(); });
+    wait_until(patience, [&answer] { return answer->has_value(); });
     wait(milliseconds(100));  // for owners that were not needed
     via_.reset();
     const OwnedAnswer out = answer->value_or(lost);
@@ -298,6 +102,23 @@ bool SerialStage::read(const Via& via) {
     note_value(call.expected, answer);
     history_.add(call);
     return true;
+}
+
+void SerialStage::take_snapshot(const Via& via) {
+    OwnedOrder order;
+    order.call = port::Call::changes;
+    for (int pages = 0; pages < 10; ++pages) {
+        const Instant began = agenda_.now() + microseconds(1);
+        const OwnedAnswer page = ask(via, order);
+        if (page.kind != OwnedAnswer::Kind::reply) continue;
+        order.position = page.position;
+        const auto item = std::ranges::find(page.items, key_, &OwnedAnswer::One::key);
+        if (item == page.items.end()) continue;
+        SerialCall call{began, agenda_.now(), SerialCall::Finds::expected};
+        if (!item->values.empty()) call.expected = std::strtoull(item->values.front().c_str(), nullptr, 10);
+        return history_.add(call);
+    }
+    complain("the snapshot does not deliver the key");
 }
 
 OwnedOrder SerialStage::order_of(const Write& write) {

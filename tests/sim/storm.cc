@@ -248,7 +248,8 @@ const std::vector<std::string>& fault_kinds() {
         "rot",          "absence",    "table_ttl", "hint_room",    "older",          "rollback",
         "ring",         "late_nodes", "death",     "blackout",     "other_settings", "alter",
         "tables",       "replicator", "haste",     "wrong_clock",  "young_copy",     "one_full_disk",
-        "tree_limits",  "doubling",   "silent_loss"};
+        "tree_limits",  "doubling",   "silent_loss",
+        "feed"};
     return kinds;
 }
 
@@ -259,6 +260,7 @@ bool switch_off(const std::string& kind, Swarm& swarm, Storm& storm) {
         {"cut_site", &storm.cut_site_every}, {"table", &swarm.table_change_every},  {"pause", &storm.pause_every},
         {"skew", &storm.skew_most},          {"wipe", &storm.wipe_every},           {"rot", &storm.rot_every},
         {"absence", &storm.absence},         {"rollback", &storm.rollback_every},   {"death", &storm.death_within}};
+    if (kind == "feed") return storm.feed_faults = false, true;
     for (auto [name, span] : spans) {
         if (kind == name) return *span = Duration{0}, true;
     }

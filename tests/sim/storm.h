@@ -86,6 +86,9 @@ struct Storm {
     bool young_copy = false;     ///< after the other faults, a disk goes back a few seconds
     bool one_full_disk = false;  ///< after the other faults, clients write through a node whose disk is full
 
+    /// With followers: change logs are small, feeds are switched off, and followers fall behind or go back.
+    bool feed_faults = true;
+
     /// Of every key of a table that says nothing else.
     Reach owners() const { return Reach{replicas, by_site}; }
     /// The data centre of a machine.

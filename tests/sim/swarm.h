@@ -109,6 +109,22 @@ enum class Sabotage : std::uint8_t {
     disk_counts_as_network = 120,  ///< the coordinator ignores how a replica accounts for its time
     blame_helper,                  ///< the replica that answered a speculative read is blamed for the wait
     show_revoked_keys,             ///< a user who was once shown the keys of a table is shown them for ever
+    // Of watches and change feeds (feed_plays_test.cc).
+    tolerate_two_gaps = 130,  ///< one complete change log of a partition is taken to be enough
+    heal_gap_unverified,      ///< a log with a gap counts again before its node has been compared with the others
+    skip_write_back,          ///< a value that one replica holds is delivered without being written to a quorum
+    read_former_replicas,     ///< a feed reads a joint partition only at its former replicas
+    record_only_when_read,    ///< the next replicas of a partition record writes only once they serve reads
+    refill_unrecorded,        ///< a node that is being rebuilt records no writes
+    ignore_departed_log,      ///< the log of a member that has left counts as read
+    ignore_unseen_members,    ///< members that joined and left between two calls are overlooked
+    judge_by_present_ring,    ///< two gaps count only if their nodes share a partition now
+    seal_outlives_start,      ///< after a crash, a node continues the logs of its last clean stop
+    touch_unrecorded,         ///< a touch is not recorded
+    deliver_scanned_value,    ///< a snapshot delivers the values of a scan, which may be uncommitted
+    accept_dropped_position,  ///< a position is valid for a later table of the same name
+    ignore_mark,              ///< a wait notices only the writes that follow it, and not those since its mark
+    wait_outlives_epoch,      ///< a wait goes on after a change of the cluster metadata
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -30,7 +30,11 @@ public:
           sabotage_(sabotage),
           moves_(std::move(moves)) {}
 
+    /// Under a planted bug, `observer` is shown every write.
+    void observe(std::function<void(const Write&)> observer) { observer_ = std::move(observer); }
+
     Result<Sequence> apply(std::span<const Write> batch) noexcept override {
+        if (observer_) std::ranges::for_each(batch, observer_);
         if (sabotage_ == Sabotage::drop_tombstones && only_tombstones(batch.front().entry)) return applied_;
         if (sabotage_ == Sabotage::skip_expiry && only_expires(batch.front())) return applied_;
         if (sabotage_ == Sabotage::forget_tombstones_early)
@@ -150,6 +154,7 @@ private:
     std::uint64_t foggy_;
     Sabotage sabotage_;
     std::function<bool()> moves_;
+    std::function<void(const Write&)> observer_;
     Sequence pretended_ = 0;
 };
 

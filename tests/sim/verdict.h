@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "feed_counts.h"
 #include "machine.h"
 
 namespace ashlar::sim {
@@ -24,6 +25,7 @@ struct Plan {
     bool counters = false;              ///< with `serial`: crowds of clients also increment counters
     bool machines = false;              ///< two nodes share each machine, and fail together
     bool groups = false;                ///< keys are in groups, which are listed, and values are touched
+    bool feed = false;                  ///< clients follow change feeds and watch keys
     bool ignores_invariants = false;    ///< a failed check does not end the run, so a planted bug reaches the checkers
     std::uint32_t days = 0;             ///< that long, each with a night, and cut short; 0: `length`
     std::vector<std::string> without;   ///< kinds of faults that are switched off
@@ -41,6 +43,7 @@ struct Verdict {
     std::uint64_t frames = 0;
     std::uint64_t differing = 0;  ///< keys whose owners were not equal before anybody read them at the end
     Duration lasted;              ///< in virtual time, to the last look behind the faults
+    FeedCounts feed;
     std::string swarm;
 };
 

@@ -17,6 +17,7 @@ std::size_t take_words(std::span<const std::string> words, Plan& plan) {
     if (word == "--counters") return plan.cluster = plan.serial = plan.counters = true, 1;
     if (word == "--machines") return plan.cluster = plan.machines = true, 1;
     if (word == "--groups") return plan.cluster = plan.groups = true, 1;
+    if (word == "--feed") return plan.cluster = plan.feed = true, 1;
     if (words.size() < 2) return 0;
     const std::string& given = words[1];
     Recipe& recipe = plan.recipe;
@@ -53,6 +54,7 @@ std::string words_for(const Plan& plan) {
     if (plan.serial) words += plan.counters ? " --counters" : " --serial";
     if (plan.machines) words += " --machines";
     if (plan.groups) words += " --groups";
+    if (plan.feed) words += " --feed";
     if (plan.days != 0) words += kit::text(" --days ", plan.days);
     words += kit::text(" --engine ", recipe.engine, " --resolver ", recipe.resolver, " --partitioner ",
                        recipe.partitioner, " --seconds ", plan.length.us / 1'000'000);

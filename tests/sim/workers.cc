@@ -21,6 +21,7 @@ struct Record {
     State state = State::untouched;
     std::uint64_t orders = 0, acked = 0, checks = 0, crashes = 0, frames = 0, differing = 0, trace = 0;
     Duration lasted;
+    FeedCounts feed;
 };
 
 /// What the processes share. Lock-free, for a process may die anywhere.
@@ -123,7 +124,8 @@ private:
                                   verdict.frames,
                                   verdict.differing,
                                   verdict.trace_hash,
-                                  verdict.lasted};
+                                  verdict.lasted,
+                                  verdict.feed};
         ++board_->done;
         if (verdict.complaint) ++board_->failed;
     }
@@ -185,6 +187,7 @@ private:
             out.differing += record.differing;
             out.traces = out.traces * 31 + record.trace;
             out.lasted = out.lasted + record.lasted;
+            out.feed += record.feed;
         }
         return out;
     }

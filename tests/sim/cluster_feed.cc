@@ -1,0 +1,176 @@
+// Cluster: an operator who keeps change feeds switched on, but now and then switches one off or recreates its table.
+// Some seeds have only routine events, after which a follower must never need a second snapshot.
+#include <algorithm>
+
+#include "access/guard.h"
+#include "cluster.h"
+#include "kit/serial_entry.h"
+#include "kit/text.h"
+
+namespace ashlar::sim {
+namespace {
+
+/// Leaves only plans, and the faults that cannot break a change log or keep a follower from reading it.
+void keep_routine_faults(Swarm& swarm, Storm& storm) {
+    for (const char* kind :
+         {"crash",      "stop",  "full",     "sync_failure", "write_failure", "read_failure", "partition",
+          "slow",       "pause", "cut_site", "wipe",         "rot",           "rollback",     "absence",
+          "late_nodes", "death", "alter",    "wrong_clock",  "silent_loss",   "damage",       "refused_send"})
+        switch_off(kind, swarm, storm);
+    swarm.lane_delay_max = std::min(swarm.lane_delay_max, milliseconds(20));
+    storm.down_most = std::min(storm.down_most, seconds(5));
+}
+
+/// The other modes cover heavy loads and many tables, which would only make these seeds slow.
+void lighten_load(Swarm& swarm, Storm& storm) {
+    swarm.clients = std::min(swarm.clients, 2u);
+    swarm.keys = std::min(swarm.keys, 10u);
+    swarm.think = std::max(swarm.think, milliseconds(200));
+    swarm.value_bytes = std::min(swarm.value_bytes, 1'000u);
+    storm.tables = std::min<std::size_t>(storm.tables, 3);
+}
+
+}  // namespace
+
+void Cluster::draw_feed(SeededRandom random) {
+    FeedFaults& faults = feed_faults_;
+    faults.random = SeededRandom(random.next());
+    lighten_load(swarm_, storm_);
+    if (!storm_.feed_faults) return;
+    const bool has_copies = storm_.by_site.empty() ? storm_.replicas >= 3 : std::ranges::min(storm_.by_site) >= 3;
+    faults.is_routine = random.one_in(4) && persistent_ && storm_.older == 0 && !plan_.machines && !plan_.scales;
+    faults.crashes_once = faults.is_routine && has_copies && random.one_in(2);
+    if (faults.is_routine) {
+        keep_routine_faults(swarm_, storm_);
+        serial_faults_.duel_every = Duration{0};
+        serial_faults_.strike_after = serial_faults_.cut_at = 0;
+        return;
+    }
+    if (random.one_in(4)) swarm_.limits.feed_bytes = 4'096 + random.below(60'000);
+    if (random.one_in(6)) faults.retention = seconds(60);
+    if (random.one_in(5)) faults.switch_off_every = seconds(20);
+    if (random.one_in(5)) faults.drop_every = seconds(20);
+    if (random.one_in(2)) faults.terms = draw_terms(storm_, random);
+}
+
+void Cluster::make_feed_clients() {
+    SeededRandom& random = feed_faults_.random;
+    FeedClients::Setup setup;
+    setup.is_routine = feed_faults_.is_routine;
+    setup.has_other_waiters = plan_.rights;
+    setup.is_serial = plan_.serial && random.one_in(2);
+    setup.has_groups = storm_.older == 0 && !storm_.ordered && !random.one_in(4);
+    setup.written = {FeedClients::table};
+    // Beside an older node there are no feeds, but watches work.
+    if (storm_.older == 0) {
+        setup.followed = {FeedClients::table};
+        if (plan_.serial) setup.followed.push_back(SerialClients::table);
+        if (!plan_.serial && random.one_in(2)) setup.followed.push_back(plan_.groups ? crowd_.front().name : "default");
+        if (storm_.alters) setup.followed.push_back(setup.written.emplace_back(altered_table));
+    }
+    const auto machines = [this] {
+        std::vector<Machine*> out = town_->machines;
+        if (feed_faults_.is_settled) {
+            out.clear();
+            for (const Post* post : serving()) out.push_back(post->machine.get());
+        }
+        std::erase_if(out, [](const Machine* machine) { return machine->protocol() != wire::protocol_max; });
+        return out;
+    };
+    FeedContext context{agenda_, trace_, nullptr, machines};
+    context.delivered = [this](const std::string& table, Instant began, const OwnedAnswer::One& item) {
+        if (table == SerialClients::table) serial_->take_delivery(began, item);
+    };
+    feed_ = std::make_unique<FeedClients>(*town_, std::move(context), std::move(setup), random.next());
+}
+
+void Cluster::start_feed() {
+    feed_->start_writing();
+    tend_feeds();
+    schedule(feed_faults_.switch_off_every, &Cluster::switch_feed_off);
+    schedule(feed_faults_.drop_every, &Cluster::drop_followed_table);
+    if (plan_.rights) schedule(milliseconds(500), &Cluster::wait_as_user);
+    agenda_.in(random_pause(feed_faults_.random, seconds(10)), [this] { start_following(); });
+}
+
+/// A follower that starts while a node is down cannot know what that node has recorded, so routine runs avoid that.
+void Cluster::start_following() {
+    if (healed_) return;
+    if (feed_faults_.is_routine && (feed_change() || !are_members_up()))
+        return agenda_.in(milliseconds(200), [this] { start_following(); });
+    feed_->start_following();
+    if (feed_faults_.is_routine) agenda_.in(seconds(3), [this] { schedule(seconds(8), &Cluster::restart_one); });
+}
+
+bool Cluster::are_members_up() const {
+    return std::ranges::all_of(serving(), [](const Post* post) {
+        return post->machine->up() && !post->machine->stopping() && post->highest.value != 0;
+    });
+}
+
+/// Restarts one node at a time cleanly, or lets a single one crash.
+void Cluster::restart_one() {
+    if (!are_members_up() || verdict_.crashes != 0) return;
+    const std::vector<Post*> members = serving();
+    Machine& machine = *members[feed_faults_.random.below(members.size())]->machine;
+    if (feed_faults_.crashes_once) return machine.crash(static_cast<Loss>(feed_faults_.random.below(3)));
+    machine.stop([this, &machine] { restart_later(static_cast<std::uint32_t>(machine.place()), storm_.down_most); });
+}
+
+/// The next step towards the tables and feeds that the followers need, judged by the newest cluster metadata.
+std::optional<port::AdminCall> Cluster::feed_change() const {
+    const ledger::Agreed* agreed = newest();
+    if (agreed == nullptr || access::table_named(*agreed, FeedClients::table) == nullptr) {
+        port::CreateTable create{{kit::unsaid_table(), {}, FeedClients::table}};
+        if (feed_->setup().is_serial)
+            create.table.resolver = kit::serial_name;
+        else if (feed_faults_.terms)
+            name_terms(create, *feed_faults_.terms);
+        create.table.ttl = Duration{0};
+        if (feed_->setup().has_groups) create.table.group_by = "/";
+        return create;
+    }
+    std::vector<std::string> names = feed_->setup().followed;
+    if (plan_.rights) names.emplace_back(Users::table);
+    for (const std::string& name : names)
+        if (const port::Table* table = access::table_named(*agreed, name); table != nullptr && table->changes.us == 0)
+            return port::AlterTable{name, {{"changes", kit::text(feed_faults_.retention.us / 1'000'000, "s")}}};
+    return std::nullopt;
+}
+
+void Cluster::change_feed(port::AdminCall call) {
+    Machine& machine = *posts_[feed_faults_.random.below(posts_.size())]->machine;
+    if (feed_faults_.is_changing || !machine.up() || machine.stopping() || machine.paused_until() > agenda_.now())
+        return;
+    feed_faults_.is_changing = true;
+    machine.administer({std::move(call)}, [this](const OwnedAnswer& answer) {
+        trace_.note(agenda_.now(), "feed operator: ", static_cast<int>(answer.kind), " ", answer.failure.error.detail);
+        feed_faults_.is_changing = false;
+    });
+}
+
+void Cluster::tend_feeds() {
+    if (feed_faults_.is_settled) return;
+    if (auto change = feed_change()) change_feed(std::move(*change));
+    agenda_.in(random_pause(feed_faults_.random, seconds(1)), [this] { tend_feeds(); });
+}
+
+void Cluster::switch_feed_off() {
+    const std::vector<std::string>& followed = feed_->setup().followed;
+    if (followed.empty()) return;
+    change_feed(port::AlterTable{followed[feed_faults_.random.below(followed.size())], {{"changes", "0"}}, true});
+}
+
+void Cluster::drop_followed_table() {
+    change_feed(port::DropTable{FeedClients::table});
+}
+
+void Cluster::judge_feed() {
+    feed_faults_.is_settled = true;
+    const std::vector<Post*> posts = serving();
+    feed_->judge(std::vector<port::Table>(posts.front()->machine->node()->tables()), [&](const OwnedOrder& order) {
+        return ask(*posts[feed_faults_.random.below(posts.size())]->machine, order);
+    });
+}
+
+}  // namespace ashlar::sim

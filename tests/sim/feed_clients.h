@@ -1,0 +1,76 @@
+// The followers and watchers of a cluster seed, and a writer of their own.
+//
+// The other clients write few keys again and again, so the next write would hide a change that was missed. This writer
+// writes most of its keys only once or twice.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "client.h"
+#include "follower.h"
+#include "watcher.h"
+
+namespace ashlar::sim {
+
+class FeedClients {
+public:
+    static constexpr const char* table = "followed";
+
+    struct Setup {
+        std::vector<std::string> followed;  ///< Each table gets at least one follower.
+        std::vector<std::string> written;   ///< The writer's tables.
+        bool has_groups = false;            ///< The table `followed` has key groups.
+        bool is_serial = false;             ///< The table `followed` is serial.
+        bool is_routine = false;            ///< The followers keep up, and must get no second snapshot.
+        bool has_other_waiters = false;     ///< Clients outside of this class also cause feed messages.
+    };
+
+    FeedClients(Town& town, FeedContext context, Setup setup, std::uint64_t seed);
+
+    void start_writing();
+    void start_following();
+    /// Runs the checks that apply once the cluster has healed, and then stops all followers and watchers. `tables` are
+    /// those that exist, and `ask` sends to any member.
+    void judge(const std::vector<port::Table>& tables, const Ask& ask);
+    const Setup& setup() const { return setup_; }
+    const FeedCounts& counts() const { return context_.counts; }
+
+private:
+    // feed_clients.cc
+    void add_follower(const std::string& followed);
+    void spawn(FeedCopy copy, const Follower::Habits& habits);
+    void add_watcher();
+    Bytes watched_key(std::uint64_t number) const;
+    Bytes choose_key();
+    void write();
+    void expect_wakeup(const Bytes& key, Instant sent);
+
+    // feed_clients_end.cc
+    void wait_until_quiet();
+    void compare_copies(const std::vector<port::Table>& tables, const Ask& ask);
+    void check_promptness(const port::Table& probed, const Ask& ask);
+    void check_idle_waits();
+    void check_silence(const Ask& ask);
+    OwnedOrder probe(std::uint64_t number);
+    std::uint64_t feed_messages() const;
+    Epoch newest_epoch() const;
+    /// The margin covers short TTLs that a serial table ends by the monotonic clock, after a wrong clock was corrected.
+    WallTime horizon() const { return town_.wall_high(Instant{0}, town_.agenda.now()) + seconds(60); }
+
+    Town& town_;
+    FeedContext context_;
+    Setup setup_;
+    SeededRandom random_;
+    std::deque<Follower> followers_;
+    std::deque<Watcher> watchers_;
+    std::vector<Bytes> cold_keys_;
+    std::uint64_t values_ = 0;
+    std::size_t key_padding_ = 0;  ///< Long keys fill the change logs sooner.
+    Duration think_{0};
+    bool is_following_ = false;
+    bool has_complained_ = false;
+};
+
+}  // namespace ashlar::sim

@@ -1,0 +1,37 @@
+// What the followers and watchers of one run share.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "feed_counts.h"
+#include "machine.h"
+
+namespace ashlar::sim {
+
+struct FeedContext {
+    enum class Phase : std::uint8_t {
+        faults,   ///< Followers sleep, lose responses and repeat old positions.
+        calm,     ///< They only poll or wait.
+        waiting,  ///< Every call waits as long as it may.
+        stopped,
+    };
+    static constexpr Duration longest_wait = seconds(30);
+
+    Agenda& agenda;
+    Trace& trace;
+    std::function<void(const std::string&)> complain;
+    /// The machines that clients may call now.
+    std::function<std::vector<Machine*>()> machines;
+    /// Receives each key that a follower was given, with the time at which its call began.
+    std::function<void(const std::string& table, Instant began, const OwnedAnswer::One&)> delivered = nullptr;
+    Phase phase = Phase::faults;
+    std::uint64_t calls = 0;
+    FeedCounts counts{};
+};
+
+inline Duration random_pause(SeededRandom& random, Duration most) {
+    return Duration{static_cast<std::int64_t>(1 + random.below(static_cast<std::uint64_t>(most.us) + 1))};
+}
+
+}  // namespace ashlar::sim

@@ -1,0 +1,243 @@
+// For each rule of watches and change feeds, the order of events that it exists for. The same play must be clean with
+// the rule, and must fail the expected check once the rule is broken by a planted bug.
+//
+// Machines 0, 1 and 2 are the key's replicas, and 3 to 5 may join. ASHLAR_SIM_VERBOSE=1 prints every event.
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "feed_stage.h"
+#include "serial_stage.h"
+#include "verdict.h"
+
+namespace ashlar::sim {
+namespace {
+
+const KeyStage::Places everybody{0, 1, 2, 3, 4, 5, 6};
+
+bool is_verbose() {
+    return std::getenv("ASHLAR_SIM_VERBOSE") != nullptr;
+}
+
+/// The replicas with a capacity of 0 own nothing any more, but stay members and keep their logs.
+port::RingRequest plan_of(std::vector<std::string> join, std::vector<std::string> leave,
+                          const std::vector<std::string>& resized = {}, std::uint32_t capacity = 0) {
+    port::RingRequest request;
+    request.action = port::RingRequest::Action::plan;
+    request.join = std::move(join);
+    request.leave = std::move(leave);
+    for (const std::string& name : resized) request.capacity.emplace_back(name, capacity);
+    return request;
+}
+
+/// The follower uses up the record of replica 0 without seeing the write, and now depends on the other two logs.
+void miss_first_record(FeedStage& stage) {
+    stage.put({0});
+    stage.follow({1, 2, 3, 4});
+}
+
+void deliver_late_writes(FeedStage& stage, const KeyStage::Places& places) {
+    for (const std::size_t place : places) stage.deliver_late_write(place);
+}
+
+// Crashes and lost disks
+
+void two_replicas_crash(FeedStage& stage) {
+    miss_first_record(stage);
+    deliver_late_writes(stage, {1, 2});
+    stage.restart({1, 2});
+}
+
+void two_replicas_crash_in_turn(FeedStage& stage) {
+    miss_first_record(stage);
+    stage.deliver_late_write(1);
+    stage.restart({1});
+    stage.follow(everybody);
+    stage.deliver_late_write(2);
+    stage.restart({2});
+}
+
+void the_only_copy_is_read_and_lost(FeedStage& stage) {
+    stage.at(0).stall_syncs();
+    stage.put({0}, Sync::never);
+    stage.follow({0, 1});
+    stage.restart({0});
+}
+
+void one_replica_is_rebuilt_and_one_crashes(FeedStage& stage) {
+    miss_first_record(stage);
+    stage.at(1).wipe();
+    stage.start_all();
+    stage.follow(everybody);
+    stage.copy(0, 1);
+    stage.copy(0, 2);
+    stage.restart({2});
+}
+
+void two_replicas_restart_and_then_crash(FeedStage& stage) {
+    miss_first_record(stage);
+    stage.restart_cleanly({1, 2});
+    deliver_late_writes(stage, {1, 2});
+    stage.restart({1, 2});
+}
+
+// Rebalancing
+
+void a_write_reaches_only_the_next_replicas(FeedStage& stage) {
+    stage.change_ring(plan_of({"n3", "n4"}, {}, {"n1", "n2"}));
+    stage.move_until_verified();
+    miss_first_record(stage);
+    deliver_late_writes(stage, {3, 4});
+    stage.follow({1, 2, 3, 4});
+    stage.let_move(KeyStage::Move::arrived);
+}
+
+void two_replicas_leave_unread(FeedStage& stage) {
+    miss_first_record(stage);
+    deliver_late_writes(stage, {1, 2});
+    stage.change_ring(plan_of({"n3", "n4"}, {"n1", "n2"}));
+    stage.finish_move();
+}
+
+void three_nodes_come_and_go(FeedStage& stage) {
+    stage.change_ring(plan_of({"n3", "n4", "n5"}, {}, {"n0", "n1", "n2"}));
+    stage.finish_move();
+    stage.put({3, 4, 5});
+    stage.change_ring(plan_of({}, {"n3", "n4", "n5"}, {"n0", "n1", "n2"}, 1));
+    stage.finish_move();
+}
+
+void two_replicas_part_and_then_crash(FeedStage& stage) {
+    miss_first_record(stage);
+    deliver_late_writes(stage, {1, 2});
+    stage.change_ring(plan_of({"n3"}, {}, {"n2"}));
+    stage.finish_move();
+    stage.restart({1, 2});
+}
+
+// Clients and operators
+
+void a_value_is_touched(FeedStage& stage) {
+    stage.put({0, 1, 2});
+    stage.follow(everybody);
+    stage.touch();
+}
+
+void the_table_is_recreated(FeedStage& stage) {
+    stage.put({0, 1, 2});
+    stage.follow(everybody);
+    stage.recreate_table();
+}
+
+void a_write_falls_between_read_and_wait(FeedStage& stage) {
+    stage.begin_watch();
+    stage.put({0, 1, 2});
+    stage.continue_watch();
+}
+
+void a_watcher_loses_its_permission(FeedStage& stage) {
+    stage.revoke_during_wait(port::Call::wait_for_write);
+}
+
+void a_follower_loses_its_permission(FeedStage& stage) {
+    stage.revoke_during_wait(port::Call::changes);
+}
+
+struct FeedScript {
+    const char* name;
+    Sabotage planted;
+    void (*play)(FeedStage&);
+    const char* anomaly;            ///< How the anomaly begins that the bug must cause.
+    std::uint64_t later_snapshots;  ///< How many the real code needs.
+    std::uint32_t newcomers = 0;
+};
+
+constexpr const char* missed_write = "it holds nothing for key";
+constexpr const char* outlived = "a wait outlives its revoked permission";
+
+#define SCRIPT(bug, play, ...)                                \
+    FeedScript {                                              \
+#bug "_when_" #play, Sabotage::bug, play, __VA_ARGS__ \
+    }
+const FeedScript feed_scripts[] = {
+    SCRIPT(tolerate_two_gaps, two_replicas_crash, missed_write, 1),
+    SCRIPT(heal_gap_unverified, two_replicas_crash_in_turn, missed_write, 1),
+    SCRIPT(skip_write_back, the_only_copy_is_read_and_lost, "it holds value", 0),
+    SCRIPT(read_former_replicas, a_write_reaches_only_the_next_replicas, missed_write, 0, 2),
+    SCRIPT(record_only_when_read, a_write_reaches_only_the_next_replicas, missed_write, 0, 2),
+    SCRIPT(refill_unrecorded, one_replica_is_rebuilt_and_one_crashes, missed_write, 0),
+    SCRIPT(ignore_departed_log, two_replicas_leave_unread, missed_write, 1, 2),
+    SCRIPT(ignore_unseen_members, three_nodes_come_and_go, missed_write, 1, 3),
+    SCRIPT(judge_by_present_ring, two_replicas_part_and_then_crash, missed_write, 1, 1),
+    SCRIPT(seal_outlives_start, two_replicas_restart_and_then_crash, missed_write, 1),
+    SCRIPT(touch_unrecorded, a_value_is_touched, "it holds value", 0),
+    SCRIPT(accept_dropped_position, the_table_is_recreated, "the position of a dropped table was accepted", 0),
+    SCRIPT(ignore_mark, a_write_falls_between_read_and_wait, "the watcher was not woken", 0),
+    SCRIPT(wait_outlives_epoch, a_watcher_loses_its_permission, outlived, 0),
+    SCRIPT(wait_outlives_epoch, a_follower_loses_its_permission, outlived, 0),
+};
+#undef SCRIPT
+
+class FeedPlay : public testing::TestWithParam<FeedScript> {};
+
+TEST_P(FeedPlay, IsClean) {
+    FeedStage stage(GetParam().newcomers, Sabotage::none, is_verbose());
+    GetParam().play(stage);
+    const auto outcome = stage.end();
+    EXPECT_EQ(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+    EXPECT_EQ(stage.counts().later_snapshots, GetParam().later_snapshots);
+}
+
+TEST_P(FeedPlay, CatchesTheBug) {
+    FeedStage stage(GetParam().newcomers, GetParam().planted, is_verbose());
+    GetParam().play(stage);
+    const auto outcome = stage.end();
+    EXPECT_TRUE(outcome.anomaly.starts_with(GetParam().anomaly)) << "the anomaly is: " << outcome.anomaly;
+    EXPECT_EQ(outcome.trouble, "");
+    RecordProperty("anomaly", outcome.anomaly);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, FeedPlay, testing::ValuesIn(feed_scripts),
+                         [](const auto& param) { return std::string(param.param.name); });
+
+void expect_clean_end(FeedStage& stage) {
+    const auto outcome = stage.end();
+    EXPECT_EQ(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+}
+
+TEST(Followers, DoNotDelayOrDisplaceWrites) {
+    FeedStage stage(0, Sabotage::none, is_verbose());
+    stage.alter_table("requests-a-second", "50");
+    const Duration alone = stage.put({0, 1, 2});
+    stage.crowd_with_followers(0, 200);
+    EXPECT_LT(stage.put({0, 1, 2}).us, (alone + milliseconds(20)).us) << "in virtual time";
+    expect_clean_end(stage);
+}
+
+/// Only machine 0 holds the second value. A scan of all replicas finds that value, but the leader that the feed asks
+/// does not, and neither does the get.
+KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {
+    SerialStage stage({.has_feed = true}, planted, is_verbose());
+    stage.write({0, everybody}, {1});
+    stage.write({0, {}}, {2});
+    stage.take_snapshot({1, {2}});
+    stage.get({1, {2}});
+    return stage.end();
+}
+
+TEST(SerialFeedPlay, IsClean) {
+    const auto outcome = snapshot_meets_unfinished_write(Sabotage::none);
+    EXPECT_EQ(outcome.anomaly, "");
+    EXPECT_EQ(outcome.trouble, "");
+}
+
+TEST(SerialFeedPlay, CatchesTheDeliveryOfAScannedValue) {
+    const auto outcome = snapshot_meets_unfinished_write(Sabotage::deliver_scanned_value);
+    EXPECT_TRUE(outcome.anomaly.starts_with("no order explains")) << "the anomaly is: " << outcome.anomaly;
+    EXPECT_EQ(outcome.trouble, "");
+}
+
+}  // namespace
+}  // namespace ashlar::sim

@@ -1,0 +1,69 @@
+// A stage for one key of a table with a change feed (key_stage.h). The follower calls the machine that owns nothing,
+// and only when the script says so. There are no hints, because a hint would be recorded as another write.
+#pragma once
+
+#include <optional>
+
+#include "feed_copy.h"
+#include "key_stage.h"
+
+namespace ashlar::sim {
+
+class FeedStage final : public KeyStage {
+public:
+    /// The follower has taken its first snapshot, and the key does not exist.
+    FeedStage(std::uint32_t newcomers, Sabotage sabotage, bool verbose);
+
+    /// The first of these replicas coordinates a put, which reaches only them. The value lives for an hour.
+    /// Returns how long the client has waited.
+    Duration put(const Places& reached, Sync sync = Sync::always);
+    /// Extends the value's TTL at all replicas.
+    void touch();
+    /// The follower catches up, and its reads of the key reach only `readers`.
+    void follow(const Places& readers);
+    /// Any follower makes one call at this machine, and processes the response.
+    OwnedAnswer call(FeedCopy& follower, std::size_t place, Duration wait = {});
+    /// So many followers call this machine at once, and no other replica responds to their reads.
+    void crowd_with_followers(std::size_t place, int calls);
+    /// From now on, no replica's notice of a write arrives.
+    void lose_notices() { loses_notices_ = true; }
+
+    /// A watcher takes a mark and reads the key.
+    void begin_watch();
+    /// The watcher waits with its mark. It must have read the latest put after a few seconds.
+    void continue_watch();
+    /// A user waits, and the operator revokes the read permission. The wait must end, and the next call be refused.
+    void revoke_during_wait(port::Call call);
+
+    /// The machines `ignorant` learn that the table was dropped, but not that it was created again.
+    void recreate_table(const Places& ignorant = {});
+    void alter_table(const std::string& setting, const std::string& value);
+    void restart_cleanly(const Places& places);
+    /// Lets the key's partition move until it is joint and its replicas have been verified in sync.
+    void move_until_verified();
+    /// Lets all partitions arrive, and the members that are leaving leave.
+    void finish_move();
+
+    /// Lets all messages pass and the follower catch up, and compares its copy with a get.
+    Outcome end();
+    const FeedCounts& counts() const { return counts_; }
+    FeedCopy& follower() { return *follower_; }
+
+private:
+    static constexpr const char* table = "followed";
+
+    bool holds_back(std::size_t from, std::size_t to, const wire::Message& message) override;
+    OwnedOrder order_of(port::Call call) const;
+    OwnedAnswer ask(Machine& machine, const OwnedOrder& order, Duration most = patience);
+    void note_anomaly(const std::string& what);
+
+    std::optional<FeedCopy> follower_;
+    FeedCounts counts_;
+    Bytes mark_;
+    std::vector<Bytes> watched_;
+    std::uint64_t puts_ = 0;
+    Places readers_, written_, ignorant_;
+    bool loses_notices_ = false;
+};
+
+}  // namespace ashlar::sim

@@ -1,0 +1,64 @@
+// A client that follows a table's change feed through any node, with the bad habits that its seed gives it.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "feed_context.h"
+#include "feed_copy.h"
+
+namespace ashlar::sim {
+
+class Follower {
+public:
+    /// A rate means once in that many calls, and 0 means never.
+    struct Habits {
+        std::uint32_t limit = 0;
+        Duration wait{0};
+        Duration pause = milliseconds(100);  ///< The longest pause after a page that has caught up.
+        std::uint64_t moves = 0;             ///< It goes on at another node.
+        std::uint64_t loses = 0;             ///< It never sees the response.
+        std::uint64_t rewinds = 0;           ///< It goes back to an old position.
+        std::uint64_t sleeps = 0;
+        Duration sleep{0};
+        std::uint64_t splits = 0;  ///< It hands half of its share to a new follower.
+        std::string datacentre{};  ///< With local_quorum, it calls only the nodes of this data centre.
+        bool keeps_up = false;     ///< Nothing in this run justifies a second snapshot.
+    };
+    using Spawn = std::function<void(FeedCopy, const Habits&)>;
+
+    Follower(FeedContext& context, std::string name, FeedCopy copy, Habits habits, Spawn spawn, std::uint64_t seed);
+
+    void call();
+    void stop() { is_stopped_ = true; }
+    /// Whether it was stopped, or has caught up with all nodes since `since`, and has been given no key for `length`.
+    bool is_quiet(Instant since, Duration length) const;
+    /// Its name and subscription, for a complaint.
+    std::string describe() const;
+    const std::string& last_response() const { return last_response_; }
+    const FeedCopy& copy() const { return copy_; }
+
+private:
+    bool happens(std::uint64_t rate);
+    void choose_machine();
+    void take(const OwnedAnswer& answer, Instant began);
+    void misbehave();
+    void try_bad_position();
+    void call_within(Duration most);
+
+    FeedContext& context_;
+    std::string name_;
+    FeedCopy copy_;
+    std::optional<FeedCopy> saved_;
+    Habits habits_;
+    Spawn spawn_;
+    SeededRandom random_;
+    Machine* machine_ = nullptr;
+    bool is_stopped_ = false;
+    std::optional<Instant> caught_up_at_;  ///< It is set if the last page had caught up and reached all nodes.
+    Instant last_delivery_{0};
+    std::string last_response_ = "none";
+};
+
+}  // namespace ashlar::sim

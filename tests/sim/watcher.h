@@ -1,0 +1,53 @@
+// A client that watches a key or a key group as the libraries do: it takes a mark, reads, and reads again only when a
+// wait reports a change.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "feed_context.h"
+#include "table_copy.h"
+
+namespace ashlar::sim {
+
+class Watcher {
+public:
+    struct Habits {
+        std::string table;
+        Bytes key;  ///< For a group, the prefix.
+        bool is_group = false;
+        Level level = Level::quorum;
+        Duration wait = FeedContext::longest_wait;
+        Duration pause = milliseconds(1);  ///< The longest time between a read and the next wait.
+        std::uint64_t moves = 0;           ///< It goes on at another node once in so many waits; 0 means never.
+    };
+
+    Watcher(FeedContext& context, std::string name, Habits habits, std::uint64_t seed)
+        : context_(context), name_(std::move(name)), habits_(std::move(habits)), random_(seed) {}
+
+    void wait();
+    bool covers(const Bytes& key) const { return habits_.is_group ? key.starts_with(habits_.key) : key == habits_.key; }
+    /// When its last read began, if every wait since then has reported that nothing has changed.
+    std::optional<Instant> believes_current_since() const { return current_since_; }
+    /// Describes how the result of its last read differs from `read`, or returns an empty string.
+    std::string difference(const TableCopy& read, WallTime horizon) const;
+    std::string describe() const;
+    const Habits& habits() const { return habits_; }
+    const TableCopy& keys() const { return keys_; }
+
+private:
+    void woken(const OwnedAnswer& answer);
+    void read(OwnedOrder order, Instant began, TableCopy found);
+    void start_again();
+
+    FeedContext& context_;
+    std::string name_;
+    Habits habits_;
+    SeededRandom random_;
+    Machine* machine_ = nullptr;
+    std::optional<Bytes> mark_;
+    std::optional<Instant> current_since_;
+    TableCopy keys_;
+};
+
+}  // namespace ashlar::sim
