@@ -216,6 +216,15 @@ TEST(Followers, DoNotDelayOrDisplaceWrites) {
     expect_clean_end(stage);
 }
 
+TEST(Followers, AreToldToRetryByANodeThatLacksTheirTable) {
+    FeedStage stage(0, Sabotage::none, is_verbose());
+    stage.recreate_table({2});
+    EXPECT_EQ(stage.call(stage.follower(), 3).failure.error.code, Code::conflict);
+    EXPECT_TRUE(stage.call(stage.follower(), 3).followed.snapshot_begins);
+    EXPECT_EQ(stage.call(stage.follower(), 2).failure.error.code, Code::unavailable);
+    expect_clean_end(stage);
+}
+
 /// Only machine 0 holds the second value. A scan of all replicas finds that value, but the leader that the feed asks
 /// does not, and neither does the get.
 KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {

@@ -21,6 +21,9 @@ public:
     /// `wall` is the time of the node's present step.
     Feed(Parts parts, LogFiles* files, port::Works& works, Log& log, const WallTime& wall);
 
+    /// Must be asked before a call that may wait is admitted. A node that lags behind may not know the follower's
+    /// table or permissions yet, and a permanent error would end the follower.
+    bool defers(const port::Turn& turn, const port::Request& request) const { return followers_.defers(turn, request); }
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) override;
     void written(std::span<const Write> batch) override;
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message);

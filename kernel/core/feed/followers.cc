@@ -58,6 +58,17 @@ Followers::Followers(const Parts& parts, const Send& send, bool& is_stirring)
       snapshots_(parts.meter.metric("ashlar_feed_resyncs_total",
                                     "Snapshots that were begun because a follower may have missed changes.")) {}
 
+bool Followers::defers(const port::Turn& turn, const port::Request& request) const {
+    if (request.call != port::Call::changes || !request.following->position) return false;
+    const auto position = decode_position(*request.following->position);
+    if (!position || position->cluster != parts_.agreed().origin || position->epoch <= parts_.agreed().epoch())
+        return false;
+    refuse_call(turn, request.ticket,
+                fail(Code::unavailable, kit::text("the position is from epoch ", position->epoch.value,
+                                                  ", which this node has not reached yet; try again in a second")));
+    return true;
+}
+
 Result<Position> Followers::admit_position(const tables::ServedTable& table, const port::Request& request) const {
     const std::string& name = table.table->name;
     const Level level = request.consistency.level;
@@ -82,9 +93,6 @@ Result<Position> Followers::admit_position(const tables::ServedTable& table, con
                                               "; to begin again with a snapshot, follow without a position"));
     };
     if (position->cluster != parts_.agreed().origin) return foreign("another cluster");
-    if (parts_.agreed().epoch() < position->epoch)
-        return fail(Code::unavailable, kit::text("the position is from epoch ", position->epoch.value,
-                                                 ", which this node has not reached yet; try again in a second"));
     if (position->table != table.table->id)
         return foreign(kit::text("another table, or to an earlier table '", name, "' that was dropped"));
     if (tokens->first < position->tokens.first || position->tokens.last < tokens->last)

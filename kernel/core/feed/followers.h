@@ -20,6 +20,9 @@ public:
     /// `is_stirring` is set when a call becomes due because its reads have ended.
     Followers(const Parts& parts, const Send& send, bool& is_stirring);
 
+    /// Fails the request with a retryable error and returns true if its position is from an epoch that this node has
+    /// not reached. Only other requests may be passed to serve().
+    bool defers(const port::Turn& turn, const port::Request& request) const;
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait);
     void hear(Instant now, NodeId from, const wire::LogResponse& response) { logs_.hear(now, from, response); }
     void hear(Instant now, NodeId from, const wire::WriteNotice& notice);

@@ -37,6 +37,7 @@ void Node::Components::handle(const port::Turn& turn, const port::Event& event) 
     const std::uint64_t plain_syncs = commits.plain_syncs();
     std::visit(Overloaded{
                    [&](const port::Request* request) {
+                       if (port::may_wait(request->call) && feed.defers(turn, *request)) return;
                        if (!is_lost()) return coordinator.request(turn, *request);
                        port::refuse(turn, request->ticket,
                                     fail(Code::unavailable, std::string(consensus::lost_node_words)));
