@@ -225,6 +225,20 @@ TEST(Followers, AreToldToRetryByANodeThatLacksTheirTable) {
     expect_clean_end(stage);
 }
 
+/// Machine 3 believes that the logs are quiet, and then sees a second follower that is ahead and has nothing to read.
+TEST(Followers, SkipNoRecordWhoseNoticeWasLost) {
+    FeedStage stage(0, Sabotage::none, is_verbose());
+    const Duration wait = milliseconds(100);
+    stage.call(stage.follower(), 3, wait);
+    stage.lose_notices();
+    stage.put({0, 1, 2});
+    FeedCopy second = stage.follower();
+    EXPECT_EQ(stage.call(second, 0).items.size(), 1u);
+    stage.call(second, 3, wait);
+    stage.call(stage.follower(), 3, wait);
+    expect_clean_end(stage);
+}
+
 /// Only machine 0 holds the second value. A scan of all replicas finds that value, but the leader that the feed asks
 /// does not, and neither does the get.
 KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {

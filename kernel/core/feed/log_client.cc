@@ -64,7 +64,7 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
         request.subscribes = options.subscribes;
         request.limit = static_cast<std::uint32_t>(std::min<std::size_t>(
             options.limit, std::max(records_asked_least, pages_asked * options.limit / asked.size())));
-        const Pending pending{out, place, node, share, now, on_complete};
+        const Pending pending{out, place, node, share, request.cursor, now, on_complete};
         if (const auto silent = silent_.find(node); silent != silent_.end()) {
             finish(pending, FetchedLog::State::unreachable);
             if (now < silent->second) continue;
@@ -96,13 +96,15 @@ void LogClient::give_up(Instant now, Fetch& fetch) {
     fetch.awaited = 0;
 }
 
-/// If an earlier promise still stands, no record of the share has been added since, so its range of cursors grows.
+/// The range of cursors grows only by what this response shows. That no notice has arrived since an earlier promise
+/// proves nothing, because a notice can be lost.
 void LogClient::keep_promise(const Pending& pending, FetchedLog& log) {
     if (quiet_.size() >= promises_most) return;
-    const auto [at, is_new] = quiet_.try_emplace({pending.node, pending.share});
-    Quiet& quiet = at->second;
-    if (is_new || quiet.until <= pending.sent || log.has_gap || !log.records.empty() || log.end < quiet.end)
-        quiet.from = log.end;
+    Quiet& quiet = quiet_[{pending.node, pending.share}];
+    const std::uint64_t from = !log.records.empty()                 ? log.records.back().number + 1
+                               : log.has_gap || pending.cursor == 0 ? log.end
+                                                                    : pending.cursor;
+    if (from < quiet.from || quiet.end < from) quiet.from = from;
     quiet.end = log.end;
     quiet.epoch = log.epoch;
     const bool is_lagging = log.epoch < parts_.agreed().epoch();

@@ -77,6 +77,7 @@ private:
         std::size_t place = 0;
         NodeId node;
         Share share;
+        std::uint64_t cursor = 0;
         Instant sent;
         std::function<void()> on_complete;
     };
