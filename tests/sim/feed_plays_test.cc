@@ -239,6 +239,25 @@ TEST(Followers, SkipNoRecordWhoseNoticeWasLost) {
     expect_clean_end(stage);
 }
 
+/// Each write-back is recorded as a change, so one that cannot bring a replica up to date must not be repeated.
+TEST(Followers, ComeToRestBesideAReplicaWithAFullDisk) {
+    FeedStage stage(0, Sabotage::none, is_verbose());
+    stage.at(1).exhaust_disk();
+    stage.wait(seconds(10));
+    ASSERT_FALSE(stage.at(1).writable());
+    stage.put({0, 2});
+    stage.follow(everybody);
+    for (const std::size_t place : {0u, 1u, 3u}) {
+        stage.call(stage.follower(), place);
+        stage.put({0, 2});
+        EXPECT_EQ(stage.call(stage.follower(), place).items.size(), 1u) << place;
+        stage.wait(seconds(1));
+        EXPECT_EQ(stage.call(stage.follower(), place).items.size(), 0u) << place;
+    }
+    stage.at(1).heal();
+    expect_clean_end(stage);
+}
+
 /// Only machine 0 holds the second value. A scan of all replicas finds that value, but the leader that the feed asks
 /// does not, and neither does the get.
 KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {

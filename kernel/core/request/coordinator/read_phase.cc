@@ -30,6 +30,11 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
         if (const auto own = replicas_.read_alone(turn, op, *table)) return complete(turn, op, *own, true);
         ops_.choose_readers(op, *table, TokenRange{op.token, op.token}, op.token);
     }
+    // A replica that takes no writes stays behind, so each read of it would cause another write-back. The other
+    // replicas record that as a change, which the follower would read again without end.
+    if (op.feed != nullptr)
+        std::ranges::stable_partition(
+            op.candidates, [this](const tables::Target& one) { return context_.health.takes_writes(one.node); });
     op.trouble = {};
     advance(turn, op);
 }
