@@ -33,6 +33,13 @@ Error too_few_logs() {
                 "the feed must begin with a snapshot, but too many nodes are unreachable; `ashlar status` shows them");
 }
 
+/// A read can fail with the error of any one replica, such as a table that this replica does not know yet. A follower
+/// would take that code for a verdict on its own call, and give up.
+Error as_retryable(Error error) {
+    if (error.code != Code::timed_out && error.code != Code::overloaded) error.code = Code::unavailable;
+    return error;
+}
+
 /// Returns the last token that a snapshot may list from its present place on, or nothing if it must pause. The next
 /// replicas of a partition that was already moving when the snapshot began may hold writes that were recorded before
 /// that, and that a scan will find only once those replicas are read.
@@ -293,7 +300,7 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     const PageBuilder::Page page = call.page->finish(position);
     if (const auto& failure = call.page->failure() ? call.page->failure() : call.listing_failure;
         failure && !page.has_moved)
-        return refuse(turn, call, *failure);
+        return refuse(turn, call, as_retryable(*failure));
 
     const auto is_of_this_epoch = [&](const FetchedLog& log) { return is_fetched(log) && log.epoch <= position.epoch; };
     const bool heals = call.may_heal && page.is_at_end && position.epoch == parts_.agreed().epoch() &&
