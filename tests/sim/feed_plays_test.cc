@@ -258,6 +258,18 @@ TEST(Followers, ComeToRestBesideAReplicaWithAFullDisk) {
     expect_clean_end(stage);
 }
 
+TEST(Followers, CauseNoMessagesToTheirNodeWhileItIsDown) {
+    FeedStage stage(0, Sabotage::none, is_verbose());
+    stage.call(stage.follower(), 2, milliseconds(100));
+    stage.at(2).crash(Loss::nothing);
+    stage.wait(seconds(20));
+    const std::uint64_t before = stage.at(0).feed_messages();
+    stage.wait(seconds(10));
+    EXPECT_EQ(stage.at(0).feed_messages(), before);
+    stage.start_all();
+    expect_clean_end(stage);
+}
+
 /// Only machine 0 holds the second value. A scan of all replicas finds that value, but the leader that the feed asks
 /// does not, and neither does the get.
 KeyStage::Outcome snapshot_meets_unfinished_write(Sabotage planted) {

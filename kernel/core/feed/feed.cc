@@ -23,6 +23,9 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
         hear(turn, to, message);
         return true;
     }
+    // A notice that ends all subscriptions is retried until it is taken, so it can wait for the node to return.
+    const auto* notice = std::get_if<wire::WriteNotice>(&message);
+    if (notice != nullptr && notice->table.value == 0 && parts_.health.state(to) == PeerState::down) return false;
     const port::Peer peer = parts_.members.peer(to, port::Channel::link);
     if (peer.protocol < wire::protocol_of_feeds || !turn.effects.send(peer, port::Channel::link, message)) return false;
     messages_.add();
