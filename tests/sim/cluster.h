@@ -281,7 +281,7 @@ private:
     std::unique_ptr<FeedClients> feed_;
     struct FeedFaults {
         SeededRandom random{0};
-        bool is_routine = false;    ///< There are only plans, and either rolling restarts or a single crash.
+        bool is_routine = false;    ///< There are only plans and rolling restarts, or only a single crash.
         bool crashes_once = false;  ///< It chooses between those two.
         Duration retention = seconds(86'400);
         Duration switch_off_every{0}, drop_every{0};

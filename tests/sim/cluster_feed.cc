@@ -42,6 +42,8 @@ void Cluster::draw_feed(SeededRandom random) {
     faults.crashes_once = faults.is_routine && has_copies && random.one_in(2);
     if (faults.is_routine) {
         keep_routine_faults(swarm_, storm_);
+        // A cancelled join takes an unread log along, which together with a crash justifies a snapshot.
+        if (faults.crashes_once) switch_off("ring", swarm_, storm_);
         serial_faults_.duel_every = Duration{0};
         serial_faults_.strike_after = serial_faults_.cut_at = 0;
         return;
