@@ -1,5 +1,6 @@
 """The watches, change feeds and lock waiters of the client libraries, on real nodes and in their in-memory stores."""
 
+import time
 import unittest
 
 import libraries
@@ -77,7 +78,7 @@ class Contract:
                 first, second = ({key: value for key, value in share.catch_up().items() if key in keys} for share in shares)
                 self.assertTrue(first and second and not first.keys() & second.keys(), (first, second))
                 return {**first, **second}
-            keys = ["%s-shared-%d/a" % (name, at) for at in range(30)]
+            keys = ["%s-shared-%d/a" % (name, at) for at in range(30)] + [name + "-long" * 60]
             shares = [Copy(program, share=[number, 2]) for number in (1, 2)]
             program.ask("put_many", items=[[key, "tea"] for key in keys], consistency="all")
             self.assertEqual(held(), dict.fromkeys(keys, "tea"))
@@ -144,7 +145,14 @@ class OnNodes(Contract, libraries.EachLibrary):
         def has_read():
             calls = [one["call"] for one in program.ask("events") if not one.get("error")]
             return "wait_for_write" in calls and "get" in calls[calls.index("wait_for_write"):]
+
+        def is_quiet():
+            """A waiter that polls reads at least twice a second."""
+            before = len(program.ask("events"))
+            time.sleep(1)
+            return len(program.ask("events")) == before
         wait_until("a waiter that has a mark and has seen the holder", has_read)
+        wait_until("a waiter that does not poll", is_quiet)
 
     def test_a_table_without_a_feed_says_how_to_get_one(self):
         def check(_name, program):
