@@ -82,6 +82,9 @@ class Pages(unittest.TestCase):
     def test_crdt(self):
         self.follow("docs/crdt.md", 7)
 
+    def test_change_feed(self):
+        self.follow("docs/change_feed.md", 7)
+
     def test_linearizable_tables(self):
         # The page settles a write whose ID the reader has from an error message. Here it is the page's first write.
         shown = re.search(r"--request-id (\w+)", manual.page("docs/linearizable_tables.md"))[1]

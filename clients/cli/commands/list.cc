@@ -12,7 +12,7 @@ AddVerbs add_get, add_put, add_exists, add_scan, add_import, add_export, add_key
     add_cluster, add_rights, add_cluster_autoscale, add_cluster_simulate, add_plugin, add_config, add_doctor,
     add_playground, add_backup_create, add_backup, add_backup_verify, add_backup_get, add_backup_prune,
     add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine,
-    add_restarts, add_slow;
+    add_restarts, add_slow, add_watch, add_follow;
 
 namespace {
 
@@ -24,8 +24,8 @@ void group_commands(Verb& ashlar) {
             ashlar.verbs.splice(ashlar.verbs.end(), ashlar.verbs, std::ranges::find(ashlar.verbs, name, &Verb::name));
         }
     };
-    group("Data commands", {"get", "put", "update", "remove", "exists", "scan", "settle"});
-    group("Table and backup commands", {"table", "import", "export", "backup"});
+    group("Data commands", {"get", "put", "update", "remove", "exists", "scan", "watch", "settle"});
+    group("Table and backup commands", {"table", "import", "export", "follow", "backup"});
     group("Cluster commands", {"status", "cluster", "node", "ring", "console"});
     group("Repair and diagnostic commands", {"slow", "repair", "verify", "scrub", "job", "key", "doctor"});
     group("Security commands", {"cert", "acl"});
@@ -51,6 +51,10 @@ void add_data_examples(Verb& ashlar) {
     ashlar.verb("import").examples = {"ashlar import users.csv -t users --create-table --key-column email",
                                       "ashlar import orders.jsonl.gz -t orders --key-field id"};
     ashlar.verb("export").examples = {"ashlar export -t users -o users.jsonl"};
+    ashlar.verb("watch").examples = {"ashlar watch checkout -t flags", "ashlar watch ann/ --prefix -t orders --json"};
+    ashlar.verb("follow").examples = {"ashlar follow carts --position carts.position",
+                                      "ashlar follow carts --position carts-3.position --share 3/8",
+                                      "ashlar follow carts --into dr1,dr2,dr3"};
 
     Verb& table = ashlar.verb("table");
     table.examples = {"ashlar table create sessions --ttl 30m", "ashlar table list"};
@@ -111,6 +115,8 @@ void add_verbs(Verb& ashlar) {
                           add_scan,
                           add_import,
                           add_export,
+                          add_watch,
+                          add_follow,
                           add_key,
                           add_status,
                           add_table,

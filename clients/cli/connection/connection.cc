@@ -74,6 +74,20 @@ void ConnectionBase::take_waiting() {
         channel_.greet = [is_admin = is_admin_](const auto& wire) { return greet(wire, is_admin) || true; };
 }
 
+void ConnectionBase::stay_in_cluster(std::string cluster_id) {
+    channel_.greet = [cluster_id](const std::shared_ptr<client::Wire>& wire) {
+        thrift::HelloResponse hello;
+        thrift::AshlarClient(wire).hello(hello, {});
+        if (hello.epoch == 0) throw Fault(Fault::Kind::unreachable, "has not joined a cluster yet");
+        if (hello.cluster_id == cluster_id) return true;
+        thrift::StoreError stranger;
+        stranger.error_code = client::api.ERROR_CONFLICT;
+        stranger.detail = "node " + hello.node + " belongs to cluster " + hello.cluster_id +
+                          ", but the command began in cluster " + cluster_id + ": check the addresses";
+        throw stranger;
+    };
+}
+
 Result<Done> ConnectionBase::run(Repeat repeat, const client::Channel::Attempt& attempt, const GoOn& go_on) {
     if (route_.keyless) return *route_.keyless;
     const auto or_with_local_keys = [&](const Fault& fault) {

@@ -40,6 +40,10 @@ public:
 
     /// Also accepts a node that has not joined a cluster, which is otherwise passed over.
     void take_waiting();
+    /// From now on, fails instead of connecting to a node of any other cluster than this one.
+    void stay_in_cluster(std::string cluster_id);
+    /// For a watch or a follower, which copies the channel's settings to a connection of its own.
+    const client::Channel& channel() const { return channel_; }
     const Endpoint& where() const { return channel_.where(); }
     const std::map<std::string, std::string>& passed_over() const { return channel_.passed_over(); }
     /// This may connect to the node again, to find out whether the user has named the wrong port.

@@ -217,7 +217,8 @@ Result<Done> Restorer::store(Batch& batch) {
         for (Course& course : courses)
             if (course.at != At::end) open.push_back(&course);
         if (open.empty()) return Done{};
-        if (interrupted() != 0) return failed("interrupted");  // a large set takes many writes
+        // A large set takes many writes.
+        if (habits_.is_mirror ? out_of_time() : interrupted() != 0) return failed("interrupted");
         auto replies = ask(batch, open);
         if (!replies) {
             if (!replies.failure().fails_over) return replies.failure();

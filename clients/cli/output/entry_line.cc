@@ -32,7 +32,9 @@ void add_version(json::object& into, const thrift::VersionValue& version) {
 std::string entry_line(const thrift::ScanEntry& entry, const json::object* settings) {
     json::object out;
     add_lean(out, "key", entry.key);
-    if (entry.values.size() == 1) {
+    if (entry.values.empty()) {
+        out["removed"] = true;
+    } else if (entry.values.size() == 1) {
         add_version(out, entry.values[0]);
     } else {
         json::array siblings;

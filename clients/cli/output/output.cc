@@ -6,7 +6,9 @@
 #include <cstring>
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/signals.h"
@@ -74,6 +76,29 @@ void Output::flush() {
     } else if (error != 0) {
         trouble_ = std::string("cannot write to standard output: ") + std::strerror(error);
     }
+}
+
+bool Output::deliver() {
+    flush();
+    struct stat facts {};
+    if (gone_ || !trouble_.empty() || ::fstat(STDOUT_FILENO, &facts) != 0) return false;
+    if (S_ISREG(facts.st_mode) && ::fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL)
+        trouble_ = std::string("cannot write to standard output: ") + std::strerror(errno);
+    while (S_ISFIFO(facts.st_mode)) {
+        // In this order, a reader that takes everything and then exits counts as a success.
+        const bool was_gone = check_gone();
+        int unread = 0;
+        if (::ioctl(STDOUT_FILENO, FIONREAD, &unread) != 0 || unread == 0) break;
+        if (was_gone || out_of_time()) return false;
+        ::poll(nullptr, 0, 5);
+    }
+    return trouble_.empty();
+}
+
+bool Output::check_gone() {
+    pollfd output{STDOUT_FILENO, 0, 0};
+    if (::poll(&output, 1, 0) > 0 && (output.revents & (POLLERR | POLLHUP)) != 0) gone_ = true;
+    return gone_;
 }
 
 void Output::complain(std::string_view text) {

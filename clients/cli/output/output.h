@@ -30,6 +30,11 @@ public:
     void raw(std::string_view bytes);
     void line(std::string_view text);
     void flush();
+    /// Flushes, and waits until a file has the output on disk, or until the reader of a pipe has taken it. Returns
+    /// false if that failed, or if the command was interrupted and the reader is slow.
+    bool deliver();
+    /// Sets gone() if the reader has closed the pipe, which otherwise shows only at the next write. Returns gone().
+    bool check_gone();
     /// To standard error, at once, after what is buffered: "ashlar: TEXT".
     void complain(std::string_view text);
     /// To standard error, without the prefix.

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <stdexcept>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -119,27 +120,52 @@ private:
     std::uint64_t count_ = 0;
 };
 
-/// An input iterator over the entries of a scan, which is also its own range. It fetches pages as it advances.
-class Scan {
+/// One event of a change feed.
+struct Change {
+    enum class Kind {
+        change,          ///< `entry` is the current state of a key, which may not exist
+        snapshot_begin,  ///< all keys follow; this replaces a snapshot that has not ended
+        snapshot_end,    ///< a key that was not delivered since snapshot_begin does not exist
+        progress,        ///< only the position has changed
+    };
+    Kind kind = Kind::change;
+    Entry entry;
+    /// Store this once the event has been processed, and pass it as ChangesOptions::since to resume.
+    std::optional<std::string> position;
+};
+
+struct ChangesOptions {
+    std::optional<std::string> since = {};  ///< without a position, the feed begins with a snapshot
+    int share = 1, shares = 1;              ///< follows one of `shares` equal parts of the table, counting from 1
+    bool from_now = false;                  ///< without a position: skips the first snapshot
+    bool follow = true;                     ///< if false, the feed ends once it has caught up
+    std::stop_token stop = {};              ///< ends the feed, also while it waits
+};
+
+/// An input iterator that is also its own range. It fetches its items as it advances, the first one on construction.
+template <class Item>
+class Stream {
 public:
-    using value_type = Entry;
+    using value_type = Item;
     using difference_type = std::ptrdiff_t;
 
-    explicit Scan(std::function<std::optional<Entry>()> next) : next_(std::move(next)), entry_(next_()) {}
-    Scan begin() const { return *this; }
+    explicit Stream(std::function<std::optional<Item>()> next) : next_(std::move(next)), item_(next_()) {}
+    Stream begin() const { return *this; }
     std::default_sentinel_t end() const { return {}; }
-    bool operator==(std::default_sentinel_t) const { return !entry_; }
-    Entry& operator*() const { return *entry_; }
-    void operator++(int) { entry_ = next_(); }
-    Scan& operator++() {
-        entry_ = next_();
+    bool operator==(std::default_sentinel_t) const { return !item_; }
+    Item& operator*() const { return *item_; }
+    void operator++(int) { item_ = next_(); }
+    Stream& operator++() {
+        item_ = next_();
         return *this;
     }
 
 private:
-    std::function<std::optional<Entry>()> next_;
-    mutable std::optional<Entry> entry_;
+    std::function<std::optional<Item>()> next_;
+    mutable std::optional<Item> item_;
 };
+
+using Scan = Stream<Entry>;
 
 class Pool;
 
@@ -166,6 +192,15 @@ public:
     void put_many(const std::map<std::string, std::string>& items, Ttl ttl = {}) const;
     std::size_t remove_many(const std::vector<std::string>& keys) const;
     Scan scan(const KeyRange& range = {}, const ScanOptions& options = {}) const;
+
+    /// The next three calls each open a connection of their own, and retry without limit while nodes are unavailable.
+    /// Siblings that the table cannot merge are not thrown: such an entry has `exists` and `versions`, but no `value`.
+    /// A watch yields the present state of the key, and then each state that differs, until a stop is requested.
+    Stream<Entry> watch(const std::string& key, std::stop_token stop = {}) const;
+    /// Yields all keys of a key group that have this prefix, and then those that differ, including removed ones.
+    Stream<std::vector<Entry>> watch_group(const std::string& prefix, std::stop_token stop = {}) const;
+    /// Follows the table's change feed, which `ashlar table alter TABLE --changes 24h` switches on.
+    Stream<Change> changes(const ChangesOptions& options = {}) const;
 
     /// Changes a CRDT, and returns a counter's new sum if the node reports it. A lost operation is not retried.
     std::optional<std::int64_t> apply(const std::string& key, const CrdtOperation& operation) const;

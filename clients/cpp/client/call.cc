@@ -9,6 +9,18 @@ namespace ashlar::client {
 
 using std::chrono::milliseconds;
 
+namespace {
+
+int code_of(const Fault& fault) {
+    return fault.kind == Fault::Kind::unknown_call ? api.ERROR_UNSUPPORTED : fault.refusal.error_code;
+}
+
+std::string message_of(const Fault& fault) {
+    return (fault.node.host.empty() ? "" : fault.node.text() + ": ") + fault.what();
+}
+
+}  // namespace
+
 Pool::State& Pool::state() {
     State* old = state_.load();
     if (old != nullptr && old->process == ::getpid()) return *old;
@@ -103,17 +115,17 @@ bool Call::go_on(const Fault& fault, Retries& retries) {
 }
 
 void Call::raise(const Fault& fault, bool may_have_landed, const std::string& request_id) const {
-    const int code = fault.kind == Fault::Kind::unknown_call ? api.ERROR_UNSUPPORTED : fault.refusal.error_code;
-    const std::string why = (fault.node.host.empty() ? "" : fault.node.text() + ": ") + fault.what();
-    if (may_have_landed) {
-        OutcomeUnknown unknown("the write may or may not have been applied: " + why, code);
-        unknown.key = key_;
-        unknown.request_id = request_id;
-        throw unknown;
-    }
-    const bool is_disk = code == api.ERROR_NO_SPACE || code == api.ERROR_IO || code == api.ERROR_CORRUPT;
-    if (code == 0 || is_transient(code) || is_disk) throw Unavailable(why, code);
-    throw Rejected(why, code);
+    if (!may_have_landed) raise_unapplied(fault);
+    OutcomeUnknown unknown("the write may or may not have been applied: " + message_of(fault), code_of(fault));
+    unknown.key = key_;
+    unknown.request_id = request_id;
+    throw unknown;
+}
+
+void raise_unapplied(const Fault& fault) {
+    const int code = code_of(fault);
+    if (code == 0 || is_transient(code) || is_disk_error(code)) throw Unavailable(message_of(fault), code);
+    throw Rejected(message_of(fault), code);
 }
 
 Entry Call::read(const std::string& key, bool without_values, Ttl touch) {
@@ -149,9 +161,9 @@ void Call::publish(Pool::TableFacts learnt) {
     state_.tables[table] = facts = learnt;
 }
 
-Entry Call::entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const {
+Entry make_entry(std::string origin, std::string key, std::vector<thrift::VersionValue>& values, std::string context) {
     using std::chrono::microseconds;
-    Entry out{std::move(key), {}, {}, {}, !values.empty(), std::move(context), pool.id + table};
+    Entry out{std::move(key), {}, {}, {}, !values.empty(), std::move(context), std::move(origin)};
     for (thrift::VersionValue& one : values) {
         const Time expires = one.__isset.expires_us ? Time(microseconds(one.expires_us)) : Time::max();
         out.versions.push_back({std::move(one.value), Time(microseconds(one.written_us)), expires});

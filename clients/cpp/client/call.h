@@ -49,6 +49,10 @@ private:
 
 /// Sets the value of an entry from its versions, or throws Siblings.
 void merge_siblings(const TableOptions& options, Entry& entry, bool or_take_latest = false);
+/// Builds an entry without setting its value from siblings, which merge_siblings() does.
+Entry make_entry(std::string origin, std::string key, std::vector<thrift::VersionValue>& values, std::string context);
+/// Throws the Error for a request that ended with this fault and wrote nothing.
+[[noreturn]] void raise_unapplied(const Fault& fault);
 
 class Call {
 public:
@@ -81,8 +85,9 @@ public:
     bool read_if_allowed(const std::function<void()>& work);
     /// The table's kind, for which it reads this key unless the store already knows.
     TableKind kind(const std::string& key);
-    /// Builds an entry without setting its value from siblings, which merge_siblings() does.
-    Entry entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const;
+    Entry entry(std::string key, std::vector<thrift::VersionValue>& values, std::string context) const {
+        return make_entry(pool.id + table, std::move(key), values, std::move(context));
+    }
 
     Pool& pool;
     const std::string& table;

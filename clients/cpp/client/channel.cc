@@ -77,8 +77,7 @@ void Channel::connect(bool needs_cluster) {
     for (std::size_t i = 0; i < endpoints.size() && (i == 0 || Clock::now() < timeout.deadline); ++i) {
         bool is_usable = true;
         const auto fault = fault_of([&] {
-            wire_ = std::make_shared<Wire>(where(), keys,
-                                           greet ? Socket::Timeout{timeout.connect_ms, timeout.deadline} : timeout);
+            wire_ = std::make_shared<Wire>(where(), keys, greet ? timeout.for_connecting() : timeout);
             if (greet) is_usable = greet(wire_) || !needs_cluster;
         });
         if (!fault && is_usable) return;

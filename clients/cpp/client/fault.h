@@ -16,6 +16,11 @@ inline bool is_transient(std::int32_t code) {
            code == api.ERROR_CLOSED;
 }
 
+/// Whether this ERROR_* is about the disk of a node, which may be repaired, or which another node can avoid.
+inline bool is_disk_error(std::int32_t code) {
+    return code == api.ERROR_NO_SPACE || code == api.ERROR_IO || code == api.ERROR_CORRUPT;
+}
+
 struct Fault : std::runtime_error {
     enum class Kind : std::uint8_t {
         refused,       ///< the node answered with `refusal`

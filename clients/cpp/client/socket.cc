@@ -16,7 +16,7 @@ namespace ashlar::client {
 
 // The constructor delegates so that the destructor closes the descriptor if it throws.
 Socket::Socket(const Endpoint& to, const std::shared_ptr<const TlsKeys>& keys, Timeout limit) : Socket() {
-    timeout = {limit.connect_ms, limit.deadline};
+    timeout = limit.for_connecting();
     connect(to);
     timeout = limit;
     const int yes = 1;
@@ -52,8 +52,10 @@ bool Socket::is_ready(bool to_write) const {
     pollfd watched{descriptor_, static_cast<short>(to_write ? POLLOUT : POLLIN), 0};
     while (true) {
         const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(end - Clock::now()).count();
-        const int ready = ::poll(&watched, 1, static_cast<int>(std::max<std::int64_t>(left_ms, 0)));
-        if (ready >= 0 || errno != EINTR) return ready > 0;
+        const bool is_last = timeout.is_cancelled == nullptr || left_ms <= 100;
+        const int ready = ::poll(&watched, 1, is_last ? static_cast<int>(std::max<std::int64_t>(left_ms, 0)) : 100);
+        if (ready > 0 || (ready == 0 ? is_last : errno != EINTR)) return ready > 0;
+        if (timeout.is_cancelled != nullptr && (*timeout.is_cancelled)()) return false;
     }
 }
 

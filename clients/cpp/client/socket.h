@@ -4,6 +4,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <span>
 
 #include "client/endpoint.h"
@@ -20,6 +21,10 @@ public:
         std::int64_t silence_ms = 0;
         Clock::time_point deadline = Clock::time_point::max();
         std::int64_t connect_ms = silence_ms;  ///< replaces `silence_ms` while the TCP connection is being established
+        /// If set, a wait calls this ten times a second, and times out when it returns true.
+        const std::function<bool()>* is_cancelled = nullptr;
+
+        Timeout for_connecting() const { return {connect_ms, deadline, connect_ms, is_cancelled}; }
     };
 
     /// Connects to the first address of the host that accepts. This, read() and write() throw a Fault if they fail.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <future>
 #include <iostream>
 #include <mutex>
 #include <thread>
@@ -139,6 +140,87 @@ json::value scanned(const Table& table, const json::object& command, const std::
     return what == "count" ? json::value(out.size()) : out;
 }
 
+json::object watched(const Entry& entry) {
+    json::object out = shown(entry).as_object();
+    out["key"] = text_of(entry.key);
+    if (!entry.exists || entry.value) return out;
+    std::vector<Version> versions = entry.versions;
+    std::ranges::sort(versions, {}, &Version::value);
+    json::array& siblings = out["siblings"].emplace_array();
+    for (const Version& one : versions) siblings.push_back(text_of(one.value));
+    return out;
+}
+
+json::array watched(const std::vector<Entry>& entries) {
+    json::array out;
+    for (const Entry& entry : entries) out.push_back(watched(entry));
+    return out;
+}
+
+json::object watched(const Change& event) {
+    constexpr std::array kinds{"change", "snapshot_begin", "snapshot_end", "progress"};
+    json::object out{{"kind", kinds.at(static_cast<std::size_t>(event.kind))},
+                     {"position", event.position ? text_of(*event.position) : json::value()}};
+    if (event.kind != Change::Kind::change) return out;
+    out["key"] = text_of(event.entry.key);
+    out["entry"] = event.entry.exists ? json::value(watched(event.entry)) : json::value();
+    return out;
+}
+
+/// A watch or a feed. It is opened by the first `next`, because a stream blocks until it has its first item.
+struct Iterator {
+    std::stop_source stop;
+    std::function<std::optional<json::value>()> next;
+};
+std::map<std::string, Iterator> iterators;
+
+template <class Open>
+void keep_iterator(const json::object& command, Open open) {
+    iterators.erase(string_in(command, "name"));
+    Iterator& kept = iterators[string_in(command, "name")];
+    const auto stream = std::make_shared<std::optional<std::invoke_result_t<Open, std::stop_token>>>();
+    kept.next = [open, stream, stop = kept.stop.get_token()]() -> std::optional<json::value> {
+        auto& items = *stream ? ++**stream : stream->emplace(open(stop));
+        if (items == items.end()) return std::nullopt;
+        return json::value(watched(*items));
+    };
+}
+
+void keep_feed(const Table& table, const json::object& command) {
+    ChangesOptions options;
+    if (has(command, "since")) options.since = string_in(command, "since");
+    if (has(command, "share")) {
+        options.share = command.at("share").at(0).to_number<int>();
+        options.shares = command.at("share").at(1).to_number<int>();
+    }
+    options.from_now = has(command, "from_now") && command.at("from_now").as_bool();
+    options.follow = !has(command, "follow") || command.at("follow").as_bool();
+    keep_iterator(command, [table, options](std::stop_token stop) {
+        ChangesOptions stoppable = options;
+        stoppable.stop = std::move(stop);
+        return table.changes(stoppable);
+    });
+}
+
+json::value next_items(const json::object& command) {
+    Iterator& iterator = iterators.at(string_in(command, "name"));
+    auto items = std::async(std::launch::async, [&] {
+        json::array out;
+        while (std::ssize(out) < number_in(command, "count").value_or(1)) {
+            const auto item = iterator.next();
+            if (!item) break;
+            out.push_back(*item);
+        }
+        return out;
+    });
+    const auto cancel_ms = number_in(command, "cancel_ms");
+    if (!cancel_ms || items.wait_for(milliseconds(*cancel_ms)) == std::future_status::ready) return items.get();
+    iterator.stop.request_stop();
+    throw Reply{{{"error", "cancelled"}}};
+}
+
+std::future<json::value> started;
+
 json::object reply_to(const json::object& command);
 
 json::value run_many(const json::array& calls) {
@@ -183,6 +265,8 @@ json::value run(const json::object& command) {
                                    static_cast<std::size_t>(number_in(command, "connections").value_or(64))});
         return nullptr;
     }
+    if (what == "next") return next_items(command);
+    if (what == "finish") return started.get();
     for (const char* field : {"cancel_ms", "given_up", "busy_ms", "then"})
         if (has(command, field)) throw Reply{{{"skipped", std::string("calls block, and have no ") + field}}};
     if (has(command, "value") && !command.at("value").is_string())
@@ -197,6 +281,17 @@ json::value run(const json::object& command) {
     if (what == "scan" || what == "keys" || what == "count") return scanned(table, command, what);
     if (what == "ping") {
         store->ping(options.timeout);
+    } else if (what == "watch") {
+        keep_iterator(command, [table, key](std::stop_token stop) { return table.watch(key, stop); });
+    } else if (what == "watch_group") {
+        const std::string prefix = string_in(command, "prefix");
+        keep_iterator(command, [table, prefix](std::stop_token stop) { return table.watch_group(prefix, stop); });
+    } else if (what == "changes") {
+        keep_feed(table, command);
+    } else if (what == "stop") {
+        iterators.at(string_in(command, "name")).stop.request_stop();
+    } else if (what == "start") {
+        started = std::async(std::launch::async, run_many, command.at("calls").as_array());
     } else if (what == "get") {
         const Entry entry = table.get(key, seconds_in(command, "touch_s"));
         remember(entry);
@@ -291,4 +386,5 @@ json::object reply_to(const json::object& command) {
 int main() {
     for (std::string line; std::getline(std::cin, line);)
         std::cout << json::serialize(reply_to(json::parse(line).as_object())) << std::endl;
+    for (auto& named : iterators) named.second.stop.request_stop();
 }

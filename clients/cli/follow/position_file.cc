@@ -1,0 +1,96 @@
+#include "follow/position_file.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "output/byte_text.h"
+#include "output/output.h"
+
+namespace ashlar::cli::follow {
+namespace {
+
+/// Several times the position of the largest cluster.
+constexpr std::size_t position_bytes_max = 1024 * 1024;
+
+/// Opens a file or a directory, writes `bytes` and syncs it. Sets errno if it fails.
+bool write_synced(const std::string& path, int flags, std::string_view bytes) {
+    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0666);
+    if (descriptor < 0) return false;
+    const bool is_synced = write_all(descriptor, bytes) == 0 && (::fsync(descriptor) == 0 || errno == EINVAL);
+    const int error = errno;
+    ::close(descriptor);
+    errno = error;
+    return is_synced;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<PositionFile>> PositionFile::open(const std::string& path) {
+    namespace fs = std::filesystem;
+    std::unique_ptr<PositionFile> out(new PositionFile(path));
+    std::error_code error;
+    if (fs::exists(fs::symlink_status(path, error)) && !fs::is_regular_file(path, error))
+        return failed("the position file " + path + " is not a regular file, or is a link to a missing file");
+    out->real_ = fs::weakly_canonical(fs::absolute(path, error), error).string();
+    if (error) return failed("cannot open " + path + ": " + error.message());
+    if (auto locked = out->lock(); !locked) return locked.failure();
+    if (auto read = out->read(); !read) return read.failure();
+    return out;
+}
+
+PositionFile::~PositionFile() {
+    if (lock_ >= 0) ::close(lock_);
+}
+
+/// The lock is a file of its own, because each save replaces the position file.
+Result<Done> PositionFile::lock() {
+    const std::string name = real_ + ".lock";
+    lock_ = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+    if (lock_ < 0) return cannot("create", name);
+    if (::flock(lock_, LOCK_EX | LOCK_NB) == 0) return Done{};
+    if (errno != EWOULDBLOCK) return cannot("lock", name);
+    return failed("the position file " + path_ +
+                  " is in use by another follower: stop that follower, or give each one its own file");
+}
+
+Result<Done> PositionFile::read() {
+    std::ifstream file(real_, std::ios::binary);
+    if (!file) return errno == ENOENT ? Result<Done>(Done{}) : cannot("read", path_);
+    std::string text(position_bytes_max + 1, '\0');
+    file.read(text.data(), std::ssize(text));
+    if (file.bad()) return cannot("read", path_);
+    text.resize(static_cast<std::size_t>(file.gcount()));
+    if (text.size() > position_bytes_max) return unusable(failed("it is too large to be a position"));
+    text.erase(text.find_last_not_of(" \t\r\n") + 1);  // npos + 1 is 0
+    if (text.empty()) return unusable(failed("it is empty"));
+    position_ = from_base64(text);
+    if (!position_) return unusable(failed("it is damaged, or was not written by `ashlar follow`"));
+    return Done{};
+}
+
+Result<Done> PositionFile::save(const std::string& position) {
+    if (position == position_) return Done{};
+    const std::string beside = real_ + ".new";
+    if (!write_synced(beside, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, to_base64(position) + "\n") ||
+        ::rename(beside.c_str(), real_.c_str()) != 0) {
+        const Failure why = cannot("write the position to", path_);
+        ::unlink(beside.c_str());
+        return why;
+    }
+    if (!write_synced(std::filesystem::path(real_).parent_path().string(), O_RDONLY | O_DIRECTORY, {}))
+        return cannot("sync the directory of", path_);
+    position_ = position;
+    return Done{};
+}
+
+Failure PositionFile::unusable(Failure why) const {
+    why.sentence = "cannot resume from the position file " + path_ + ": " + why.sentence +
+                   ". To start again with a snapshot, remove the file";
+    return why;
+}
+
+}  // namespace ashlar::cli::follow

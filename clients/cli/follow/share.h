@@ -1,0 +1,29 @@
+// A share of a change feed: one of several equal ranges of tokens. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace ashlar::cli::follow {
+
+struct Share {
+    static constexpr std::int32_t count_max = 65'536;
+
+    /// Parses a text such as "3/8".
+    static std::optional<Share> parse(std::string_view text);
+    std::string text() const { return std::to_string(number) + "/" + std::to_string(count); }
+
+    bool contains(std::uint64_t token) const;
+    bool contains(const Share& other) const;
+    bool overlaps(const Share& other) const;
+
+    std::int32_t number = 1, count = 1;
+};
+
+/// Returns the token that a cluster with this partitioner gives a key, as RingRequest in ashlar.thrift specifies it, or
+/// nothing for a custom partitioner. `group_by` is the table's separator, or empty.
+std::optional<std::uint64_t> token_of(std::string_view key, std::string_view partitioner, std::string_view group_by);
+
+}  // namespace ashlar::cli::follow

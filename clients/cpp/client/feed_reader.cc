@@ -1,0 +1,38 @@
+#include "client/feed_reader.h"
+
+namespace ashlar::client {
+
+FeedReader::FeedReader(PatientChannel channel, const std::string& table, const ChangesOptions& from,
+                       const thrift::RequestOptions& options)
+    : channel_(std::move(channel)) {
+    request_.__set_table(table);
+    request_.__set_options(options);
+    if (from.since) request_.__set_position(*from.since);
+    if (from.from_now && !from.since) request_.__set_from_now(true);
+    if (from.share == 1 && from.shares == 1) return;
+    request_.__set_share(from.share);
+    request_.__set_shares(from.shares);
+}
+
+std::optional<thrift::ChangesResponse> FeedReader::next(std::int32_t wait_ms) {
+    if (is_stalled_) channel_.pause(50);
+    // The first call does not wait, because a retry without a position would start from a later "now".
+    request_.wait_ms = request_.__isset.position ? wait_ms : 0;
+    std::optional<thrift::ChangesResponse> page;
+    try {
+        page = channel_.ask(&thrift::AshlarClient::changes, request_, request_.wait_ms);
+    } catch (const Fault& fault) {
+        if (fault.kind != Fault::Kind::unknown_call) throw;
+        Fault older(fault.kind, "a change feed requires version 0.11.0 or later on every node");
+        older.node = fault.node;
+        throw older;
+    }
+    if (!page) return page;
+    if (page->position.empty()) throw Fault(Fault::Kind::failed, "the page of the change feed has no position");
+    is_stalled_ = page->changes.empty() && !page->caught_up && page->position == request_.position;
+    request_.__set_position(page->position);
+    request_.__isset.from_now = false;
+    return page;
+}
+
+}  // namespace ashlar::client

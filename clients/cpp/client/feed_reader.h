@@ -1,0 +1,25 @@
+// Reads the pages of a change feed, one after another.
+#pragma once
+
+#include "ashlar/client.h"
+#include "client/patient_channel.h"
+
+namespace ashlar::client {
+
+class FeedReader {
+public:
+    /// Uses the position and the share of `from`, and its `from_now`.
+    FeedReader(PatientChannel channel, const std::string& table, const ChangesOptions& from,
+               const thrift::RequestOptions& options);
+
+    /// Returns the next page, which may be empty, after waiting up to `wait_ms` for a change. Returns nothing once
+    /// cancelled, and throws a permanent Fault.
+    std::optional<thrift::ChangesResponse> next(std::int32_t wait_ms);
+
+private:
+    PatientChannel channel_;
+    thrift::ChangesRequest request_;
+    bool is_stalled_ = false;  ///< the last page brought nothing although the feed has not caught up
+};
+
+}  // namespace ashlar::client

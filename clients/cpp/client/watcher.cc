@@ -1,0 +1,139 @@
+#include "client/watcher.h"
+
+#include <algorithm>
+
+#include "client/pages.h"
+
+namespace ashlar::client {
+namespace {
+
+/// The interval of the reads while no node can wait for a write.
+constexpr std::int32_t watch_poll_ms = 500;
+
+bool is_same_version(const thrift::VersionValue& a, const thrift::VersionValue& b) {
+    return a.written_us == b.written_us && a.expires_us == b.expires_us && a.value == b.value;
+}
+
+thrift::ScanEntry watched_entry(const std::string& key, const thrift::GetResponse& answer) {
+    thrift::ScanEntry out;
+    out.key = key;
+    out.values = answer.values;
+    out.context = answer.context;
+    return out;
+}
+
+}  // namespace
+
+Watcher::Watcher(PatientChannel channel, Subject subject) : channel_(std::move(channel)), subject_(std::move(subject)) {
+    wait_.__set_table(subject_.table);
+    wait_.__set_key(subject_.key);
+    if (subject_.is_group) wait_.__set_group(true);
+}
+
+std::optional<std::vector<thrift::ScanEntry>> Watcher::next() {
+    while (wait()) {
+        auto found = read();
+        if (!found) break;
+        const bool is_first = !known_;
+        auto differing = differences(*found);
+        known_ = std::move(found);
+        if (is_first || !differing.empty()) return differing;
+    }
+    return std::nullopt;
+}
+
+std::vector<thrift::ScanEntry> Watcher::differences(const State& found) const {
+    const State none;
+    const State& before = known_ ? *known_ : none;
+    std::vector<thrift::ScanEntry> out;
+    for (const auto& [key, entry] : found) {
+        const auto old = before.find(key);
+        if (old == before.end() || !std::ranges::is_permutation(old->second.values, entry.values, is_same_version))
+            out.push_back(entry);
+    }
+    for (const auto& old : before)
+        if (!found.contains(old.first)) out.emplace_back().key = old.first;
+    std::ranges::sort(out, {}, &thrift::ScanEntry::key);
+    return out;
+}
+
+bool Watcher::wait() {
+    while (true) {
+        const auto expiry_ms = ms_until_expiry();
+        const bool had_mark = wait_.__isset.mark;
+        wait_.wait_ms = had_mark ? expiry_ms.value_or(usual_wait_ms) : 0;
+        try {
+            const auto is_full = [](const Fault& fault) { return fault.refusal.error_code == api.ERROR_OVERLOADED; };
+            const auto answer = channel_.ask(&thrift::AshlarClient::wait_for_write, wait_, wait_.wait_ms, is_full);
+            if (!answer) return false;
+            wait_.__set_mark(answer->mark);
+            if (answer->changed || !had_mark || expiry_ms) return true;
+        } catch (const Fault& fault) {
+            // The node is older than this call, or has no room for another wait.
+            if (fault.kind != Fault::Kind::unknown_call && !fault.is_transient()) throw;
+            wait_.__isset.mark = false;
+            if (known_) channel_.pause(watch_poll_ms);
+            return true;
+        }
+    }
+}
+
+/// Expiry is not a write, so it ends no wait. Returns nothing unless a value expires within the usual wait.
+std::optional<std::int32_t> Watcher::ms_until_expiry() const {
+    if (!known_) return std::nullopt;
+    const auto now = std::chrono::time_point_cast<std::chrono::milliseconds>(std::chrono::system_clock::now());
+    std::int64_t least_ms = usual_wait_ms;
+    for (const auto& known : *known_) {
+        for (const thrift::VersionValue& version : known.second.values) {
+            if (!version.__isset.expires_us) continue;
+            // If this clock is behind the node's, the value still has no more than its TTL left. If it is ahead, the
+            // value outlives its expiry, and the reads slow down to one a second.
+            const std::int64_t from_ms = std::max(now.time_since_epoch().count(), version.written_us / 1000);
+            const std::int64_t left_ms = version.expires_us / 1000 + 1 - from_ms;
+            least_ms = std::min(least_ms, left_ms > 0 ? left_ms : std::clamp<std::int64_t>(-left_ms, 20, 1000));
+        }
+    }
+    if (least_ms == usual_wait_ms) return std::nullopt;
+    return static_cast<std::int32_t>(least_ms);
+}
+
+std::optional<thrift::GetResponse> Watcher::get(const std::string& key) {
+    thrift::GetRequest request;
+    request.__set_table(subject_.table);
+    request.__set_key(key);
+    request.__set_options(subject_.options);
+    return channel_.ask(&thrift::AshlarClient::get, request);
+}
+
+/// A scan of a serial table may show a write or a removal that is not committed, so each key that differs is read
+/// through its leader. The first of these reads shows whether the table is serial.
+std::optional<Watcher::State> Watcher::committed(State scanned) {
+    for (const thrift::ScanEntry& differing : differences(scanned)) {
+        const auto answer = get(differing.key);
+        if (!answer) return std::nullopt;
+        if (!answer->serial) break;
+        scanned.erase(differing.key);
+        if (!answer->values.empty()) scanned[differing.key] = watched_entry(differing.key, *answer);
+    }
+    return scanned;
+}
+
+std::optional<Watcher::State> Watcher::read() {
+    if (!subject_.is_group) {
+        const auto answer = get(subject_.key);
+        return answer ? std::optional(State{{subject_.key, watched_entry(subject_.key, *answer)}}) : std::nullopt;
+    }
+    State out;
+    Pages pages(subject_.table, {.prefix = subject_.key}, {});
+    pages.request.__set_options(subject_.options);
+    while (pages.has_more()) {
+        auto page = channel_.ask(&thrift::AshlarClient::scan, pages.request);
+        if (!page) return std::nullopt;
+        if (const auto advanced = pages.advance(*page); !advanced)
+            throw Fault(Fault::Kind::failed, advanced.error().detail);
+        for (const thrift::ScanEntry& entry : page->entries) out[entry.key] = entry;
+    }
+    return committed(std::move(out));
+}
+
+}  // namespace ashlar::client

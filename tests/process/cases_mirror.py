@@ -1,0 +1,190 @@
+"""`ashlar follow --into`: a one-way mirror between two clusters."""
+
+import json
+import signal
+import unittest
+
+from cases_elastic import ChangingCluster
+from cases_feed import fill
+from cases_tls_nodes import keys
+from cluster import QUICK
+from followers import Background, Cable, Churn, cli_of, exported, ok
+from harness import Cli, Workspace, wait_until
+
+QUICKLY = ("--json", "--lease", "1s", "--report-every", "100ms")
+
+
+def into(daemon, endpoint=None):
+    return "--into", endpoint or daemon.endpoint, "--into-admin", daemon.admin_endpoint
+
+
+def is_current(report):
+    return report["state"] == "following" and report["lag_ms"] == 0
+
+
+class TwoClusters(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.workspace = cls.enterClassContext(Workspace())
+        cls.east, cls.west = (cls.workspace.daemon(name, cluster__name=name).start() for name in ("east", "west"))
+        cls.source, cls.target = Cli(cls.east), Cli(cls.west)
+
+    def create(self, table, *options):
+        ok(self.source, "table", "create", table, "--changes", "1h", *options)
+
+    def mirror(self, table, *more):
+        """Runs the mirror until it has caught up, and returns its last report."""
+        return json.loads(ok(self.source, "follow", table, *into(self.west), "--until-caught-up", "--json", *more).splitlines()[-1])
+
+    def refusal(self, table, *more):
+        done = self.source("follow", table, *into(self.west), "--until-caught-up", *more)
+        self.assertNotEqual(done.returncode, 0)
+        return done.stderr.decode()
+
+    def assert_equal_tables(self, table):
+        self.assertEqual(exported(self.target, table), exported(self.source, table))
+
+    def test_every_kind_of_table(self):
+        plain = [["put ann/a 1", "put ann/b 2 --ttl 1h", "put gone 3", "put --hex ff00 fe", "put brief 4 --ttl 1s"],
+                 ["put ann/a 5 --ttl 2h", "put ann/b 2", "remove gone"]]
+        siblings = [["put twins a", "put twins b --blind --ttl 1h", "put same a", "put same a --blind"],
+                    ["put twins c --blind", "put same a", "get ann/a --touch 5h"]]
+        crdts = [["update n --increment 5", "update s --add a --add b", "update r --assign x", "update m --field f --increment 1 --field g --add a"],
+                 ["update n --increment -5", "update s --remove a", "update r --assign y", "remove m", "update m --add now-a-set"]]
+        tables = {"dotted_version_vector": [plain, siblings], "vector_clock": [siblings[:1]], "last_write_wins": [plain], "serial": [plain], "crdt": [crdts]}
+        for resolver, scripts in tables.items():
+            with self.subTest(resolver):
+                self.create(resolver, "--resolver", resolver, "--group-by", "/")
+                for stage in range(2):
+                    for line in (line for script in scripts for lines in script[stage:stage + 1] for line in lines):
+                        ok(self.source, *line.split(), "-t", resolver)
+                    self.mirror(resolver)
+                    wait_until("the expiry", lambda: all(cli("exists", "brief", "-t", resolver).returncode == 5 for cli in (self.source, self.target)))
+                    self.assert_equal_tables(resolver)
+                checked = self.mirror(resolver, "--check")
+                self.assertEqual((checked["written"], checked["removed"]), (0, 0))
+        for table in ("serial", "crdt"):
+            self.assertEqual(ok(self.target, "export", "-t", table), ok(self.source, "export", "-t", table))
+
+    def test_a_check_repairs_and_each_share_removes_only_its_own_keys(self):
+        self.create("parts", "--group-by", "/")
+        ok(self.target, "table", "create", "parts", "--no-blind-puts")
+        fill(self.source, "parts", ["%d/kept" % number for number in range(40)])
+        fill(self.target, "parts", ["%d/stray" % number for number in range(40)])
+        self.assertIn("--force", self.refusal("parts"))
+        first = self.mirror("parts", "--share", "1/2", "--force")
+        groups = [key.split("/")[0] for key in exported(self.target, "parts")]
+        self.assertEqual((sorted(groups), first["written"]), (sorted(map(str, range(40))), first["removed"]))
+        self.assertEqual(self.mirror("parts", "--share", "2/2")["removed"], 40 - first["removed"])
+        self.assert_equal_tables("parts")
+        self.assertEqual(self.mirror("parts", "--share", "3/4")["unchanged"], 0, "a split share needs no snapshot")
+        for line in ("put 1/kept wrong", "remove 2/kept", "put extra x"):
+            ok(self.target, *line.split(), "-t", "parts")
+        checked = self.mirror("parts", "--check")
+        self.assertEqual((checked["written"], checked["removed"]), (2, 1))
+        self.assert_equal_tables("parts")
+
+    def test_links_that_would_destroy_data_are_refused(self):
+        for table in ("loop", "second"):
+            self.create(table)
+        ok(self.source, "put", "a", "1", "-t", "loop")
+        self.assertIn(b"the same table", self.source("follow", "loop", *into(self.east)).stderr)
+        self.mirror("loop")
+        self.assertIn(b"one direction", self.target("follow", "loop", *into(self.east), "--force").stderr)
+        ok(self.target, "follow", "loop", *into(self.west), "--into-table", "third", "--until-caught-up")
+        self.assertIn(b"one direction", self.target("follow", "third", *into(self.east), "--into-table", "loop", "--force").stderr)
+        self.assertIn("mirror of another table", self.refusal("second", "--into-table", "loop", "--force"))
+        # After a failover, the manual's steps reverse the direction.
+        ok(self.target, "remove", "loop/", "--prefix", "--yes", "-t", "ashlar-mirrors")
+        ok(self.target, "put", "b", "2", "-t", "loop")
+        ok(self.target, "follow", "loop", *into(self.east), "--force", "--until-caught-up")
+        self.assert_equal_tables("loop")
+
+    def test_a_recreated_table_ends_the_mirror(self):
+        for table, side in (("new-target", self.target), ("new-source", self.source)):
+            self.create(table)
+            ok(self.source, "put", "a", "1", "-t", table)
+            mirror = Background(self, self.source, "follow", table, *into(self.west), *QUICKLY)
+            mirror.wait_report("the snapshot's end", is_current)
+            mirror.process.send_signal(signal.SIGSTOP)
+            ok(side, "table", "drop", table, "--yes")
+            ok(side, "table", "create", table, "--changes", "1h")
+            mirror.process.send_signal(signal.SIGCONT)
+            self.assertIn(mirror.ended()[0], (5, 6))
+            self.assertIn("dropped", self.refusal(table, "--check", "--force"))
+        self.assertEqual((len(exported(self.target, "new-target")), len(exported(self.target, "new-source"))), (0, 1))
+
+    def test_a_write_that_the_target_rejects_is_not_skipped(self):
+        self.create("stuck")
+        self.mirror("stuck")
+        ok(self.target, "table", "alter", "stuck", "--read-only")
+        ok(self.source, "put", "a", "1", "-t", "stuck")
+        self.assertRegex(self.refusal("stuck"), "at the target: cannot write the key a: .* is read-only")
+        ok(self.target, "table", "alter", "stuck", "--no-read-only")
+        self.assertEqual(self.mirror("stuck")["written"], 1)
+
+    def test_a_standby_takes_over_from_a_paused_mirror(self):
+        self.create("standby")
+        words = ("follow", "standby", *into(self.west), "--json", "--report-every", "100ms")
+        first = Background(self, self.source, *words, "--lease", "2s")
+        first.wait_report("the snapshot's end", is_current)
+        first.process.send_signal(signal.SIGSTOP)
+        second = Background(self, self.source, *words, "--lease", "1h", "--share", "1/1")
+        second.wait_report("the takeover", is_current)
+        first.process.send_signal(signal.SIGCONT)
+        waiting = first.wait_report("the loss of the lock", lambda report: report["state"] == "waiting")
+        self.assertIn("process %d " % second.process.pid, waiting["holder"])
+        self.assertEqual(second.stop()[0], 143)
+        ok(self.source, "put", "a", "1", "-t", "standby")
+        first.wait_report("the write", lambda report: report["written"] == 1)
+
+    def test_the_target_has_its_own_certificates(self):
+        for words in (["init"], ["node", "north"]):
+            keys(self.workspace, *words)
+        north = self.workspace.daemon("north", security__mode="required", security__bundle=self.workspace.file("keys/node-north.pem")).start()
+        certificates = self.workspace.file("keys/client-admin")
+        self.create("secure")
+        ok(self.source, "put", "a", "1", "-t", "secure")
+        self.assertIn(b"at the target", self.source("follow", "secure", *into(north)).stderr)
+        ok(self.source, "follow", "secure", *into(north), "--into-tls-dir", certificates, "--into-table", "copy", "--until-caught-up")
+        ok(Cli(north), "--tls-dir", certificates, "follow", "copy", *into(self.west), "--into-plaintext", "--until-caught-up")
+        self.assertEqual(ok(self.target, "get", "a", "-t", "copy"), "1")
+
+
+class GrowingSource(ChangingCluster):
+    long = True
+    settings = {"partitioner__equal_partitions__partitions": "64", **QUICK}
+
+    def test_a_mirror_that_is_cut_off_killed_and_resumed_ends_with_the_same_export(self):
+        west = self.workspace.daemon("west", cluster__name="west").start()
+        source, target = cli_of(*self.cluster.daemons), Cli(west)
+        ok(source, "table", "create", "t", "--changes", "1h")
+        self.cluster.wait_table("t")
+        fill(source, "t", ["old-%d" % number for number in range(1500)])
+        churn, to_source, to_target = Churn(self, self.cluster.daemons, "t"), Cable(self, self.cluster.daemons[0]), Cable(self, west)
+        words = ("follow", "t", "-e", to_source.endpoint, *into(west, to_target.endpoint), *QUICKLY)
+        mirror = Background(self, source, *words)
+        mirror.wait_report("the snapshot's end", is_current)
+        to_target.cut()
+        mirror.wait_report("a lag without the target", lambda report: "at the target" in report.get("problem", "") and report["lag_ms"] > 300)
+        to_target.heal()
+        mirror.wait_report("the recovery", is_current)
+
+        to_source.cut()
+        self.add_node("n4")
+        self.change("--join", "n4")
+        mirror.wait_report("a lag without the source", lambda report: "at the source" in report.get("problem", "") and report["lag_ms"] > 300)
+        mirror.kill()
+        ok(source, "remove", "old-1", "--prefix", "--yes", "-t", "t")
+        to_source.heal()
+        mirror = Background(self, source, *words)
+        self.wait_moved("n4 has joined")
+        churn.wait_writes()
+        churn.stop()
+        wait_until("equal tables", lambda: exported(target, "t") == exported(source, "t"))
+        self.assertEqual(mirror.stop()[0], 143)
+        self.assertEqual(len(self.members()), 4)
+        from_source, from_target = (ok(cli, "export", "-t", "t").splitlines() for cli in (source, target))
+        self.assertGreater(len(from_source), 800)
+        # A write that timed out may have left siblings, whose dots differ between clusters.
+        self.assertEqual(*([line for line in lines if '"siblings"' not in line] for lines in (from_source, from_target)))
