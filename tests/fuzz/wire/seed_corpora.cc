@@ -1,5 +1,5 @@
 // Writes inputs that the real encoders make, for the fuzzers to begin with: seed_corpora DIRECTORY makes
-// DIRECTORY/fuzz_gossip, fuzz_hint, fuzz_agreed and fuzz_wire_frame.
+// DIRECTORY/fuzz_gossip, fuzz_hint, fuzz_agreed, fuzz_position and fuzz_wire_frame.
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "consensus/acceptor.h"
+#include "feed/position.h"
 #include "ledger/ledger.h"
 #include "tables/hint_record.h"
 #include "wire/frame.h"
@@ -115,6 +116,14 @@ void hints() {
     put("fuzz_hint", "taken", bytes_of(HintAck{Ref{1}, {}, 500}));
 }
 
+void positions() {
+    feed::Position position;
+    position.logs = {{NodeId{1}, feed::LogCursor::State::complete, 7}, {NodeId{2}, feed::LogCursor::State::gap, 9}};
+    position.snapshot = feed::Snapshot{{5, "key"}, Epoch{2}};
+    const Bytes bytes = feed::encode_position(position);
+    put("fuzz_position", "position", bytes.substr(0, bytes.size() - sizeof(std::uint64_t)));
+}
+
 void frames() {
     FrameWriter writer(Sender{NodeId{2}, 1}, 7);
     writer.add(Greeting{"ashlar", "n2", 1, 1, "partitioner equal_partitions 1.0.0"});
@@ -136,6 +145,7 @@ int main(int count, char** arguments) {
     gossip();
     agreed();
     hints();
+    positions();
     frames();
     return 0;
 }

@@ -74,6 +74,7 @@ void TestNode::restart() {
     node::Identity wanted = identity(resolver_name());
     if (casting_) wanted.expect = 2;
     if (!node::prepare(*ledger, wanted, host->random(), partitioner)) std::abort();
+    if (!feed_files.take(ledger->state(), true)) std::abort();
     if (!node::start_incarnation(*ledger)) std::abort();
     if (casting_ && ledger->state().node != casting_->self) {
         ledger::State state = ledger->state();
@@ -95,6 +96,7 @@ void TestNode::restart() {
     parts.engine_name = "memory";
     parts.default_resolver = resolver_name();
     parts.ledger = ledger.get();
+    parts.feed_files = &feed_files;
     parts.log = &host->log();
     parts.meter = &host->meter();
     parts.random = &host->random();
@@ -255,6 +257,9 @@ void TestNode::reply(port::Ticket ticket, const port::Reply& reply) {
     answer.increment = reply.increment;
     answer.page = Bytes(reply.page);
     answer.has_page = reply.has_page;
+    if (reply.followed == nullptr) return;
+    answer.followed = *reply.followed;
+    answer.position = std::exchange(answer.followed.position, {});
 }
 
 }  // namespace ashlar::test

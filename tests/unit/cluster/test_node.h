@@ -45,6 +45,8 @@ struct Answer {
     wire::IncrementResult increment;
     Bytes page;
     bool has_page = false;
+    port::Followed followed;  ///< Its position is in `position`.
+    Bytes position;
     std::optional<port::Failure> failure;
     std::optional<port::Confirmation> confirmation;
     std::optional<port::UnnamedUses> unnamed;
@@ -136,6 +138,7 @@ public:
     std::unique_ptr<sim::PlainHost> host;
     std::unique_ptr<ScriptedEngine> engine;
     std::unique_ptr<ledger::Ledger> ledger;
+    feed::LogFiles feed_files{disk};
     std::unique_ptr<node::Node> node;
     std::optional<server::OperatorModules> modules;
     node::RememberedIdentity past;  ///< for the next start

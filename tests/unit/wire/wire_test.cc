@@ -140,6 +140,11 @@ std::vector<Message> one_of_each() {
         ClearResponse{Ref{5}, fault, WallTime{8}, {NodeId{3}, NodeId{4}}},
         SlowLogRequest{Ref{18}, seconds(600), TableId{3}, TraceId{4, 5}},
         SlowLogResponse{Ref{18}, seconds(1), 2, 3, {slow, SlowEntry{}}, {SlowEntry{}}},
+        LogRequest{Ref{19}, TableId{3}, {4, 5}, LogRequest::From::beginning, 6, Epoch{7}, 8, 9, true},
+        LogResponse{Ref{19}, fault, Epoch{7}, true, false, true, 8, seconds(1), 9, {{7, seconds(2), "key"}}},
+        WatchRequest{Ref{20}, TableId{3}, 4},
+        WatchResponse{Ref{20}, TableId{3}, 4, true},
+        WriteNotice{TableId{3}, {4, 5}, true},
     };
 }
 
@@ -267,6 +272,11 @@ TEST(WireCodec, WaitsAreSentOnlyFromProtocol13On) {
 }
 
 /// Releases up to 0.6.0 begin in protocol 1, whichever they go on in.
+TEST(WireCodec, FeedMessagesAreSentOnlyFromProtocol14On) {
+    EXPECT_FALSE(is_known(LogRequest{}, 13));
+    EXPECT_TRUE(is_known(WriteNotice{}, 14));
+}
+
 TEST(WireFrame, OfAProtocolBeforeTheOldestIsReadIfItHasOnlyGreetingsAndGossip) {
     for (const Message& message : one_of_each()) {
         const bool is_gossip = std::holds_alternative<Greeting>(message) ||

@@ -1,0 +1,19 @@
+// The position of a change feed, which comes from a client. The checksum is added here, as a hostile client would add
+// it.
+#include <cstdlib>
+
+#include "feed/position.h"
+#include "kit/bytes.h"
+#include "kit/hash.h"
+
+using namespace ashlar;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    Bytes input(reinterpret_cast<const char*>(data), size);
+    kit::Writer(input).u64(kit::hash64(input));
+    const auto position = feed::decode_position(input);
+    if (!position) return 0;
+    const auto again = feed::decode_position(feed::encode_position(*position));
+    if (!again || *again != *position) std::abort();
+    return 0;
+}

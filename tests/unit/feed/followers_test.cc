@@ -1,0 +1,196 @@
+// The call `changes` on the nodes of a cluster: what it delivers, when it begins a snapshot, and what it costs.
+#include "feed_cluster.h"
+#include "kit/text.h"
+
+namespace ashlar::test {
+namespace {
+
+using Copy = std::map<Bytes, Bytes>;
+
+class Following : public testing::Test {
+protected:
+    explicit Following(const ClusterOptions& options = {}) : cluster_(options) {
+        EXPECT_TRUE(cluster_.alter({{"changes", "1h"}}).ok());
+    }
+    Answer page(std::uint32_t node = 1) { return cluster_.finish(node, cluster_.begin(node, position_, {})).value(); }
+    void apply(const Answer& answer) {
+        ASSERT_TRUE(answer.ok()) << answer.value();
+        if (answer.followed.snapshot_begins) ++snapshots_, copy_.clear();
+        for (const Answer::One& change : answer.items) {
+            copy_.erase(change.key);
+            if (!change.values.empty()) copy_[change.key] = change.values.front();
+        }
+        delivered_ += answer.items.size();
+        position_ = answer.position;
+    }
+    void catch_up(std::uint32_t node = 1) {
+        for (int pages = 0; pages < 100 && !HasFatalFailure(); ++pages) {
+            const Answer answer = page(node);
+            apply(answer);
+            if (answer.followed.is_caught_up) return;
+        }
+        ADD_FAILURE() << "the follower did not catch up";
+    }
+    void crash(std::uint32_t node) {
+        cluster_.isolate(node);
+        cluster_.at(node).restart();
+        cluster_.bring_back(node);
+    }
+    void restart_cleanly(std::uint32_t node) {
+        cluster_.at(node).step(port::StopAsked{});
+        for (int i = 0; i < 100 && !cluster_.at(node).is_stopped; ++i) cluster_.run(milliseconds(100));
+        ASSERT_TRUE(cluster_.at(node).is_stopped);
+        crash(node);
+    }
+
+    FeedCluster cluster_;
+    Bytes position_;
+    Copy copy_;
+    std::size_t snapshots_ = 0, delivered_ = 0;
+};
+
+TEST_F(Following, BeginsWithASnapshotAndContinuesAtAnyNode) {
+    cluster_.write("a", "1");
+    cluster_.write("b", "1");
+    catch_up(1);
+    EXPECT_EQ(copy_, (Copy{{"a", "1"}, {"b", "1"}}));
+    cluster_.write("a", "2");
+    cluster_.remove("b");
+    catch_up(2);
+    catch_up(3);
+    EXPECT_EQ(copy_, (Copy{{"a", "2"}}));
+    EXPECT_EQ(snapshots_, 1u);
+    EXPECT_EQ(delivered_, 4u) << "the records of three replicas deliver a key once";
+}
+
+TEST_F(Following, AWaitingCallSendsNothingUntilAWriteEndsIt) {
+    catch_up();
+    const port::Ticket ticket = cluster_.begin(1, position_, seconds(20));
+    EXPECT_FALSE(cluster_.finish(1, ticket, seconds(1)));
+    const std::uint64_t messages = cluster_.feed_messages();
+    EXPECT_FALSE(cluster_.finish(1, ticket, seconds(10)));
+    EXPECT_EQ(cluster_.feed_messages(), messages);
+    cluster_.write("a", "1", 2);
+    apply(cluster_.finish(1, ticket, milliseconds(50)).value());
+    EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
+}
+
+TEST_F(Following, NoMessagesAreSentWhileNobodyFollows) {
+    for (int i = 0; i < 20; ++i) cluster_.write(kit::text(i), "1");
+    cluster_.run(seconds(40));
+    EXPECT_EQ(cluster_.feed_messages(), 0u);
+}
+
+TEST_F(Following, CleanRestartsAndOneCrashNeedNoSnapshot) {
+    catch_up();
+    for (const std::uint32_t node : {1u, 2u, 3u}) {
+        cluster_.write(kit::text(node), "1");
+        restart_cleanly(node);
+    }
+    crash(2);
+    catch_up();
+    EXPECT_EQ(copy_.size(), 3u);
+    EXPECT_EQ(snapshots_, 1u);
+}
+
+TEST_F(Following, TwoCrashesBeginASnapshotThatOmitsTheRemovedKeys) {
+    cluster_.write("gone", "1");
+    catch_up();
+    cluster_.remove("gone");
+    cluster_.write("kept", "1");
+    crash(2);
+    crash(3);
+    catch_up();
+    EXPECT_EQ(copy_, (Copy{{"kept", "1"}}));
+    EXPECT_EQ(snapshots_, 2u);
+}
+
+TEST_F(Following, AGapStopsCountingOnceAntiEntropyHasVerifiedTheNode) {
+    catch_up();
+    for (const std::uint32_t node : {2u, 3u}) {
+        crash(node);
+        for (int i = 0; i < 20; ++i) catch_up(), cluster_.run(seconds(5));
+    }
+    EXPECT_EQ(snapshots_, 1u);
+}
+
+TEST_F(Following, RecordsOlderThanTheSettingAreDropped) {
+    ASSERT_TRUE(cluster_.alter({{"changes", "10s"}}).ok());
+    catch_up();
+    cluster_.write("a", "1");
+    cluster_.run(seconds(15));
+    EXPECT_EQ(cluster_.at(1).host->meter().value("ashlar_change_log_bytes"), 0);
+    catch_up();
+    EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
+    EXPECT_EQ(snapshots_, 2u);
+}
+
+TEST_F(Following, AFollowerDoesNotUseUpTheRateLimitOfWriters) {
+    for (int i = 0; i < 50; ++i) cluster_.write(kit::text(i), "1");
+    ASSERT_TRUE(cluster_.alter({{"requests-a-second", "5"}}).ok());
+    apply(page());
+    apply(page());
+    ASSERT_EQ(copy_.size(), 50u);
+    EXPECT_EQ(page().failure.value().error.code, Code::overloaded);
+    cluster_.write("a", "1");
+}
+
+TEST_F(Following, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
+    catch_up();
+    const port::Ticket ticket = cluster_.begin(2, position_, seconds(20));
+    ASSERT_TRUE(cluster_.alter({{"changes", "0"}}).ok());
+    EXPECT_TRUE(cluster_.at(2).take(ticket));
+    EXPECT_EQ(page().failure.value().error.code, Code::unsupported);
+    EXPECT_LT(ledger::protocol_of(cluster_.at(1).ledger->state().agreed), wire::protocol_of_feeds);
+}
+
+class FollowingSmallLogs : public Following {
+protected:
+    static constexpr std::int64_t feed_bytes = 32 * 1024;
+    static ClusterOptions options() {
+        ClusterOptions out;
+        out.limits.feed_bytes = feed_bytes;
+        return out;
+    }
+    FollowingSmallLogs() : Following(options()) { catch_up(); }
+    void write_keys(int count) {
+        for (int i = 0; i < count; ++i) cluster_.write(kit::text(i, std::string(200, 'k')), "1");
+        cluster_.run(seconds(2));
+    }
+};
+
+TEST_F(FollowingSmallLogs, RecordsAreReadBackFromTheirFiles) {
+    write_keys(100);
+    for (const std::uint32_t node : {1u, 2u, 3u}) restart_cleanly(node);
+    catch_up();
+    EXPECT_EQ(copy_.size(), 100u);
+    EXPECT_EQ(snapshots_, 1u);
+}
+
+TEST_F(FollowingSmallLogs, AnOverflowBeginsASnapshot) {
+    write_keys(300);
+    EXPECT_LE(cluster_.at(1).host->meter().value("ashlar_change_log_bytes"), feed_bytes);
+    catch_up();
+    EXPECT_EQ(copy_.size(), 300u);
+    EXPECT_EQ(snapshots_, 2u);
+}
+
+TEST_F(FollowingSmallLogs, NoWriteFailsBecauseALogCannotBeWritten) {
+    for (const std::uint32_t node : {1u, 2u, 3u})
+        cluster_.at(node).disk.judge([](const sim::Call& call) {
+            return call.path.starts_with("feed") ? std::optional(Code::no_space) : std::nullopt;
+        });
+    write_keys(100);
+    catch_up();
+    EXPECT_EQ(copy_.size(), 100u);
+    EXPECT_EQ(snapshots_, 2u);
+}
+
+TEST(FeedSetting, IsRejectedWhileAMemberRunsAnOlderRelease) {
+    ClusterOptions options;
+    options.older = {3};
+    EXPECT_FALSE(FeedCluster(options).alter({{"changes", "1h"}}).ok());
+}
+
+}  // namespace
+}  // namespace ashlar::test

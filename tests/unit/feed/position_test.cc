@@ -1,0 +1,97 @@
+// The encoding of a position, its shares, and how it follows the members of the cluster.
+#include <gtest/gtest.h>
+
+#include "feed/gap_rules.h"
+
+namespace ashlar::feed {
+namespace {
+
+Position some_position() {
+    Position position;
+    position.cluster = 9;
+    position.table = TableId{4};
+    position.tokens = {100, 200};
+    position.is_local = position.is_behind = true;
+    position.datacentre = "east";
+    position.epoch = Epoch{6};
+    position.lost_logs = 1;
+    position.logs = {{NodeId{1}, LogCursor::State::complete, 77, Epoch{6}},
+                     {NodeId{2}, LogCursor::State::gap, 88, Epoch{5}, 80, Epoch{3}}};
+    position.snapshot = Snapshot{{150, "key"}, Epoch{4}};
+    return position;
+}
+
+TEST(Position, IsDecodedAsItWasEncoded) {
+    EXPECT_EQ(*decode_position(encode_position(some_position())), some_position());
+    EXPECT_EQ(*decode_position(encode_position({})), Position{});
+}
+
+TEST(Position, AnyDamageIsAnError) {
+    const Bytes bytes = encode_position(some_position());
+    for (std::size_t at = 0; at < bytes.size(); ++at) {
+        Bytes flipped = bytes;
+        flipped[at] ^= 1;
+        for (const View damaged : {View(flipped), View(bytes).substr(0, at)})
+            EXPECT_EQ(decode_position(damaged).error().code, Code::invalid_request) << at;
+    }
+}
+
+TEST(Position, MustNotListAMemberTwice) {
+    Position position = some_position();
+    position.logs[1].node = position.logs[0].node;
+    EXPECT_FALSE(decode_position(encode_position(position)));
+}
+
+TEST(Shares, CoverAllTokensAndSplitAtTheirBorders) {
+    for (const std::int32_t shares : {1, 3, 7, 1000}) {
+        Token next = 0;
+        for (std::int32_t share = 1; share <= shares; ++share) {
+            const TokenRange tokens = *tokens_of_share(share, shares);
+            EXPECT_EQ(tokens.first, next);
+            EXPECT_EQ(tokens.first, tokens_of_share(3 * share - 2, 3 * shares)->first);
+            next = tokens.last + 1;
+        }
+        EXPECT_EQ(next, 0u) << "the last share ends with the last token";
+    }
+    for (const auto& [share, shares] : {std::pair{0, 1}, {2, 1}, {1, 0}, {-1, -1}, {1, 65'537}})
+        EXPECT_FALSE(tokens_of_share(share, shares));
+}
+
+ledger::Agreed with_members(std::uint64_t epoch, std::initializer_list<std::uint64_t> nodes) {
+    ledger::Agreed state;
+    state.ring.epoch = Epoch{epoch};
+    for (const std::uint64_t node : nodes) state.ring.members.push_back({NodeId{node}, "east", "rack1", 1});
+    state.ring.claims = {{0, state.ring.members.front().node}};
+    state.tables.emplace_back().changes = seconds(60);
+    return state;
+}
+
+ledger::Agreed after(const ledger::Agreed& before, std::initializer_list<std::uint64_t> nodes) {
+    ledger::Agreed next = with_members(before.epoch().value + 1, nodes);
+    next.departures = before.departures;
+    ledger::note_departures(before, next);
+    return next;
+}
+
+TEST(Position, CountsAMemberThatJoinedAndLeftBetweenTwoCalls) {
+    const ledger::Agreed first = with_members(1, {1, 2});
+    Position position;
+    follow_members(position, first);
+    follow_members(position, after(after(first, {1, 2, 3}), {1, 2}));
+    EXPECT_EQ(position.lost_logs, 1u);
+    EXPECT_FALSE(position.needs_snapshot);
+}
+
+TEST(Position, NeedsASnapshotIfItIsOlderThanTheDeparturesThatAreRemembered) {
+    ledger::Agreed state = with_members(1, {1});
+    Position position;
+    follow_members(position, state);
+    for (std::uint64_t node = 2; node < 3 + ledger::Departures::most; ++node)
+        state = after(after(state, {1, node}), {1});
+    EXPECT_EQ(state.departures.list.size(), ledger::Departures::most);
+    follow_members(position, state);
+    EXPECT_TRUE(position.needs_snapshot);
+}
+
+}  // namespace
+}  // namespace ashlar::feed
