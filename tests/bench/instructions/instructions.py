@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 """Counts the instructions that servers take for a get, an update and a put, and compares them with what is recorded.
 
-    tests/bench/instructions/instructions.py [--build DIR] [--nodes 1|3] [--renew] [--keep FOLDER]
+    tests/bench/instructions/instructions.py [--build DIR] [--nodes 1|3] [--feed] [--renew] [--keep FOLDER]
 
 An update names the context of the last write of its key; a put replaces whatever is stored. Real daemons run under valgrind,
 and one client sends one request after the other, so other load changes the counts by less than a hundredth. Ends with 1 if
 one has grown by more than 5 %. --renew records the figures of this build; --keep leaves callgrind's profiles in a folder.
 With --nodes 3 the sum of all is printed and not compared: what nodes tell each other by the clock changes it by a tenth.
+--feed gives the table a change feed, and also only prints the figures.
 """
 
 import argparse
@@ -75,7 +76,7 @@ class Counted:
         return total
 
 
-def measure(nodes: int, folder: str, verbose: bool) -> dict[str, int]:
+def measure(nodes: int, folder: str, verbose: bool, has_feed: bool) -> dict[str, int]:
     """Instructions for one request of each kind."""
     import client  # type: ignore[import]
     from cluster import Cluster  # type: ignore[import]
@@ -89,7 +90,7 @@ def measure(nodes: int, folder: str, verbose: bool) -> dict[str, int]:
         counted = Counted(cluster.daemons, folder)
         cluster.start()
         # Under valgrind on a busy machine, many requests would be recorded as slow. Builds before 0.10.0 reject this setting.
-        Cli(cluster.daemons[0])("table", "alter", "default", "--slow-ms", "3600000")
+        Cli(cluster.daemons[0])("table", "alter", "default", "--slow-ms", "3600000", *(["--changes", "1h"] if has_feed else []))
         with cluster.store(0) as store:
             contexts = {b"key:%d" % number: b"" for number in range(KEYS)}
 
@@ -137,6 +138,7 @@ def main() -> int:
     words = argparse.ArgumentParser(description="Instructions of all servers for a get, an update and a put.")
     words.add_argument("--build", default=os.path.join(ROOT, "build"))
     words.add_argument("--nodes", type=int, choices=(1, 3), default=1)
+    words.add_argument("--feed", action="store_true", help="count in a table with a change feed")
     words.add_argument("--renew", action="store_true", help="record what is counted")
     words.add_argument("--keep", metavar="FOLDER", help="leave callgrind's profiles there, and print each round")
     given = words.parse_args()
@@ -157,12 +159,14 @@ def main() -> int:
         os.makedirs(given.keep, exist_ok=True)
     folder = tempfile.mkdtemp(prefix="ashlar-instructions.", dir=given.keep)
     try:
-        now = measure(given.nodes, folder, given.keep is not None)
+        now = measure(given.nodes, folder, given.keep is not None, given.feed)
     finally:
         if not given.keep:
             shutil.rmtree(folder)
     if given.nodes == 3:
         print("three nodes: %s" % now)
+    elif given.feed:
+        print("with a change feed: %s" % now)
     elif given.renew:
         with open(RECORDED, "w", encoding="utf-8") as text:
             text.write(json.dumps({"built with": made, "instructions": now}, indent=2) + "\n")
