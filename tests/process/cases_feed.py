@@ -234,9 +234,9 @@ class Failures(WholeCluster):
         cli, keys = cli_of(self.cluster.daemons[0]), ["seat-%d" % number for number in range(24)]
         ok(cli, "table", "create", "seats", "--resolver", "serial", "--changes", "1h")
         self.cluster.wait_table("seats")
+        position = self.workspace.file("seats.position")
+        caught_up(cli, "seats", "--position", position)
         fill(cli, "seats", keys)
-        follower = Background(self, cli, "follow", "seats", "--timeout", "1s")
-        follower.wait_for("the snapshot's end", lambda: END in follower.documents())
         self.cluster.pause(1)
         self.cluster.pause(2)
         # The first node stores these values for the keys that it leads, and records them in its change log.
@@ -244,13 +244,14 @@ class Failures(WholeCluster):
         with self.cluster.store(0) as store, contextlib.suppress(StoreError):
             written = store.multi_put(MultiPutRequest(table="seats", items=items, options=RequestOptions(timeout_ms=500)))
             self.assertTrue(all(item.error_code for item in written.items))
+        follower = Background(self, cli, "follow", "seats", "--position", position, "--timeout", "5s")
         follower.wait_for("a failed read", lambda: "retrying" in follower.errors())
-        self.assertNotIn("doubtful", "".join(follower.lines()))
+        self.assertEqual(follower.lines(), [])
         self.cluster.heal()
 
         def is_current():
             with self.cluster.store(0) as store:
                 found = store.multi_get(MultiGetRequest(table="seats", keys=[key.encode() for key in keys])).items
             held = replayed(follower.documents())
-            return [[one.value.decode() for one in item.values or []] for item in found] == [[held[key]["value"]] for key in keys]
+            return [[one.value.decode() for one in item.values or []] for item in found] == [[held.get(key, {}).get("value")] for key in keys]
         follower.wait_for("what reads return", is_current)
