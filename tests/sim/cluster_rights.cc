@@ -124,7 +124,8 @@ void Cluster::wait_as_user() {
         if (answer.kind != OwnedAnswer::Kind::reply) return;
         const Users::User& now = users_.users[user];
         if (before.reads.changes + before.revoked.changes == now.reads.changes + now.revoked.changes &&
-            is_let_in(before.reads, before.revoked, place) == false && is_let_in(now.reads, now.revoked, place) == false)
+            is_let_in(before.reads, before.revoked, place) == false &&
+            is_let_in(now.reads, now.revoked, place) == false)
             return complain(kit::text("n", place, " allowed ", order.user, " to wait without the read permission"));
         order.position = answer.position;
         order.following.wait = FeedContext::longest_wait;
