@@ -35,7 +35,7 @@ bool carries_state(const wire::Message& message) {
 
 TEST(LargeCluster, TheStateReachesEachNodeOnceUnlessItSpeaksAnOlderProtocol) {
     const NodeId older{12};
-    Crowd all(5, [&](TestNode& node) { node.protocol -= node.id == older ? 1 : 0; });
+    Crowd all(5, [&](TestNode& node) { node.protocol = node.id == older ? 12 : node.protocol; });
     all.seated[4]->ledger_takes = milliseconds(50);
     std::map<NodeId, int> states;
     all.tap = [&](NodeId, NodeId to, const wire::Message& message, std::size_t) {
@@ -121,7 +121,7 @@ TEST(LargeCluster, TheStateIsCompactOnlyIfTheClusterIsLargeAndEveryMemberReadsTh
 
     Crowd all(3, [](TestNode& node) {
         node.rules.compact_from = 3 * 8;
-        node.protocol -= node.id == NodeId{12} ? 1 : 0;
+        if (node.id == NodeId{12}) node.protocol = 12;
     });
     ASSERT_TRUE(all.create(0, "t"));
     EXPECT_EQ(ledger::format_of(all.newest()), 1u);
