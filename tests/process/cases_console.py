@@ -398,10 +398,12 @@ class Changing(Browsed):
             window.fetch = (url, asked) => {
               if (asked?.method !== 'POST') return ask(url, asked);
               window.fetch = ask;
-              return new Promise((_, lost) => setTimeout(() => lost(new TypeError('Failed to fetch')), 1000));
+              return new Promise((_, lost) => { window.loseOrder = () => lost(new TypeError('Failed to fetch')) });
             }""")
         browser.click(".begin button.main")
         browser.until("Starting", ".outcome")
+        browser.wait("Boolean(window.loseOrder)")
+        browser.run("window.loseOrder()")
         browser.until("Failed: the node cannot be reached", ".outcome")
         browser.click(".begin button.main")
         browser.until("n4 ", ".outcome")
