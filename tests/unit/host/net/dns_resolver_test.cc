@@ -96,7 +96,7 @@ TEST(DnsResolver, WhileOneNameHangsOthersAreSpokenTo) {
     EXPECT_TRUE(hears(second, first, second.background_at(), 2));
     // A message that waits for the address is dropped like any other that cannot be sent in time.
     EXPECT_TRUE(wait_for([&] { return first.figure("background_dropped") == 1; }));
-    EXPECT_TRUE(first.log().says("its host name is being resolved"));
+    EXPECT_TRUE(wait_for([&] { return first.log().says("its host name is being resolved"); }));
     const std::string late = with_port_of("slow.example", second);
     names->release();
     EXPECT_TRUE(hears(second, first, late, 3));

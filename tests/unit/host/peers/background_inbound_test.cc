@@ -46,7 +46,7 @@ TEST(BackgroundInbound, MoreConnectionsThanOneAddressMayHaveAreEnded) {
     for (int n = 0; n < 12; ++n) all.emplace_back(node.background_at());
     ASSERT_TRUE(wait_for([&] { return node.figure("background_refused_connections_per_address") > 0; }));
     EXPECT_TRUE(all.back().is_closed());
-    EXPECT_TRUE(node.log().says("too many connections (limits.peer_connections)"));
+    EXPECT_TRUE(wait_for([&] { return node.log().says("too many connections (limits.peer_connections)"); }));
     all.clear();
     ASSERT_TRUE(wait_for([&] { return node.figure("background_open") == 0; }));
     PeerNode other({.node = 2});

@@ -207,7 +207,7 @@ TEST(Background, ADialThatHangsIsGivenUpAndTriedAgain) {
     const BlackHole hole;
     ASSERT_TRUE(a.whisper(hole.address(), 1));
     EXPECT_TRUE(wait_for([&] { return a.figure("background_dial_failed") >= 2; }));
-    EXPECT_TRUE(a.log().says("cannot be reached: no response"));
+    EXPECT_TRUE(wait_for([&] { return a.log().says("cannot be reached: no response"); }));
 }
 
 TEST(Background, WhoSendsNothingIsClosed) {

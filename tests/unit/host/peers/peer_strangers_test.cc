@@ -156,7 +156,7 @@ TEST_F(PeerStrangers, AnOlderAndANewerNodeAreGreetedOrRefusedByTheirRanges) {
     PeerSelf too_old = guise(68);
     too_old.greeting.protocol_min = too_old.greeting.protocol_max = 0;
     refused("refused_protocol", greeting_frame(too_old));
-    EXPECT_TRUE(station_.log().says("supports protocol versions 0 to 0, " + ours));
+    EXPECT_TRUE(wait_for([&] { return station_.log().says("supports protocol versions 0 to 0, " + ours); }));
 }
 
 TEST_F(PeerStrangers, ASecondGreetingOrNoMessageEndsTheLink) {
