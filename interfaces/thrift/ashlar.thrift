@@ -30,7 +30,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 9
+const i32 API_VERSION = 10
 
 /** The `status` of a successful response or batch item. */
 const i32 STATUS_OK = 1
