@@ -3,7 +3,7 @@
 package ashlar
 
 const (
-	apiVersion           = 9
+	apiVersion           = 10
 	errorInvalidRequest  = 1
 	errorUnavailable     = 2
 	errorTimedOut        = 3
