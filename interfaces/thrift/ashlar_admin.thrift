@@ -82,6 +82,8 @@ struct NodeStanding {
   30: optional string machine
   /** The host:port of its admin API. Absent if it runs 0.9.2 or earlier, or has not been heard from. */
   31: optional string admin_address
+  /** Whether a sync on its disk has not completed for several seconds. Absent if it runs 0.11.0 or earlier, or is down. */
+  32: optional bool disk_hangs
 }
 
 /** The progress of anti-entropy for the partitions of one table that this node holds. */
@@ -1018,12 +1020,14 @@ struct CheckStopResponse {
   1: i32 status
   /** Why the nodes must not be stopped now, one sentence each. Empty if they are safe to stop. */
   2: list<string> reasons
-  /** True if waiting will not help, because a reason would hold even if all members were healthy. */
+  /** True if waiting will not make the nodes safe to stop, because a reason would hold even if all members were healthy. */
   3: bool lasting
   /** Messages for people that do not affect the result. */
   4: list<string> notes
   /** All members except force-removed ones, sorted by name. */
   5: list<CheckedMember> members
+  /** The reasons that are worth waiting for, even if another one is lasting. Nodes before 0.12.0 do not send this. */
+  6: optional list<string> passing_reasons
 }
 
 service AshlarAdmin {

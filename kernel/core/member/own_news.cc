@@ -10,7 +10,7 @@ auto news_fields(const wire::RosterEntry& e) {
         std::tie(e.name, e.datacentre, e.rack, e.machine, e.machine_nodes, e.disk_device, e.capacity),
         std::tie(e.clients_at, e.link_at, e.background_at, e.http_at, e.admin_at),
         std::tie(e.protocol_min, e.protocol_max, e.parts, e.settings, e.formats),
-        std::tie(e.stopping, e.accuses, e.counters, e.disk, e.known, e.expect, e.join),
+        std::tie(e.stopping, e.accuses, e.counters, e.disk, e.alarms, e.known, e.expect, e.join),
         std::tuple(e.epoch.value == 0, e.refilling_milli == 0, e.filling_milli == 0, e.busy_milli == 0));
 }
 

@@ -21,6 +21,7 @@ void keep_unsaid(const wire::RosterEntry& known, wire::RosterEntry& newer) {
         newer.machine_nodes = known.machine_nodes;
         newer.disk_device = known.disk_device;
     }
+    if (!newer.has(wire::Alarm::reported) && newer.incarnation == known.incarnation) newer.alarms = known.alarms;
     if (newer.disk != wire::DiskRoom::unsaid) return;
     newer.disk = known.disk;
     newer.disk_free_bytes = known.disk_free_bytes;

@@ -164,7 +164,8 @@ struct StopReport {
     std::vector<std::string> reasons;  ///< why the nodes must not be stopped; empty if they can be
     bool lasting = false;              ///< one of the reasons would hold even if all members were healthy
     std::vector<std::string> notes;
-    std::vector<Member> members;  ///< sorted by name
+    std::vector<Member> members;                 ///< sorted by name
+    std::vector<std::string> passing_reasons{};  ///< the reasons that can go away without an operator's decision
 };
 
 using AdminAnswer = std::variant<TableChanged, ClusterChanged, JobStarted, Explanation, RingReport, Checkpoint,

@@ -381,6 +381,7 @@ struct ConditionResponse {
     bool is_volatile = false;           ///< its storage engine loses all data when the node stops
     std::vector<NodeId> behind = {};    ///< nodes that it knows to have missed writes
     std::vector<NodeId> suspects = {};  ///< members that it considers suspect or down
+    bool disk_hangs = false;            ///< a sync that it made for this check has not completed; since protocol 15
 };
 
 /// The order is the number on the wire (codec.h): only ever append.

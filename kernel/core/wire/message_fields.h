@@ -304,6 +304,10 @@ void roster_fields(Io& io, E& e) {
     } else {
         io.lacks(e.admin_at, e.news_age);
     }
+    if (io.speaks(protocol_of_alarms))
+        io.u32(e.alarms);
+    else
+        io.lacks(e.alarms);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const GossipDelta*) {
@@ -452,6 +456,10 @@ void fields(Io& io, M& m, const ConditionResponse*) {
         io.flag(*flag);
     for (auto* nodes : {&m.behind, &m.suspects})
         io.list(*nodes, sizeof(std::uint64_t), members_max, [](Io& one, auto& node) { one.word(node.value); });
+    if (io.speaks(protocol_of_alarms))
+        io.flag(m.disk_hangs);
+    else
+        io.lacks(m.disk_hangs);
 }
 template <class Io, class M>
 void fields(Io& io, M& m, const HintsRequest*) {

@@ -86,6 +86,16 @@ struct HeartbeatMark {
     std::uint16_t news_age = 0;  ///< the newest version is this many heartbeats older than `heartbeat`
     std::uint16_t lag = 0;       ///< the version that the sender holds is this many heartbeats older still
 };
+/// From this protocol on, nodes report their alarms, and confirm with a sync that their disk works.
+inline constexpr std::uint8_t protocol_of_alarms = 15;
+/// A problem that only the affected node can observe, and that the status of every node should show. Each is one bit
+/// of RosterEntry::alarms. Unknown bits are passed on and otherwise ignored.
+enum class Alarm : std::uint32_t {
+    reported = 1,          ///< Not a problem. Without this bit, the others are unknown.
+    disk_hangs = 2,        ///< A sync has not completed for several seconds.
+    connections_full = 4,  ///< New clients are being refused because of limits.connections.
+    audit_fails = 8,       ///< The audit file cannot be written.
+};
 /// All a node says of itself; written by that node only, passed on by all.
 struct RosterEntry {
     NodeId node;
@@ -142,6 +152,10 @@ struct RosterEntry {
     // Since protocol 13.
     std::string admin_at;        ///< The host:port of its admin API, or empty if it does not say.
     std::uint32_t news_age = 0;  ///< the entry last had news this many heartbeats ago
+    // Since protocol 15.
+    std::uint32_t alarms = 0;  ///< A set of Alarm bits.
+
+    bool has(Alarm alarm) const { return (alarms & static_cast<std::uint32_t>(alarm)) != 0; }
 };
 
 }  // namespace ashlar::wire
