@@ -32,7 +32,7 @@ Result<void> HintScan::walk() {
         if (owner_.value != 0 && hint->owner != owner_) break;
         if (!record->open()) continue;
         if (hint->is_mark()) {
-            if (owner_.value == 0) marks.push_back(Mark{hint->owner, hint->key.table, hint->key.token});
+            if (owner_.value == 0) marks.push_back(Mark{hint->owner, hint->key.table, hint->key.token, record->bytes});
             continue;
         }
         Count& count = counts[hint->owner];

@@ -50,6 +50,7 @@ public:
         NodeId owner;
         TableId table;
         Token token = 0;
+        Token last = 0;  ///< 0 if an earlier release wrote the mark
     };
     std::vector<Mark> marks;        ///< of all owners; only when no owner is given
     std::uint64_t unreadable = 0;   ///< open records whose entry cannot be read: they stay open

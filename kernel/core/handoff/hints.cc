@@ -37,15 +37,16 @@ void take(Hints::Account& account, std::uint64_t bytes) {
     account.bytes -= std::min(account.bytes, bytes);
 }
 
-/// Whether every owner that serves reads of the hint's key was force-removed. The hint may then be the only copy of an
-/// acknowledged write, and it stays here until a living node has taken the partition over. Future owners must not get
-/// it earlier, because a later plan may choose other nodes, and they would discard it.
+/// Whether every owner that serves reads of the hint's key was force-removed, or the table has no owners left. The
+/// hint may then be the only copy of an acknowledged write, and it stays here until a living node has taken the
+/// partition over. Future owners must not get it earlier, because a later plan may choose other nodes, and they would
+/// discard it.
 bool awaits_owner(tables::Catalogue& catalogue, const OpenHint& hint) {
     tables::ServedTable* table = catalogue.find(hint.table);
     if (table == nullptr || hint.entry.empty()) return false;
     const Walk& walk = table->placement->walk(hint.token);
-    return walk.owners != 0 && std::none_of(walk.nodes.begin(), walk.nodes.begin() + walk.owners,
-                                            [&catalogue](NodeId owner) { return catalogue.may_own(owner); });
+    return std::none_of(walk.nodes.begin(), walk.nodes.begin() + walk.owners,
+                        [&catalogue](NodeId owner) { return catalogue.may_own(owner); });
 }
 
 }  // namespace
@@ -153,6 +154,7 @@ void Hints::pump(const port::Turn& turn) {
     const bool changed = members_changes_ != members_.changes();
     members_changes_ = members_.changes();
     if (std::exchange(epoch_, catalogue_.ring()->epoch) != catalogue_.ring()->epoch) forget_replaced();
+    split_marks();
     for (auto& [owner, queue] : queues_) {
         if (!queue.in_flight.empty() && queue.answer_by <= turn.now.steady) {
             // The hints or their acknowledgements were lost. The records are still open, so a later scan finds them.
@@ -218,8 +220,11 @@ void Hints::count_all(const port::Turn& turn) {
         else
             unread_.clear();
         for (const auto& [owner, count] : scan->counts) queues_[owner].open = true;
-        for (const HintScan::Mark& mark : scan->marks)
-            queues_[mark.owner].missed.try_emplace({mark.table, mark.token}, pumped_at_);
+        for (const HintScan::Mark& mark : scan->marks) {
+            const Token last = mark.last != 0 ? mark.last : partition_around(mark.token).last;
+            if (queues_[mark.owner].missed.try_emplace({mark.table, mark.token}, Mark{last, pumped_at_}).second)
+                marks_split_in_ = {};
+        }
         bytes_ = 0;
         counted_ = true;
         for (auto& [owner, queue] : queues_) {

@@ -63,6 +63,11 @@ public:
     std::size_t known_owners() const { return queues_.size(); }
 
 private:
+    /// Says that an owner lacks writes in a range of tokens, which begins with the token in the mark's key.
+    struct Mark {
+        Token last = 0;
+        Instant at;  ///< when a write was last missed there
+    };
     struct Queue {
         Account account;
         Bytes cursor;  ///< the next scan begins behind this record
@@ -72,11 +77,11 @@ private:
         Account added;              ///< stored since this pass began
         Account added_since_count;  ///< stored since the last count of all hints began
         Instant pass_ended{0};
-        std::uint64_t held_up = 0;                    ///< open hints of this pass that cannot be delivered
-        std::vector<OpenHint> ready;                  ///< read and not yet sent; the last is sent first
-        std::map<std::uint64_t, OpenHint> in_flight;  ///< in flight, by ref
-        std::vector<OpenHint> acknowledged;           ///< acknowledged, but the engine refused to close the record
-        std::map<std::pair<TableId, Token>, Instant> missed;  ///< partitions with missed writes, and when last marked
+        std::uint64_t held_up = 0;                         ///< open hints of this pass that cannot be delivered
+        std::vector<OpenHint> ready;                       ///< read and not yet sent; the last is sent first
+        std::map<std::uint64_t, OpenHint> in_flight;       ///< in flight, by ref
+        std::vector<OpenHint> acknowledged;                ///< acknowledged, but the engine refused to close the record
+        std::map<std::pair<TableId, Token>, Mark> missed;  ///< by table and first token
         std::size_t bytes_in_flight = 0;
         Instant answer_by;  ///< timeout of the hints in flight
         Instant not_before{0};
@@ -102,6 +107,9 @@ private:
     bool hold_for_next_owner(Queue& queue, const OpenHint& hint);
     void reroute(const port::Turn& turn, Queue& queue);
     void mark_missed(NodeId owner, const EntryKey& key);
+    TokenRange partition_around(Token token) const;
+    bool add_mark(Queue& queue, TableId table, const TokenRange& tokens, Instant at);
+    void split_marks();
     tables::HintWrite mark_of(NodeId owner, const std::pair<TableId, Token>& where) const;
     void note(const std::vector<tables::HintWrite>& marks);
     bool store_for_current_owners(const OpenHint& hint);
@@ -132,6 +140,7 @@ private:
     std::uint64_t refs_ = 0;
     std::uint64_t members_changes_ = 0;  ///< as of the last check for owners that are back
     Epoch epoch_;                        ///< as of the last check for owners that have left
+    Epoch marks_split_in_;               ///< no mark spans several partitions of this epoch's ring
     Instant count_at_{0};                ///< next count of all records; port::never: only on demand
     Instant counted_at_{0};
     Instant pumped_at_{0};

@@ -1,5 +1,6 @@
 // Marks partitions in which an owner misses writes: their hints exceeded the limit, or were lost with a bad block. A
-// mark stays until anti-entropy has proven that all owners hold the same data there.
+// mark stays until anti-entropy has proven that all owners hold the same data there. When a partition is split, so is
+// its mark, because a proof for one part says nothing about the others.
 #include "handoff/hints.h"
 #include "kit/text.h"
 
@@ -8,14 +9,45 @@ namespace ashlar::handoff {
 /// A mark is durable like a hint. There is one per partition at most, so no limit applies.
 void Hints::mark_missed(NodeId owner, const EntryKey& key) {
     dropped_.add();
-    const Token token = catalogue_.partition_of(key.token);
-    if (!queues_[owner].missed.insert_or_assign({key.table, token}, pumped_at_).second) return;
-    note({mark_of(owner, {key.table, token})});
+    const TokenRange tokens = partition_around(key.token);
+    if (add_mark(queues_[owner], key.table, tokens, pumped_at_)) note({mark_of(owner, {key.table, tokens.first})});
+}
+
+TokenRange Hints::partition_around(Token token) const {
+    const Ring& ring = *catalogue_.ring();
+    return ring.claims.empty() ? TokenRange{} : ring.range_of(ring.partition_of(token));
+}
+
+/// Returns whether the mark is new or has grown, and must therefore be stored.
+bool Hints::add_mark(Queue& queue, TableId table, const TokenRange& tokens, Instant at) {
+    const auto [place, is_new] = queue.missed.try_emplace({table, tokens.first}, Mark{tokens.last, at});
+    Mark& mark = place->second;
+    const bool grows = mark.last < tokens.last;
+    mark = {std::max(mark.last, tokens.last), std::max(mark.at, at)};
+    return is_new || grows;
+}
+
+/// Gives each partition that a mark covers a mark of its own. The stored record of the first one keeps its whole
+/// range, so a crash before the new records are durable loses nothing.
+void Hints::split_marks() {
+    if (std::exchange(marks_split_in_, catalogue_.ring()->epoch) == catalogue_.ring()->epoch) return;
+    std::vector<tables::HintWrite> records;
+    for (auto& [owner, queue] : queues_) {
+        // The loop also visits the marks that it adds, and splits them further.
+        for (auto& [where, mark] : queue.missed) {
+            const Token last = partition_around(where.second).last;
+            if (mark.last <= last) continue;
+            const TokenRange rest{last + 1, std::exchange(mark.last, last)};
+            if (add_mark(queue, where.first, rest, mark.at))
+                records.push_back(mark_of(owner, {where.first, rest.first}));
+        }
+    }
+    if (!records.empty()) note(records);
 }
 
 tables::HintWrite Hints::mark_of(NodeId owner, const std::pair<TableId, Token>& where) const {
-    return tables::HintWrite::pending(tables::HintKey{owner, EntryKey{where.second, where.first, {}}}, {},
-                                      engine_.applied() + 1);
+    const TokenRange tokens{where.second, queues_.at(owner).missed.at(where).last};
+    return tables::HintWrite::mark(owner, where.first, tokens, engine_.applied() + 1);
 }
 
 void Hints::note(const std::vector<tables::HintWrite>& marks) {
@@ -30,11 +62,11 @@ void Hints::lost(const std::vector<std::pair<TableId, Token>>& partitions) {
     if (!all_delivered())
         for (const auto& [table, token] : partitions)
             for (const NodeId owner : catalogue_.owners(table, token))
-                if (owner != members_.self().node) queues_[owner].missed.insert_or_assign({table, token}, pumped_at_);
+                if (owner != members_.self().node) add_mark(queues_[owner], table, partition_around(token), pumped_at_);
     // The marks are stored beside the hints, so the lost block may have held some of them: write them again.
     std::vector<tables::HintWrite> marks;
     for (const auto& [owner, queue] : queues_)
-        for (const auto& [where, at] : queue.missed) marks.push_back(mark_of(owner, where));
+        for (const auto& [where, mark] : queue.missed) marks.push_back(mark_of(owner, where));
     if (!marks.empty()) note(marks);
     count_at_ = pumped_at_;
 }
@@ -81,17 +113,18 @@ bool Hints::readable_are_delivered() const {
 std::vector<std::pair<TableId, Token>> Hints::missed() const {
     std::vector<std::pair<TableId, Token>> out;
     for (const auto& [owner, queue] : queues_)
-        for (const auto& [where, at] : queue.missed) out.push_back(where);
+        for (const auto& [where, mark] : queue.missed) out.push_back(where);
     return out;
 }
 
 void Hints::forget_missed(TableId table, const TokenRange& tokens, Instant then) {
+    split_marks();
     for (auto& [owner, queue] : queues_) {
         for (auto at = queue.missed.lower_bound({table, tokens.first});
              at != queue.missed.end() && at->first.first == table && at->first.second <= tokens.last;) {
             const EntryKey marked{at->first.second, table, {}};
             // A newer mark may stand for a write that was not compared.
-            if (then <= at->second) {
+            if (then <= at->second.at) {
                 ++at;
                 continue;
             }

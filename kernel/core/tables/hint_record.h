@@ -10,7 +10,8 @@
 //
 // If there is no space for a record, a mark remains: a record without a key, whose token is the first of the partition.
 // It says that the owner lacks writes there, until its replicas were compared. This only happens to writes that counted
-// towards no quorum.
+// towards no quorum. In a mark, `bytes` is the last token of the partition, which may be split before it is compared.
+// Releases before 0.12.0 write 0 there.
 #pragma once
 
 #include <algorithm>
@@ -63,6 +64,11 @@ public:
     /// `entry` is what the owner lacks. `sequence` is the one that the engine will give to the batch with both.
     static HintWrite pending(const HintKey& hint, View entry, Sequence sequence) {
         return HintWrite(encode_hint_key(hint), HintRecord{sequence, 0, hint.key.key.size() + entry.size()});
+    }
+    /// Marks that `owner` lacks writes somewhere in `tokens`.
+    static HintWrite mark(NodeId owner, TableId table, const TokenRange& tokens, Sequence sequence) {
+        return HintWrite(encode_hint_key({owner, EntryKey{tokens.first, table, {}}}),
+                         HintRecord{sequence, 0, tokens.last});
     }
     /// `where` is the record's key. The owner has acknowledged all up to `sequence`.
     static HintWrite delivered(Bytes where, Sequence sequence) {

@@ -94,7 +94,6 @@ enum class Alarm : std::uint32_t {
     reported = 1,          ///< Not a problem. Without this bit, the others are unknown.
     disk_hangs = 2,        ///< A sync has not completed for several seconds.
     connections_full = 4,  ///< New clients are being refused because of limits.connections.
-    audit_fails = 8,       ///< The audit file cannot be written.
 };
 /// All a node says of itself; written by that node only, passed on by all.
 struct RosterEntry {

@@ -19,7 +19,14 @@ public:
         thread_local SyncTimes* times = nullptr;
         return times;
     }
+    /// Notes that a sync begins. It lasts until the next call of add().
+    void begin(Instant now) { pending_since_us_.store(now.us, std::memory_order_relaxed); }
+    /// Whether a sync that began before this moment is still running. Any thread.
+    bool is_pending_since(Instant moment) const {
+        return pending_since_us_.load(std::memory_order_relaxed) < moment.us;
+    }
     void add(Duration took) {
+        pending_since_us_.store(INT64_MAX, std::memory_order_relaxed);
         const std::int64_t us = took.us < 0 ? 0 : took.us;
         buckets_[latency_bucket(us)].fetch_add(1, std::memory_order_relaxed);
         sum_us_.fetch_add(static_cast<std::uint64_t>(us), std::memory_order_relaxed);
@@ -35,6 +42,7 @@ public:
 private:
     std::array<std::atomic<std::uint64_t>, latency_buckets> buckets_{};
     std::atomic<std::uint64_t> sum_us_{0};
+    std::atomic<std::int64_t> pending_since_us_{INT64_MAX};
 };
 
 }  // namespace ashlar::host

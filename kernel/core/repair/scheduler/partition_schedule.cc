@@ -88,9 +88,9 @@ void PartitionSchedule::inherit(GroupState& group, const PartitionSchedule& befo
         for (const std::size_t replication : replications) {
             const std::size_t at = before.map_.ring->partition_of(tokens.first);
             const std::uint32_t from = before.map_.replications[replication].at[at];
-            if (from == PartitionGroups::none || before.map_.ring->range_of(at) != tokens) {
-                is_new = true;
-            } else if (seen.insert(from).second) {
+            is_new = is_new || from == PartitionGroups::none || before.map_.ring->range_of(at) != tokens;
+            // The parts of a split partition keep its age and its priority, although they count as not yet verified.
+            if (from != PartitionGroups::none && seen.insert(from).second) {
                 Comparison one = before.groups_[from];
                 change_owners(one, group.owners, now);
                 if (known)
