@@ -1,7 +1,7 @@
 """Nodes of released states and of today's in one cluster: rings, orders, contexts, hints, and an upgrade under load.
 
-The released programs are made by tools/released. Most cases run the last release; ASHLAR_RELEASED names a build directory of another,
-such as 0.4.0. Some also run 0.6.0. The cases about what older releases lack are in cases_mixed_older.py.
+The released programs are made by tools/released. These cases run the last release, unless ASHLAR_RELEASED names the build directory of
+another. The other files named cases_mixed_*.py run earlier releases, and test the features that those lack.
 """
 
 import contextlib
@@ -11,6 +11,7 @@ import shutil
 import unittest
 
 from cases_crdt import increment
+from cases_feed import caught_up, fill
 from cases_tls_nodes import keys
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
@@ -20,6 +21,7 @@ from traffic import ALL, TWO, Traffic, lost, missing, value_of
 
 LATEST = os.path.join(ROOT, "build-released-latest")
 OLD = os.path.abspath(os.environ.get("ASHLAR_RELEASED", LATEST))
+V0_8 = os.path.join(ROOT, "build-released-0.8.0")
 V0_6 = os.path.join(ROOT, "build-released-0.6.0")
 NEW = BUILD
 QUORUM = RequestOptions(consistency=Consistency(level=constants.LEVEL_QUORUM))
@@ -325,19 +327,6 @@ class Upgrade(Mixed):
         cluster.wait_settled()
 
 
-class ServingBeside06(Serving):
-    old = V0_6
-
-
-class TokensBeside06(Tokens):
-    old = V0_6
-
-
-class UpgradeFrom06(Upgrade):
-    old = V0_6
-    can_go_back = False
-
-
 class Latest(Mixed):
     old = LATEST
 
@@ -357,3 +346,18 @@ class Latest(Mixed):
         for reader in range(3):
             with cluster.store(reader) as store:
                 self.assertEqual(lost(store, [b"by 0", b"by 1", b"by 2"], ALL), [])
+
+    def test_a_follower_continues_at_the_other_release_without_a_snapshot(self):
+        cluster = self.cluster(OLD, NEW, OLD)
+        position = cluster.workspace.file("position")
+        made = Cli(cluster.daemons[1])("table", "create", "events", "--changes", "1h")
+        self.assertEqual(made.returncode, 0, made.stderr)
+        cluster.wait_table("events")
+        caught_up(Cli(cluster.daemons[0], build=LATEST), "events", "--position", position)
+        for node, build in (1, NEW), (0, NEW), (1, LATEST), (2, LATEST):
+            cli = Cli(cluster.daemons[node], build=build)
+            written = {"%d-%d-%d" % (node, build == NEW, number) for number in range(20)}
+            fill(cli, "events", written)
+            lines = caught_up(cli, "events", "--position", position)
+            self.assertEqual([line for line in lines if "snapshot" in line], [])
+            self.assertLessEqual(written, {line["key"] for line in lines})

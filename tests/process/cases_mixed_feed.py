@@ -1,14 +1,14 @@
-"""Watches and change feeds beside a node of the last release, which has neither (cases_mixed.py)."""
+"""Watches and change feeds beside a node of 0.8.0, which has neither (cases_mixed.py)."""
 
 from cases_feed import caught_up
 from cases_mirror import into
 from cases_mixed import NEW, OLD, load_tests  # noqa: F401
-from cases_mixed_latest import BesideTheLastRelease
+from cases_mixed_serial import Beside08
 from followers import Background, exported
 from harness import Cli, Workspace, wait_until
 
 
-class Feeds(BesideTheLastRelease):
+class Feeds(Beside08):
     old = OLD
 
     def test_a_watch_works_and_a_feed_waits_for_the_upgrade(self):

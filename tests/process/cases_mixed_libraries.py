@@ -1,13 +1,13 @@
-"""Today's client libraries with a node of the last release, which can neither wait for a write nor serve a change feed."""
+"""Today's client libraries with a node of 0.8.0, which can neither wait for a write nor serve a change feed."""
 
 from cases_libraries import Program, programs
 from cases_mixed import OLD, load_tests  # noqa: F401
-from cases_mixed_latest import BesideTheLastRelease
+from cases_mixed_serial import Beside08
 from client import constants
 from harness import Cli, Workspace, wait_until
 
 
-class WithoutWaits(BesideTheLastRelease):
+class WithoutWaits(Beside08):
     old = OLD
 
     def connected(self, command, node):

@@ -1,7 +1,7 @@
-"""Engine conversions and renamed tables beside nodes of the last release (cases_mixed.py)."""
+"""Engine conversions and renamed tables beside nodes of 0.8.0 (cases_mixed.py)."""
 
 from cases_mixed import NEW, OLD, load_tests  # noqa: F401
-from cases_mixed_latest import BesideTheLastRelease
+from cases_mixed_serial import Beside08
 from conversion import OTHER, convert, fill, plugins_with
 from harness import Cli, wait_until
 from traffic import ALL, lost
@@ -9,7 +9,7 @@ from traffic import ALL, lost
 KEYS = [b"key-%d" % number for number in range(300)]
 
 
-class Migrations(BesideTheLastRelease):
+class Migrations(Beside08):
     old = OLD
 
     def test_released_nodes_follow_a_rename(self):

@@ -2,14 +2,36 @@
 
 import os
 
+import cases_mixed
 import seats
-from cases_mixed import NEW, OLD, SMALL, V0_6, Mixed, load_tests  # noqa: F401
+from cases_mixed import NEW, OLD, SMALL, V0_6, V0_8, Mixed, load_tests  # noqa: F401
 from cases_tls_nodes import SecureCluster, UnderLoad, keys
 from client import *  # noqa: F403
 from harness import ROOT, Cli, Workspace, wait_until
 from traffic import ALL, TWO, missing, value_of
 
 TOO_OLD = os.path.join(ROOT, "build-released-0.2.0")
+
+
+class ServingBeside08(cases_mixed.Serving):
+    old = V0_8
+
+
+class UpgradeFrom08(cases_mixed.Upgrade):
+    old = V0_8
+
+
+class ServingBeside06(cases_mixed.Serving):
+    old = V0_6
+
+
+class TokensBeside06(cases_mixed.Tokens):
+    old = V0_6
+
+
+class UpgradeFrom06(cases_mixed.Upgrade):
+    old = V0_6
+    can_go_back = False
 
 
 class TooOld(Mixed):

@@ -1,12 +1,12 @@
-"""Quotas and deletion protection beside a node of the last release, which has neither (cases_mixed.py)."""
+"""Quotas and deletion protection beside a node of 0.8.0, which has neither (cases_mixed.py)."""
 
 from cases_mixed import NEW, OLD, load_tests  # noqa: F401
-from cases_mixed_latest import BesideTheLastRelease
+from cases_mixed_serial import Beside08
 from cases_quota import FULL, used
 from harness import Cli, wait_until
 
 
-class Quotas(BesideTheLastRelease):
+class Quotas(Beside08):
     old = OLD
 
     def test_wait_for_the_upgrade_and_bind_the_released_command(self):

@@ -115,13 +115,13 @@ class FirstReleasedData(Released):
     def unpack(self, name):
         unpack(name, self.workspace, os.path.join(DATA, self.commit))
 
-    def one_node(self, name):
+    def one_node(self, name, **settings):
         self.unpack("one-node")
         folder = self.workspace.file("one-node")
         tables = expected_tables("%s/%s.*.jsonl" % (folder, name))
         self.assertEqual(len(tables), self.node_tables)
         daemon = self.workspace.daemon(name, node__name="solo", cluster__name="kept",
-                                       node__data_directory=os.path.join(folder, name)).start()
+                                       node__data_directory=os.path.join(folder, name), **settings).start()
         self.whole(daemon, tables)
         self.assertEqual(daemon.terminate(), 0)
         daemon.start()

@@ -1,16 +1,19 @@
-"""The data of the last release keeps its serial tables, key groups, table settings and permissions (see cases_released.py)."""
+"""The data of 0.8.0 and 0.11.0 keeps its serial tables, key groups, table settings and permissions (see cases_released.py)."""
 
 import json
 import time
 
 import cases_released
+from cases_feed import caught_up
 from cases_groups import listed
+from cases_rocksdb import MODULE as ROCKSDB
 from client import *  # noqa: F403
+from conversion import plugins_with
 from harness import Cli
 from seats import Seats
 
 
-class LatestReleasedData(cases_released.SecondReleasedData):
+class DataOf08(cases_released.SecondReleasedData):
     """Of bcba4cb4."""
 
     commit = "bcba4cb4"
@@ -71,13 +74,39 @@ class LatestReleasedData(cases_released.SecondReleasedData):
         self.assertEqual(table.values(key, at), [b"bob"])
 
 
-class LatestReleasedBackup(cases_released.Released):
+class DataOf011(DataOf08):
+    """Of eb5c532a."""
+
+    commit = "eb5c532a"
+    node_tables = 9
+
+    def check_node(self, daemon, prefix, tables):
+        super().check_node(daemon, prefix, tables)
+        cli = Cli(daemon)
+        renamed, = [table for table in cli.json("table", "list")[1]["tables"] if table["name"] == "t_renamed"]
+        self.assertTrue(renamed["deletion_protection"])
+        self.assertGreater(renamed["quota_bytes"], 0)
+        self.assertEqual({line["key"] for line in caught_up(cli, "t_renamed") if "key" in line}, {key for key, _ in tables["t_renamed"]})
+        with Store(daemon.client_port) as store:
+            self.assertEqual(store.increment(IncrementRequest(table="t_serial", key=b"hits", amount=1)).value, 43)
+
+    def test_of_a_node_with_rocksdb_that_was_killed(self):
+        self.one_node("rocksdb", storage_engine__use="rocksdb", plugins__directory=plugins_with(self.workspace, ROCKSDB))
+
+
+class BackupOf08(cases_released.Released):
+    commit = "bcba4cb4"
+
     def test_restores_serial_tables_and_key_groups_as_such(self):
-        daemon = self.restores("bcba4cb4", 6)
+        daemon = self.restores(self.commit, 6)
         described = {table["name"]: (table["resolver"], table["group_by"]) for table in Cli(daemon).json("table", "list")[1]["tables"]}
         self.assertEqual((described["seats"], described["orders"]), (("serial", ""), ("dotted_version_vector", "/")))
         self.assertEqual(listed(Cli(daemon), "orders", "--prefix", "k0042/"), ["k0042/%d" % number for number in range(10)])
         self.assertFalse(Seats(Alone(daemon), "seats").put_if(b"12A", b"bob").stored)
+
+
+class BackupOf011(BackupOf08):
+    commit = "eb5c532a"
 
 
 class Alone:

@@ -35,10 +35,12 @@ endif
 test('process', process_python, args: [files('run.py'), '--tap', '--build', meson.project_build_root(), process_cases],
   env: {'ASHLAR_SANITIZER': get_option('b_sanitize'), 'ASHLAR_RELEASED': 'later'}, suite: 'process', protocol: 'tap', timeout: 1800,
   is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules, second_engine])
-# Nodes of the released state beside today's; tools/released builds them, and this suite is run after it.
+# Nodes of the released state beside today's; tools/released builds them, and these suites are run after it.
 if get_option('b_sanitize') == 'none'
-  test('mixed', process_python, args: [files('run.py'), '--tap', '--build', meson.project_build_root(), 'cases_mixed', 'cases_libraries.Released'],
-    suite: 'mixed', protocol: 'tap', timeout: 1800, is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules])
+  foreach suite, cases : {'mixed': ['cases_mixed.'], 'mixed-older': ['cases_mixed_', 'cases_libraries.Released']}
+    test(suite, process_python, args: [files('run.py'), '--tap', '--build', meson.project_build_root(), cases],
+      suite: suite, protocol: 'tap', timeout: 1800, is_parallel: false, depends: [ashlard, ashlar_command, thrift_python, plugin_modules])
+  endforeach
   # The packages that tools/package has made, on a bare root, and the container image made of them. `tools/package --test` runs
   # all of these cases.
   test('packages', process_python,

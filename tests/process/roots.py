@@ -103,11 +103,11 @@ def layer(name):
 
 
 def pack_released():
-    """The last release, which tools/released has built from the history, with today's packaging and the version that it reports."""
+    """Release 0.8.0, which tools/released has built from the history, with today's packaging and the version that it reports."""
     if os.path.exists(RELEASED):
         return
     source = os.path.join(RELEASED + ".part", "source")
-    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0", os.path.join(ROOT, "build-released-latest"))
+    run(os.path.join(ROOT, "packaging", "layout.py"), source, "0.6.0", os.path.join(ROOT, "build-released-0.8.0"))
     # The tests of plugins are not built, and there was no C++ library, so there are no development packages.
     with open(source + "/debian/control") as control:
         stanzas = control.read().split("\n\n")
@@ -124,7 +124,7 @@ def pack_released():
     with open(source + "/debian/rules", "a") as rules:
         rules.write("\noverride_dh_missing:\n")
     run("dpkg-buildpackage", "--build=binary", "--no-sign", "--no-check-builddeps", cwd=source,
-        env={**os.environ, "ASHLAR_BUILD": os.path.join(ROOT, "build-released-latest"), "ASHLAR_COMPRESSION": "0"})
+        env={**os.environ, "ASHLAR_BUILD": os.path.join(ROOT, "build-released-0.8.0"), "ASHLAR_COMPRESSION": "0"})
     os.rename(RELEASED + ".part", RELEASED)
 
 

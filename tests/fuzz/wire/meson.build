@@ -4,9 +4,9 @@
 heartbeat_folder = '../../../plugins/failure_detector/heartbeat'
 wire_folders = include_directories('../../../kernel/core', heartbeat_folder)
 wire_modules = [member_sources, files(heartbeat_folder / 'heartbeat.cc')]
-foreach module : ['base/repeats', 'base/token_ranges', 'consensus/acceptor', 'ledger/agreed', 'ledger/agreed_move', 'ledger/codec',
+foreach module : ['base/repeats', 'base/token_ranges', 'consensus/acceptor', 'consensus/recovery', 'ledger/agreed', 'ledger/agreed_move', 'ledger/codec',
                   'ledger/agreed_machines', 'ledger/compact_ring', 'ledger/departures', 'feed/position',
-                  'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame']
+                  'ledger/fields', 'ledger/ledger', 'tables/hint_record', 'wire/codec', 'wire/frame', 'wire/heartbeat_list']
   wire_modules += files('../../../kernel/core' / module + '.cc')
 endforeach
 heard = static_library('fuzzed-wire', wire_modules, include_directories: wire_folders, dependencies: interfaces, cpp_args: fuzzed_args)

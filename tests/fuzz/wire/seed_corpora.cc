@@ -71,7 +71,7 @@ void gossip() {
     for (std::uint64_t node = 1; node <= 3; ++node) {
         said.push_back(GossipDelta{{entry(node, 1, 5), entry(node, 2, 1)}, {RosterMark{NodeId{1}, 0, 0}}});
         said.push_back(GossipDigest{{RosterMark{NodeId{node}, 1, 6}, RosterMark{NodeId{1}, 1, 900}}});
-        said.push_back(Probe{Ref{node}, NodeId{node}, milliseconds(900)});
+        said.push_back(wire::Probe{Ref{node}, NodeId{node}, milliseconds(900)});
         said.push_back(ProbeResponse{Ref{node}, NodeId{node}, true});
     }
     Bytes all;
