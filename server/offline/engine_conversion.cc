@@ -5,6 +5,7 @@
 #include "host/startup/data_check.h"
 #include "kit/text.h"
 #include "ledger/stored_engine.h"
+#include "node/watermark.h"
 #include "repair/hash_tree/tree_file.h"
 #include "server/backup/checkpoint_works.h"
 
@@ -43,7 +44,7 @@ public:
 private:
     Result<void> make_copy(Conversion& conversion);
     Result<void> check_space(const StorageEngine& source, std::uint64_t reserve_bytes);
-    Result<void> commit(const Conversion& conversion);
+    Result<void> commit();
     Result<void> replace_files();
     Result<void> store(StoredEngine::Step step, ledger::State state);
 
@@ -52,6 +53,7 @@ private:
     Disk& files_;
     const std::string& target_;
     ConversionHost& host_;
+    bool has_lost_data_ = true;
 };
 
 Result<Conversion> Converter::run() {
@@ -81,7 +83,7 @@ Result<Conversion> Converter::run() {
             return fail(made.error().code, kit::text(made.error().detail, ". The node still uses ", stored.name));
         }
         // The copy stays after a failure, because the update may have reached the disk.
-        if (auto committed = commit(conversion); !committed) return unfinished(committed.error());
+        if (auto committed = commit(); !committed) return unfinished(committed.error());
     }
     if (auto replaced = replace_files(); !replaced) return unfinished(replaced.error());
     return conversion;
@@ -103,6 +105,11 @@ Result<void> Converter::make_copy(Conversion& conversion) {
     {
         const auto source = host_.open(conversion.source, "");
         if (!source) return source.error();
+        if (keeps == node::EngineKeeps::all) {
+            const auto current = node::WatermarkFiles(data_, files_).check(ledger_.state(), **source);
+            if (!current) return current.error();
+            has_lost_data_ = *current == node::EngineKeeps::nothing;
+        }
         if (auto fits = check_space(**source, target_traits->disk_reserve_bytes); !fits) return fits;
         if (auto made = files_.make_directory(conversion_directory); !made) return made;
         const auto target = host_.open(target_, conversion_directory);
@@ -139,14 +146,16 @@ Result<void> Converter::check_space(const StorageEngine& source, std::uint64_t r
                           *free >> 20, " MiB are free: free or add disk space first"));
 }
 
-Result<void> Converter::commit(const Conversion& conversion) {
+Result<void> Converter::commit() {
     for (const char* directory : {conversion_directory, ""})
         if (auto synced = files_.sync_directory(directory); !synced) return synced;
     ledger::State state = ledger_.state();
     // The saved Merkle trees are tied to a sequence number of the old engine. Taking them deletes their file.
     if (auto removed = repair::TreeFile(data_).take(state, false); !removed) return removed;
+    // So are the watermarks.
+    if (auto removed = node::WatermarkFiles(data_, files_).remove(); !removed) return removed;
     // The next start will see a persistent engine, and so would not notice by itself that the node has lost its data.
-    if (conversion.outcome == Conversion::Outcome::nothing_stored && state.agreed.members().size() > 1)
+    if (has_lost_data_ && state.agreed.members().size() > 1)
         if (auto forgotten = ledger::forget_held(state, {TokenRange{}}); !forgotten) return forgotten;
     return store(StoredEngine::Step::removing, std::move(state));
 }

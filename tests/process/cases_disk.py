@@ -1,5 +1,6 @@
 """Disks that fill up and files that change under the node: an error or a refusal, never wrong data, never a loss."""
 
+import contextlib
 import errno
 import os
 import random
@@ -314,7 +315,8 @@ class Gone(unittest.TestCase):
                 store.put(PutRequest(table="default", key=b"before", value=b"v"))
                 for directory, _, names in os.walk(daemon.data):
                     for name in names:
-                        os.remove(os.path.join(directory, name))
+                        with contextlib.suppress(FileNotFoundError):  # The node may be renaming a new file.
+                            os.remove(os.path.join(directory, name))
                 try:  # nothing is synced into a log that no start would find
                     store.put(PutRequest(table="default", key=b"behind", value=b"v", overwrite=True))
                     self.assertTrue([name for name in os.listdir(engine) if name.startswith("log-")], "it has noticed by itself")

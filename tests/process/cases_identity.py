@@ -148,6 +148,30 @@ class OlderCopy(unittest.TestCase):
         for word in ("'n3'", "'n4'", "node.name"):
             self.assertIn(word, said)
 
+    def test_an_outdated_engine_is_refused_and_erases_nothing_once_it_is_accepted(self):
+        keys, engine = keys_of(b"cart", 20), os.path.join(self.data, "engine")
+
+        def add(value):
+            with self.cluster.store(2) as store:
+                for key in keys:
+                    make_sure(store.put, PutRequest(table="default", key=key, value=value, options=ALL))
+        add(b"tea")
+        self.back_up()
+        self.cluster.restart(2)
+        add(b"milk")
+        self.cluster.terminate(2)
+        shutil.rmtree(engine)
+        shutil.copytree(os.path.join(self.backup, "engine"), engine)
+        self.refused()
+        self.assertIn("engine/ in node.data_directory is an outdated copy", self.cluster.daemons[2].log())
+        os.remove(os.path.join(self.data, "watermark"))
+        self.cluster.restart(2)
+        add(b"sugar")
+        with self.cluster.store(0) as store:
+            for key in keys:
+                found = make_sure(store.get, GetRequest(table="default", key=key, options=ALL))
+                self.assertEqual({one.value for one in found.values}, {b"tea", b"milk", b"sugar"})
+
     def test_a_copy_that_is_as_new_goes_on(self):
         put(self.cluster, 2, keys_of(b"first", 50))
         self.back_up()

@@ -192,6 +192,8 @@ public:
     bool image_is_old() const { return image_ != nullptr && begun_ > image_begun_; }
     /// It goes down, and its disk is that image again: a restored backup, a machine set back to a snapshot.
     void roll_back();
+    /// The same for the folder "engine" or "node" alone, while the machine is down.
+    void roll_back_folder(const std::string& folder);
     /// Somewhere in a table file a bit, or a whole block, is not what was written. False: there is no such file.
     bool rot();
     /// Its engine drops the token of a key, and the node is not told. False: the key had no value here.
@@ -405,6 +407,7 @@ private:
     std::uint64_t begun_ = 0;  ///< lives
     std::uint64_t image_begun_ = 0;
     bool is_set_back_ = false;
+    bool has_old_folder_ = false;
     bool healed_ = false;
     bool full_ = false;
     bool harmed_ = false;
@@ -487,6 +490,7 @@ private:
     std::unique_ptr<BentTracking> bent_tracking_;
     std::unique_ptr<ledger::Ledger> ledger_;
     std::unique_ptr<repair::TreeFile> trees_;
+    std::unique_ptr<node::WatermarkFiles> watermarks_;  ///< Null unless the engine is persistent.
     std::unique_ptr<feed::LogFiles> feed_files_;
     std::unique_ptr<node::IdentityCheck> inquiry_;  ///< while it starts
     node::RememberedIdentity past_;

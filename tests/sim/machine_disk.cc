@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/whole_file.h"
 #include "machine.h"
 
 namespace ashlar::sim {
@@ -23,7 +24,7 @@ void Machine::replace_disk() {
     full_ = rotten_ = false;
     image_.reset();
     old_trees_.clear();
-    is_set_back_ = false;
+    is_set_back_ = has_old_folder_ = false;
     seat_.founders.clear();
     seat_.node = {};
     epoch_ = {};
@@ -42,6 +43,17 @@ void Machine::roll_back() {
     disk_ = std::exchange(image_, nullptr);
     is_set_back_ = true;
     reports_.crashed(Loss::everything);
+}
+
+void Machine::roll_back_folder(const std::string& folder) {
+    trace_.note(agenda_.now(), seat_.name, " has its folder ", folder, " set back to the image of its disk");
+    const auto is_inside = [&](const std::string& path) { return path.starts_with(folder + "/"); };
+    for (const std::string& path : disk_->files())
+        if (is_inside(path) && !disk_->remove(path)) std::abort();
+    for (const std::string& path : image_->files())
+        if (is_inside(path) && !base::write_whole_file(*disk_, path, image_->contents(path))) std::abort();
+    if (!disk_->sync_directory(folder)) std::abort();
+    has_old_folder_ = true;
 }
 
 std::vector<BadBlock> Machine::bad_blocks() {

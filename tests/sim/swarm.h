@@ -125,6 +125,8 @@ enum class Sabotage : std::uint8_t {
     accept_dropped_position,  ///< a position is valid for a later table of the same name
     ignore_mark,              ///< a wait notices only the writes that follow it, and not those since its mark
     wait_outlives_epoch,      ///< a wait goes on after a change of the cluster metadata
+    // Of outdated disks (outdated_disk_test.cc).
+    ignore_watermarks = 170,  ///< a node starts although one of its folders is older than the other
 };
 
 /// What keys look like: it matters where their order decides who owns them.

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/whole_file.h"
 #include "base/work_of.h"
 #include "kit/hash.h"
 #include "kit/invariant.h"
@@ -25,28 +26,18 @@ constexpr View damage_advice =
     " (the file `ledger` in node.data_directory). Nothing was changed. Restore a copy of the whole data directory that "
     "was taken after this node last ran, or start with an empty directory as a new node without data";
 
-Result<void> write_new(Disk& disk, const std::string& name, View bytes) {
-    // What an interrupted write left behind; it never became the ledger.
-    auto cleared = disk.remove(name);
-    if (!cleared && cleared.error().code != Code::not_found) return cleared;
-    auto file = disk.create(name);
-    if (!file) return file.error();
-    if (auto done = (*file)->append(bytes); !done) return done;
-    return (*file)->sync();
-}
-
 /// Twice a ledger, so that there is one again after the old ledger has made room. Without it all goes on.
 void keep_spare(Disk& disk, std::size_t ledger_bytes) {
     const auto spare = disk.open(spare_name);
     if (spare && (*spare)->size() >= ledger_bytes) return;
-    if (!write_new(disk, spare_name, Bytes(2 * ledger_bytes, '\0'))) (void)disk.remove(spare_name);
+    if (!base::write_whole_file(disk, spare_name, Bytes(2 * ledger_bytes, '\0'))) (void)disk.remove(spare_name);
 }
 
 /// `renamed` tells whether the new file may be found from now on, whatever the answer.
 Result<void> write_file(Disk& disk, View bytes, bool& renamed) {
-    auto written = write_new(disk, aside_name, bytes);
+    auto written = base::write_whole_file(disk, aside_name, bytes);
     if (!written && written.error().code == Code::no_space && disk.remove(spare_name))
-        written = write_new(disk, aside_name, bytes);
+        written = base::write_whole_file(disk, aside_name, bytes);
     if (!written) return written;
     if (auto done = disk.rename(aside_name, file_name); !done) return done;
     renamed = true;

@@ -62,15 +62,21 @@ std::vector<ledger::Address> AddressBook::known(const Ring& ring) const {
 void AddressBook::tell_noted(const port::Turn& turn) const {
     for (const ledger::Address& noted : changes_.state().addresses) {
         const wire::RosterEntry* entry = members_.entry(noted.node);
-        if (noted.life == 0 || entry == nullptr || entry->incarnation == noted.life) continue;
-        turn.effects.send(members_.peer(noted.node, port::Channel::background), port::Channel::background,
-                          wire::GossipDigest{{wire::RosterMark{noted.node, noted.life, 0}}});
+        if (noted.life == 0 || entry == nullptr) continue;
+        const auto tell = [&](const wire::Message& message) {
+            turn.effects.send(members_.peer(noted.node, port::Channel::background), port::Channel::background, message);
+        };
+        if (entry->incarnation != noted.life) tell(wire::GossipDigest{{wire::RosterMark{noted.node, noted.life, 0}}});
+        if (entry->counters != noted.counters && entry->protocol_max >= protocol_of_noted_leases)
+            tell(noted_lease(noted));
     }
 }
 
 void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
     members_.keep_to(ring, turn.now);
-    if (asked_ || (members_.changes() == looked_at_ && ring.epoch == looked_in_)) return;
+    if (asked_ || (members_.changes() == looked_at_ && ring.epoch == looked_in_ && turn.now.steady < leases_due_))
+        return;
+    leases_due_ = turn.now.steady + lease_interval_;
     looked_at_ = members_.changes();
     looked_in_ = ring.epoch;
     tell_noted(turn);

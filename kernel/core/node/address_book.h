@@ -2,8 +2,8 @@
 //
 // After a start the node contacts these addresses like seeds, so members find each other even if every seed is gone.
 // And it can tell a member that starts whether that one's disk is an older copy (remembered_identity.h). The ledger is
-// stored only when an address, incarnation or protocol has changed. Incarnations and protocols are noted once every
-// member can read such a ledger. Loop only.
+// stored when an address, incarnation or protocol has changed, and at most six times in a tombstone grace period for
+// new leases. Incarnations and protocols are noted once every member can read such a ledger. Loop only.
 #pragma once
 
 #include <string>
@@ -12,19 +12,21 @@
 #include "ashlar/ring.h"
 #include "ledger/changes.h"
 #include "member/members.h"
+#include "port/limits.h"
 
 namespace ashlar::node {
 
 class AddressBook {
 public:
-    AddressBook(ledger::Changes& changes, member::Members& members) : changes_(changes), members_(members) {}
+    AddressBook(ledger::Changes& changes, member::Members& members, const port::Limits& limits)
+        : changes_(changes), members_(members), lease_interval_{limits.tombstone_grace.us / 6} {}
 
     /// The addresses to gossip with first: the configured seeds and those remembered here.
     static std::vector<std::string> seeds(std::vector<std::string> configured, const ledger::State& state);
     /// Answers a node that asks for its past; true if the message was such a question.
     bool hear(const port::Turn& turn, const wire::Sender& from, const wire::Message& message) const;
-    /// Notes what has changed. If a member runs under another incarnation than the one noted, tells it the noted one
-    /// (older_copy.h). Call at the end of a turn.
+    /// Notes what has changed. If a member runs under another incarnation or lease than the one noted, tells it the
+    /// noted one (older_copy.h). Call at the end of a turn.
     void pump(const port::Turn& turn, const Ring& ring);
 
 private:
@@ -35,6 +37,8 @@ private:
     member::Members& members_;
     std::uint64_t looked_at_ = ~std::uint64_t{0};  ///< Members::changes() then
     Epoch looked_in_;
+    const Duration lease_interval_;
+    Instant leases_due_{0};
     bool asked_ = false;
 };
 

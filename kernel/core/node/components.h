@@ -17,6 +17,7 @@
 #include "node/proven_names.h"
 #include "node/quarantine.h"
 #include "node/saved_hash_trees.h"
+#include "node/watermark_writer.h"
 #include "port/works.h"
 #include "repair/bad_block_repair.h"
 #include "repair/engine_maintenance.h"
@@ -105,6 +106,7 @@ struct Node::Components {
     balance::RingMover ring_mover;
     balance::LoadSurvey load_survey;
     SavedHashTrees saved_trees;
+    WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, works, *parts.log};
     WallTime wall{0};  ///< of the present step
     feed::Feed feed;
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;

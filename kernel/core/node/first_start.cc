@@ -195,7 +195,8 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
     const std::uint32_t known_as = state.known_life();
     // Other members may hold versions of an actor that an older copy of the disk does not know.
     state.incarnation = std::max(state.incarnation, ledger::incarnation_of(past.latest));
-    if (!state.clean || members != 1) next_life(state, others && (!state.clean || forgetful || !past.is_confirmed));
+    const bool may_have_lost = !state.clean || keeps != EngineKeeps::all || !past.is_confirmed;
+    if (!state.clean || members != 1) next_life(state, others && may_have_lost);
     const bool is_unheard = others && past.life != 0 && !past.is_answered;
     state.known_as = is_unheard && lives_are_noted(state) ? known_as : 0;
     if (others && (forgetful || past.is_older())) ledger::open_gap(state, TokenRange{});
@@ -206,7 +207,8 @@ Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps, std::u
                               "other member reachable. Find the cause, then start the node with an empty data "
                               "directory, which gives it a new node ID"));
     }
-    state.counter_lease = state.counter_used + block;
+    // The lease never falls, because a member that remembers a higher one takes this disk for an outdated copy.
+    state.counter_lease = std::max(state.counter_lease, state.counter_used + block);
     state.clean = false;
     return ledger.store_now(state);
 }

@@ -66,8 +66,9 @@ Result<void> prepare(ledger::Ledger& ledger, const Identity& wanted, Random& ran
 ///
 /// An engine that keeps nothing over a restart has lost what other members believe this node to hold. Then all its
 /// ranges are marked as missing (ledger::State::gaps), and it is a new actor. The same holds for a disk that is an
-/// older copy.
-enum class EngineKeeps : std::uint8_t { all, nothing };
+/// older copy. An engine is `unproven` if nothing shows that it has every write of the last run (watermark.h), and the
+/// node is a new actor then too.
+enum class EngineKeeps : std::uint8_t { all, unproven, nothing };
 Result<void> start_incarnation(ledger::Ledger& ledger, EngineKeeps keeps = EngineKeeps::all,
                                std::uint64_t block = lease_block, const RememberedIdentity& past = {});
 

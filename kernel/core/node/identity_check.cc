@@ -168,6 +168,7 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     RememberedIdentity out;
     out.life = state_.life();
     out.known = state_.known_life();
+    out.lease = state_.counter_lease;
     out.is_answered = !memories_.empty();
     out.wall = std::min(own_showed_, others_show_);
     out.epoch = epoch_;
@@ -179,15 +180,17 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     }
     out.latest = memory == nullptr ? 0 : memory->entry.incarnation;
     out.is_confirmed = found == Finding::same || found == Finding::elsewhere;
+    for (const auto& [node, noted] : memories_)
+        if (noted.entry.incarnation == out.known && noted.entry.counters > out.lease)
+            out.lost_lease = std::max(out.lost_lease, noted.entry.counters);
     if (found != Finding::older) return out;
     const wire::RosterEntry& entry = memory->entry;
     const std::uint32_t life = state_.known_life();
     if (entry.incarnation != life)
         return fail(Code::conflict, older_copy_words(kit::text("incarnation ", incarnation_text(entry.incarnation)),
                                                      incarnation_text(life)));
-    return fail(Code::conflict, older_copy_words(kit::text("versions up to ", entry.counters, " of incarnation ",
-                                                           incarnation_text(life)),
-                                                 std::to_string(state_.counter_lease)));
+    return fail(Code::conflict, older_copy_words(lease_text(std::max(entry.counters, out.lost_lease), life),
+                                                 std::to_string(out.lease)));
 }
 
 }  // namespace ashlar::node

@@ -75,6 +75,11 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const auto ask = [&](const auto& m) { replica_server.hear(turn, from, m); };
     const auto vote = [&](const auto& m) { consensus.hear(turn, from, m); };
     const auto gossip = [&] { (void)members.hear(turn, sender, message); };
+    const auto check_and_gossip = [&] {
+        const bool was_known = older_copy.is_found();
+        if (!older_copy.hear(*catalogue.ring(), sender, message, members.self().node)) gossip();
+        if (older_copy.is_found() && !was_known) feed.forget_logs();
+    };
     const auto round = [&](const auto& m) { anti_entropy.hear(turn, from, m); };
     const auto round_answer = [&] { anti_entropy.hear_answer(turn, from, message); };
     const auto follow = [&] { feed.hear(turn, from, message); };
@@ -107,13 +112,9 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
                    [&](const wire::HintsRequest& m) { awaited_hints.hear(turn, from, m); },
                    [&](const wire::HintsResponse& m) { awaited_hints.hear(turn, from, m); },
                    // Membership and failure detection.
-                   [&](const wire::GossipDigest&) {
-                       const bool was_known = older_copy.is_found();
-                       if (!older_copy.hear(*catalogue.ring(), sender, message, members.self().node)) gossip();
-                       if (older_copy.is_found() && !was_known) feed.forget_logs();
-                   },
+                   [&](const wire::GossipDigest&) { check_and_gossip(); },
                    [&](const wire::GossipDelta&) {
-                       if (!addresses.hear(turn, sender, message)) gossip();
+                       if (!addresses.hear(turn, sender, message)) check_and_gossip();
                    },
                    [&](const wire::Probe&) { gossip(); },
                    [&](const wire::ProbeResponse&) { gossip(); },

@@ -48,7 +48,9 @@ void Node::Components::stop(const port::Turn& turn) {
         stopping = Stop::storing;
         commits.after_all([this](const port::Turn& synced) {
             feed.seal(synced, [this](const port::Turn& sealed) {
-                saved_trees.keep(sealed, [this](const port::Turn& later) { note_stop(later); });
+                saved_trees.keep(sealed, [this](const port::Turn& saved) {
+                    watermarks.finish(saved, [this](const port::Turn& later) { note_stop(later); });
+                });
             });
         });
         commits.pump(turn);
@@ -97,6 +99,7 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     port::Turn turn{told, effects, components.stall};
     if (const std::uint32_t life = components.members.newer_incarnation(); life != 0)
         components.quarantine.stand_as_copy(life);
+    if (components.older_copy.is_proven()) components.quarantine.stand(components.older_copy.refusal());
     if (components.quarantine.stands()) return components.quarantine.step(turn, event);
     if (!components.begun) {
         components.begun = true;

@@ -25,6 +25,7 @@
 #include "member/members.h"
 #include "node/first_start.h"
 #include "node/module.h"
+#include "node/watermark.h"
 #include "port/effects.h"
 #include "port/event.h"
 #include "port/limits.h"
@@ -53,9 +54,10 @@ struct Parts {
     std::string engine_name;
     bool engine_is_persistent = true;
     std::string default_resolver;
-    ledger::Ledger* ledger = nullptr;      ///< already opened
-    repair::TreeFile* trees = nullptr;     ///< already taken; nullptr: hash trees are not saved
-    feed::LogFiles* feed_files = nullptr;  ///< already taken; nullptr: change logs are kept only in memory
+    ledger::Ledger* ledger = nullptr;            ///< already opened
+    repair::TreeFile* trees = nullptr;           ///< already taken; nullptr: hash trees are not saved
+    const WatermarkFiles* watermarks = nullptr;  ///< already checked; nullptr: the engine is not persistent
+    feed::LogFiles* feed_files = nullptr;        ///< already taken; nullptr: change logs are kept only in memory
     Log* log = nullptr;
     Meter* meter = nullptr;
     Random* random = nullptr;

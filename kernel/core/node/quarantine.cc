@@ -32,11 +32,11 @@ Quarantine::Quarantine(Log& log, std::string duplicate_at, wire::RosterEntry sel
 }
 
 void Quarantine::stand_as_copy(std::uint32_t life) {
-    if (stands()) return;
     stand(older_copy_words(kit::text("incarnation ", incarnation_text(life)), incarnation_text(self_.incarnation)));
 }
 
 void Quarantine::stand(std::string problem) {
+    if (stands()) return;
     problem_ = std::move(problem);
     log_.write(LogLevel::error, problem_);
 }

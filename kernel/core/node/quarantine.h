@@ -19,14 +19,14 @@ public:
 
     /// Other members remember a later incarnation than this disk does.
     void stand_as_copy(std::uint32_t life);
+    /// Stops taking part for this reason, unless there already is one.
+    void stand(std::string problem);
     bool stands() const { return !problem_.empty(); }
     void step(const port::Turn& turn, const port::Event& event);
     /// For status; empty: the node takes part.
     const std::string& problem() const { return problem_; }
 
 private:
-    void stand(std::string problem);
-
     Log& log_;
     std::string double_at_;
     wire::RosterEntry self_;

@@ -28,6 +28,16 @@ wire::Message remembered(const ledger::State& state, const wire::RosterEntry* kn
     return wire::GossipDelta{{std::move(out), self}, {}};
 }
 
+wire::Message noted_lease(const ledger::Address& noted) {
+    wire::RosterEntry entry;
+    entry.node = noted.node;
+    entry.name = noted.name;
+    entry.incarnation = noted.life;
+    entry.counters = noted.counters;
+    entry.background_at = noted.background_at;
+    return wire::GossipDelta{{std::move(entry)}, {}};
+}
+
 std::string incarnation_text(std::uint32_t life) {
     return kit::text(ledger::incarnation_of(life), ".", life & 0xffff);
 }
@@ -39,10 +49,13 @@ std::string older_copy_words(View remembered, View known) {
                      "instead; it will replace its old identity and be rebuilt from the other replicas");
 }
 
-std::string older_but_serving_words(std::uint32_t remembered, std::uint32_t known) {
-    return kit::text("the data directory is an outdated copy: other members have seen incarnation ",
-                     incarnation_text(remembered), " of this node, but the copy ends at incarnation ",
-                     incarnation_text(known),
+std::string lease_text(std::uint64_t lease, std::uint32_t life) {
+    return kit::text("versions up to ", lease, " of incarnation ", incarnation_text(life));
+}
+
+std::string older_but_serving_words(View remembered, View known) {
+    return kit::text("the data directory is an outdated copy: other members have seen ", remembered,
+                     " of this node, but the copy ends at ", known,
                      ". This node does not count towards read quorums until anti-entropy has repaired it, and data "
                      "deleted since the copy was taken may come back. To prevent that, stop the node and start it with "
                      "an empty data directory, one node at a time");

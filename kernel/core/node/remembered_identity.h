@@ -26,9 +26,12 @@ struct RememberedIdentity {
     /// The last time that this node's clock was known to show, but not later than the others' clocks show now. If the
     /// clock was set back since, stamps continue from here.
     WallTime wall{0};
-    Epoch epoch{};  ///< the latest that any member had
-    /// Some members know an incarnation that this disk does not: it is an older copy, or their notes are wrong.
-    bool is_older() const { return known != 0 && latest > known; }
+    Epoch epoch{};                 ///< the latest that any member had
+    std::uint64_t lease = 0;       ///< the counter lease that the disk had before this start
+    std::uint64_t lost_lease = 0;  ///< a higher lease that a member has noted for the incarnation `known`; 0: none
+    /// Some members know an incarnation or a lease that this disk does not: it is an older copy, or their notes are
+    /// wrong.
+    bool is_older() const { return known != 0 && (latest > known || lost_lease != 0); }
 };
 
 /// The incarnation in a frame that asks for the past.
@@ -40,13 +43,19 @@ const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire:
 /// heartbeat 0. If nothing is known, the node's own entry is returned. `self` is added for its clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
                          const wire::RosterEntry& self);
+/// From this protocol on, a running node understands noted_lease().
+inline constexpr std::uint8_t protocol_of_noted_leases = 15;
+/// Tells a member the incarnation and the lease that this node's ledger has for it, as an entry with heartbeat 0.
+wire::Message noted_lease(const ledger::Address& noted);
 /// "2.5": start 5 of incarnation 2.
 std::string incarnation_text(std::uint32_t life);
 /// Tells an operator that the data directory is an older copy, what others remember, what the disk knows, and what to
 /// do.
 std::string older_copy_words(View remembered, View known);
 /// The same if it could not be proven at the start, and the node runs.
-std::string older_but_serving_words(std::uint32_t remembered, std::uint32_t known);
+std::string older_but_serving_words(View remembered, View known);
+/// "versions up to 1048600 of incarnation 2.5"
+std::string lease_text(std::uint64_t lease, std::uint32_t life);
 /// Whether this ledger has noted the latest incarnation of every other member. True once all can read such a ledger.
 bool lives_are_noted(const ledger::State& state);
 

@@ -17,6 +17,11 @@ constexpr Duration timers_rest_most = milliseconds(20);
 
 const Node::Components::Timer Node::Components::timers[] = {
     {[](Components& at, const port::Turn& turn) { at.dots.keep_ahead(turn); }, nullptr, false, true},
+    {[](Components& at, const port::Turn& turn) {
+         at.dots.renew_after_writes(turn, at.engine.applied(), at.parts.limits.tombstone_grace);
+         at.watermarks.pump(turn);
+     },
+     nullptr, false},
     {[](Components& at, const port::Turn& turn) { at.changes.pump(turn); },
      [](const Components& at) { return at.changes.due(); }},
     {[](Components& at, const port::Turn& turn) {

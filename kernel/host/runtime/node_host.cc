@@ -106,7 +106,16 @@ Result<void> NodeHost::find_identity(const Start& start) {
 Result<void> NodeHost::open_engine() {
     if (auto there = check_engine(ledger_, plugins_.engine_keeps(), *directory_.engine); !there) return there;
     if (auto made = plugins_.make_engine(*directory_.engine, ledger_.state().agreed); !made) return made;
-    const bool is_data_kept = plugins_.engine_keeps() == node::EngineKeeps::all;
+    if (plugins_.engine_keeps() == node::EngineKeeps::all) {
+        const auto kept = watermarks_.check(ledger_.state(), plugins_.engine());
+        if (!kept) return kept.error();
+        engine_kept_ = *kept;
+        if (engine_kept_ == node::EngineKeeps::nothing)
+            log_.write(LogLevel::warn,
+                       "the file `watermark` was removed, so engine/ may lack acknowledged writes: "
+                       "in a cluster, anti-entropy now restores them from the other replicas");
+    }
+    const bool is_data_kept = engine_kept_ != node::EngineKeeps::nothing;
     if (auto taken = feed_files_.take(ledger_.state(), is_data_kept); !taken) return taken;
     return trees_.take(ledger_.state(), is_data_kept);
 }
@@ -118,8 +127,13 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (!past) return past.error();
     if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
     const node::EngineKeeps keeps = plugins_.engine_keeps();
-    if (auto begun = node::start_incarnation(ledger_, keeps, node::lease_block, *past); !begun) return begun.error();
+    if (auto begun = node::start_incarnation(ledger_, engine_kept_, node::lease_block, *past); !begun)
+        return begun.error();
     node::Parts parts;
+    if (keeps == node::EngineKeeps::all) {
+        parts.watermarks = &watermarks_;
+        watermarks_.begin(ledger_.state(), plugins_.engine());
+    }
     parts.past = std::move(*past);
     plugins_.fill(parts);
     parts.engine_disk = directory_.engine.get();

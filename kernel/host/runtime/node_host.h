@@ -75,6 +75,8 @@ private:
     PendingCalls calls_;
     repair::TreeFile trees_{*directory_.own};
     feed::LogFiles feed_files_{*directory_.own};
+    node::WatermarkFiles watermarks_{*directory_.own, *directory_.engine};
+    node::EngineKeeps engine_kept_ = node::EngineKeeps::nothing;  ///< of the writes of the last run
     /// Outlives the loop, whose worker threads must end before their work is destroyed.
     std::unique_ptr<node::Node> node_;
     /// Precedes everything that sends, so that the node has produced the replies and messages of a turn by then.

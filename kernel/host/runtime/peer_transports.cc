@@ -7,6 +7,16 @@
 #include "node/first_start.h"
 
 namespace ashlar::host {
+namespace {
+
+std::string outdated_copy_warning(const node::RememberedIdentity& past) {
+    if (past.latest <= past.known)
+        return node::older_but_serving_words(node::lease_text(past.lost_lease, past.known), std::to_string(past.lease));
+    return node::older_but_serving_words("incarnation " + node::incarnation_text(past.latest),
+                                         "incarnation " + node::incarnation_text(past.known));
+}
+
+}  // namespace
 
 PeerTransports::PeerTransports(PeerContext shared, const Setup& setup, PortSecurity& security)
     : setup_(setup),
@@ -92,7 +102,7 @@ Result<node::RememberedIdentity> PeerTransports::check_identity(const ledger::St
     questions_.ask(*inquiry_, *background_);
     auto past = inquiry_->past();
     if (past) duplicate_at_ = past->duplicate_at;
-    if (past && past->is_older()) log_.write(LogLevel::warn, node::older_but_serving_words(past->latest, past->known));
+    if (past && past->is_older()) log_.write(LogLevel::warn, outdated_copy_warning(*past));
     return past;
 }
 

@@ -11,6 +11,7 @@
 #include "host/files/read_only_disk.h"
 #include "host/startup/advertised.h"
 #include "kit/text.h"
+#include "node/watermark.h"
 
 namespace ashlar::host {
 namespace {
@@ -38,9 +39,11 @@ std::string blamed(const Config& config, const std::string& section, std::size_t
     return section + ": ";
 }
 
-/// Ignores lost+found, which a newly formatted disk has.
+/// Ignores lost+found, which a newly formatted disk has, and the watermark, which is not a file of the engine.
 bool is_empty(const std::vector<std::string>& names) {
-    return std::ranges::all_of(names, [](const std::string& name) { return name == "lost+found"; });
+    return std::ranges::all_of(names, [](const std::string& name) {
+        return name == "lost+found" || name.starts_with(node::WatermarkFiles::name);
+    });
 }
 
 }  // namespace

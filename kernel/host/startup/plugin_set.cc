@@ -112,7 +112,7 @@ void PluginSet::fill(node::Parts& parts) const {
         parts.resolvers[name] = resolver.get();
         parts.resolver_capabilities[name] = (*setup_.registry.find(PluginKind::conflict_resolver, name))->capabilities;
     }
-    parts.engine = earlier_ != nullptr ? earlier_.get() : engine_->get();
+    parts.engine = &engine();
     parts.engine_name = setup_.config.section("storage_engine").text("use");
     parts.default_resolver = setup_.config.section("conflict_resolver").text("use");
 }

@@ -33,6 +33,8 @@ public:
 
     /// Whether the engine's data survives a restart, as its capabilities say.
     node::EngineKeeps engine_keeps() const;
+    /// Valid after make_engine().
+    StorageEngine& engine() const { return earlier_ != nullptr ? *earlier_ : *engine_->get(); }
     Partitioner& partitioner() { return **partitioner_; }
     Replicator& replicator() { return *replicators_.at(setup_.config.section("replicator").text("use")); }
     /// The names of all that can be used.

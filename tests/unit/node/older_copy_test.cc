@@ -20,7 +20,7 @@ protected:
         past_.is_answered = true;
         past_.known = past_.latest = known;
     }
-    void begin() { copy_.emplace(past_, life, gaps_, stage_.host->log()); }
+    void begin() { copy_.emplace(past_, life, dots_, gaps_, stage_.host->log()); }
     bool hear(std::uint64_t from, std::vector<wire::RosterMark> marks) {
         const bool taken =
             copy_->hear(ring_, wire::Sender{NodeId{from}, 1}, wire::GossipDigest{std::move(marks)}, self_);
@@ -33,6 +33,7 @@ protected:
     port::Turn turn_{stage_.now, stage_};
     port::Works works_;
     ledger::Changes changes_{*stage_.ledger, works_};
+    request::DotCounters dots_{changes_};
     tables::MissingRanges gaps_{changes_};
     Ring ring_;
     node::RememberedIdentity past_;
@@ -53,6 +54,21 @@ TEST_F(OlderCopyTest, ALifeThatItsDiskNeverKnewOpensAGapUntilItWasCompared) {
     gaps_.filled(turn_, {{TableId{1}, {TokenRange{}}}}, times_marked);
     while (!stage_.works.empty()) works_.done(turn_, stage_.run_oldest());
     EXPECT_EQ(copy_->problem(), "");
+}
+
+TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskOpensAGap) {
+    past_.lease = 100;
+    begin();
+    const auto tell = [this](std::uint32_t incarnation, std::uint64_t lease) {
+        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease});
+        EXPECT_TRUE(copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_));
+        return copy_->is_found();
+    };
+    EXPECT_FALSE(tell(known, 100));
+    EXPECT_FALSE(tell(life, 5000)) << "that is a lease of this run";
+    EXPECT_TRUE(tell(known, 101));
+    EXPECT_NE(copy_->problem().find("versions up to 101 of incarnation 1.4"), std::string::npos) << copy_->problem();
+    EXPECT_FALSE(copy_->is_proven()) << "all nodes may have been restored from copies";
 }
 
 TEST_F(OlderCopyTest, ItNamesVersionsAboveAllThatWereNamedInTheLifeItLost) {

@@ -1,5 +1,6 @@
 #include "repair/hash_tree/tree_file.h"
 
+#include "base/whole_file.h"
 #include "base/work_of.h"
 #include "kit/text.h"
 
@@ -17,13 +18,8 @@ Result<void> remove(Disk& disk, const std::string& name) {
 }
 
 Result<Bytes> read(Disk& disk) {
-    auto file = disk.open(file_name);
-    if (!file && file.error().code == Code::not_found) return fail(Code::not_found, "none were saved");
-    if (!file) return file.error();
-    if ((*file)->size() > TreeRecording::bytes_max) return fail(Code::corrupt, "the saved file is too large");
-    Bytes bytes;
-    auto done = (*file)->read(0, static_cast<std::size_t>((*file)->size()), bytes);
-    if (!done) return done.error();
+    auto bytes = base::read_whole_file(disk, file_name, TreeRecording::bytes_max);
+    if (!bytes && bytes.error().code == Code::not_found) return fail(Code::not_found, "none were saved");
     return bytes;
 }
 

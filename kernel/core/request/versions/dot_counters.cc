@@ -6,6 +6,9 @@ namespace ashlar::request {
 namespace {
 
 constexpr Duration retry_pause = seconds(1);
+/// Every renewal is gossiped to all members, so the nodes of a larger cluster renew less often.
+constexpr Duration renewal_interval_per_member = seconds(5);
+constexpr Duration renewal_interval_min = seconds(30);
 
 }  // namespace
 
@@ -14,7 +17,6 @@ DotCounters::DotCounters(ledger::Changes& changes, Epoch heard) : changes_(chang
     used_ = state.counter_used;
     leased_ = state.counter_lease;
     block_ = leased_ - used_;
-    renewed_by_ = used_;
 }
 
 Actor DotCounters::actor(bool per_key_counters) const {
@@ -33,24 +35,40 @@ std::optional<std::uint64_t> DotCounters::take() {
 }
 
 void DotCounters::keep_ahead(const port::Turn& turn) {
-    if (renewed_at_.us < 0) renewed_at_ = turn.now.steady;
-    const bool is_stale = used_ != renewed_by_ && turn.now.steady - renewed_at_ >= stale_after;
-    if ((leased_ - used_ > block_ / 2 && !is_stale) || asked_ || turn.now.steady < not_before_) return;
+    if (leased_ - used_ <= block_ / 2) renew(turn);
+}
+
+void DotCounters::renew_after_writes(const port::Turn& turn, Sequence applied, Duration tombstone_grace) {
+    progress_ = used_ + applied;
+    if (renewed_at_.us < 0) {
+        renewed_at_ = turn.now.steady;
+        renewed_progress_ = progress_;
+    }
+    if (progress_ == renewed_progress_) return;
+    const Duration by_size{renewal_interval_per_member.us * std::ssize(changes_.state().agreed.members())};
+    const Duration interval =
+        std::min(std::clamp(by_size, renewal_interval_min, stale_after), Duration{tombstone_grace.us / 2});
+    if (turn.now.steady - renewed_at_ >= interval) renew(turn);
+}
+
+void DotCounters::renew(const port::Turn& turn) {
+    if (asked_ || turn.now.steady < not_before_) return;
     asked_ = true;
-    renewed_at_ = turn.now.steady;
-    renewed_by_ = used_;
     changes_.ask(
         turn,
         [this](ledger::State& state) {
             state.counter_lease = std::max(state.counter_lease + 1, used_ + block_);
             return Result<void>{};
         },
-        [this](const port::Turn& later, const Result<void>& outcome) {
+        [this, progress = progress_](const port::Turn& later, const Result<void>& outcome) {
             asked_ = false;
-            if (outcome)
-                leased_ = changes_.state().counter_lease;
-            else
+            if (!outcome) {
                 not_before_ = later.now.steady + retry_pause;
+                return;
+            }
+            leased_ = changes_.state().counter_lease;
+            renewed_at_ = later.now.steady;
+            renewed_progress_ = progress;
         });
 }
 

@@ -2,9 +2,11 @@
 //
 // Counters belong to the actor, not to a key. After a crash the next start continues after the lease, since any of its
 // counters may have been used (node/first_start.h). A lease is renewed when half of it is used. If the ledger fails
-// until none is left, writes are refused, so no version is named twice. A lease is also renewed if versions were named
-// and it is older than `stale_after`. Members remember the lease, and recognise an older copy of this node's disk by
-// it. Loop only.
+// until none is left, writes are refused, so no version is named twice. Loop only.
+//
+// Members remember the lease, and recognise an outdated copy of this node's disk by it. The lease is therefore also
+// raised after the node has issued a counter or stored any write, well before a tombstone among those writes can be
+// purged.
 #pragma once
 
 #include <optional>
@@ -15,6 +17,7 @@ namespace ashlar::request {
 
 class DotCounters {
 public:
+    /// The longest time between two renewals at a node that is being written.
     static constexpr Duration stale_after = seconds(300);
 
     /// `heard`: the latest epoch that other members had when this node started.
@@ -37,8 +40,12 @@ public:
     NodeId node() const { return changes_.state().node; }
     /// Renews the lease in time. Call at the end of a turn.
     void keep_ahead(const port::Turn& turn);
+    /// Raises the lease if the last renewal is old, and the engine has `applied` more writes or a counter was issued.
+    void renew_after_writes(const port::Turn& turn, Sequence applied, Duration tombstone_grace);
 
 private:
+    void renew(const port::Turn& turn);
+
     ledger::Changes& changes_;
     Epoch heard_;
     std::uint64_t used_ = 0;
@@ -48,7 +55,9 @@ private:
     bool is_held_ = false;
     Instant not_before_{0};  ///< pause after a failed renewal
     Instant renewed_at_{-1};
-    std::uint64_t renewed_by_ = 0;  ///< the last counter issued at that time
+    /// What the node has done, as the sum of its last counter and its last sequence number, and the same at the last
+    /// renewal.
+    std::uint64_t progress_ = 0, renewed_progress_ = 0;
 };
 
 }  // namespace ashlar::request

@@ -1,0 +1,30 @@
+// Reads and writes small files in one piece. Both functions block.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "ashlar/disk.h"
+
+namespace ashlar::base {
+
+/// Fails with not_found if there is no such file, and with corrupt if it is larger than `bytes_max`.
+inline Result<Bytes> read_whole_file(Disk& disk, const std::string& name, std::uint64_t bytes_max) {
+    const auto file = disk.open(name);
+    if (!file) return file.error();
+    if ((*file)->size() > bytes_max) return fail(Code::corrupt, "the file is too large");
+    Bytes bytes;
+    if (auto read = (*file)->read(0, static_cast<std::size_t>((*file)->size()), bytes); !read) return read.error();
+    return bytes;
+}
+
+/// Creates and syncs a temporary file, in place of any that an interrupted write has left behind.
+inline Result<void> write_whole_file(Disk& disk, const std::string& name, View bytes) {
+    if (auto cleared = disk.remove(name); !cleared && cleared.error().code != Code::not_found) return cleared;
+    auto file = disk.create(name);
+    if (!file) return file.error();
+    if (auto done = (*file)->append(bytes); !done) return done;
+    return (*file)->sync();
+}
+
+}  // namespace ashlar::base

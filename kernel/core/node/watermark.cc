@@ -1,0 +1,115 @@
+#include "node/watermark.h"
+
+#include <optional>
+
+#include "base/whole_file.h"
+#include "kit/bytes.h"
+#include "kit/checksum.h"
+#include "kit/text.h"
+
+namespace ashlar::node {
+namespace {
+
+constexpr std::uint64_t watermark_magic = 0x314b524d57485341;  // "ASHWMRK1", little-endian
+constexpr std::uint32_t watermark_format = 1200;
+constexpr std::uint64_t watermark_bytes_max = 4096;
+const std::string watermark_name(WatermarkFiles::name);
+
+constexpr View mismatch_advice =
+    ". Restore the whole data directory as it was when the node last ran. If that is impossible, start with a "
+    "completely empty data directory. In a cluster, the node then replaces its former self and is rebuilt from the "
+    "other replicas";
+
+Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
+    Bytes bytes;
+    kit::Writer out(bytes);
+    out.u64(watermark_magic);
+    out.u32(watermark_format);
+    out.u64(watermark.node.value);
+    out.blob(watermark.engine);
+    out.varint(watermark.synced);
+    out.u32(watermark.life);
+    out.varint(watermark.counter);
+    out.varint(watermark.epoch.value);
+    out.u8(watermark.is_final ? 1 : 0);
+    out.u64(kit::checksum(bytes));
+    const std::string temporary = watermark_name + ".new";
+    if (auto written = base::write_whole_file(disk, temporary, bytes); !written) return written;
+    if (auto renamed = disk.rename(temporary, watermark_name); !renamed) return renamed;
+    return disk.sync_directory("");
+}
+
+/// Returns no watermark if the file is missing, damaged or of a later format.
+Result<std::optional<Watermark>> read_watermark(Disk& disk) {
+    const std::optional<Watermark> none;
+    const auto bytes = base::read_whole_file(disk, watermark_name, watermark_bytes_max);
+    if (!bytes && (bytes.error().code == Code::not_found || bytes.error().code == Code::corrupt)) return none;
+    if (!bytes) return fail(bytes.error().code, kit::text(watermark_name, ": ", bytes.error().detail));
+    if (bytes->size() < sizeof(std::uint64_t)) return none;
+    const View body = View(*bytes).substr(0, bytes->size() - sizeof(std::uint64_t));
+    if (kit::load<std::uint64_t>(body.data() + body.size()) != kit::checksum(body)) return none;
+    kit::Reader in(body);
+    if (in.u64() != watermark_magic || in.u32() != watermark_format) return none;
+    const Watermark watermark{NodeId{in.u64()}, std::string(in.blob()), in.varint(), in.u32(),
+                              in.varint(),      Epoch{in.varint()},     in.u8() == 1};
+    return in.done() ? std::optional(watermark) : none;
+}
+
+bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
+    return watermark.life > state.life() || watermark.epoch > state.agreed.epoch() ||
+           watermark.counter > (state.clean ? state.counter_used : state.counter_lease);
+}
+
+}  // namespace
+
+Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const StorageEngine& engine) const {
+    auto outer = read_watermark(node_files_);
+    if (!outer) return outer.error();
+    auto inner = read_watermark(engine_files_);
+    if (!inner) return inner.error();
+    // A node that has stored nothing may take a new identity and keep its files.
+    if (*inner && (*inner)->node != state.node && engine.applied() != 0)
+        return fail(Code::conflict,
+                    kit::text("the directory engine/ in node.data_directory belongs to node ",
+                              kit::hex16((*inner)->node.value), ", but the node metadata belongs to node ",
+                              kit::hex16(state.node.value), ", so the wrong disk may be mounted", mismatch_advice));
+    for (std::optional<Watermark>* watermark : {&*outer, &*inner}) {
+        if (*watermark && ((*watermark)->node != state.node || (*watermark)->engine != state.engine))
+            watermark->reset();
+        if (*watermark && is_ahead_of(**watermark, state))
+            return fail(Code::conflict,
+                        kit::text("the node metadata (the file `ledger` in node.data_directory) is an outdated copy: "
+                                  "it is older than the node's other files, so the node would reuse version numbers",
+                                  mismatch_advice));
+    }
+    // The outer copy is written first, so an operator has removed it in order to accept an outdated engine.
+    if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
+    const Watermark& last = **outer;
+    if (engine.applied() < last.synced)
+        return fail(Code::conflict,
+                    kit::text("the directory engine/ in node.data_directory is an outdated copy: this node had stored ",
+                              last.synced, " writes, but the copy ends at write ", engine.applied(), mismatch_advice,
+                              ". If this copy is the only one, remove the file `", watermark_name,
+                              "` beside engine/ to accept the loss"));
+    return last.is_final && last.life == state.life() ? EngineKeeps::all : EngineKeeps::unproven;
+}
+
+Result<void> WatermarkFiles::write(const Watermark& watermark) const {
+    return write_watermark(node_files_, watermark);
+}
+
+Result<void> WatermarkFiles::write_both(const Watermark& watermark) const {
+    const auto written = write(watermark);
+    return written ? write_watermark(engine_files_, watermark) : written;
+}
+
+Result<void> WatermarkFiles::remove() const {
+    for (Disk* disk : {&engine_files_, &node_files_}) {
+        if (auto removed = disk->remove(watermark_name); !removed && removed.error().code != Code::not_found)
+            return removed;
+        if (auto synced = disk->sync_directory(""); !synced) return synced;
+    }
+    return {};
+}
+
+}  // namespace ashlar::node

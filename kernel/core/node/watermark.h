@@ -1,0 +1,63 @@
+// Detects a data directory whose parts are from different times or nodes, for example because engine/ is a volume of
+// its own and was restored alone.
+//
+// A watermark says how far the node had come: which writes its engine had synced, and which incarnation, version
+// counter and epoch it had reached. It is written only after all of that is durable, so neither the engine nor the
+// node metadata can ever be behind it unless they were replaced. There is one copy beside the node metadata, which
+// exposes an outdated engine, and one in engine/, which exposes outdated node metadata or the engine of another node.
+//
+// Earlier releases ignore both files. A watermark that is missing or old therefore proves nothing, and a failure to
+// write one is harmless. See docs/internals/disk.md for the format.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "ashlar/disk.h"
+#include "ashlar/storage_engine.h"
+#include "ledger/ledger.h"
+#include "node/first_start.h"
+
+namespace ashlar::node {
+
+struct Watermark {
+    NodeId node;
+    std::string engine;  ///< Sequence numbers of different engines cannot be compared.
+    Sequence synced = 0;
+    std::uint32_t life = 0;
+    std::uint64_t counter = 0;  ///< The last version counter that was issued.
+    Epoch epoch;
+    bool is_final = false;  ///< The node was stopping, and made no further write.
+
+    static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final) {
+        return {state.node, state.engine, synced, state.life(), counter, state.agreed.epoch(), is_final};
+    }
+};
+
+/// The two files. All methods block.
+class WatermarkFiles {
+public:
+    static constexpr std::string_view name = "watermark";
+
+    WatermarkFiles(Disk& node_files, Disk& engine_files) : node_files_(node_files), engine_files_(engine_files) {}
+
+    /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
+    /// with conflict if one of them is outdated, and otherwise returns what start_incarnation() may assume.
+    Result<EngineKeeps> check(const ledger::State& state, const StorageEngine& engine) const;
+    /// Writes both copies after start_incarnation(), if the disk allows it.
+    void begin(const ledger::State& state, const StorageEngine& engine) const {
+        (void)write_both(Watermark::of(state, engine.synced(), state.counter_used, false));
+    }
+    /// Replaces the copy beside the node metadata.
+    Result<void> write(const Watermark& watermark) const;
+    /// Replaces both copies.
+    Result<void> write_both(const Watermark& watermark) const;
+    /// Durably removes both copies, before the engine is replaced by one with other sequence numbers.
+    Result<void> remove() const;
+
+private:
+    Disk& node_files_;
+    Disk& engine_files_;
+};
+
+}  // namespace ashlar::node

@@ -1,0 +1,179 @@
+// Scripts in which all or part of a replica's disk goes back in time. Where a planted bug switches the detection off,
+// the same script must end with wrong values.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "key_stage.h"
+#include "kit/text.h"
+
+namespace ashlar::sim {
+namespace {
+
+using Values = std::vector<Bytes>;
+
+/// Machines 0, 1 and 2 own the key, and 2 is the one whose disk goes back.
+class DiskStage final : public KeyStage {
+public:
+    explicit DiskStage(Sabotage sabotage = Sabotage::none)
+        : KeyStage({}, sabotage, std::getenv("ASHLAR_SIM_VERBOSE") != nullptr) {
+        begin({{kit::unsaid_table(), {}, "carts"}});
+        is_open_ = true;
+        victim().heal();
+    }
+
+    Machine& victim() { return at(2); }
+    const std::string& trouble() const { return outcome_.trouble; }
+    void stop_anti_entropy() { is_open_ = false; }
+
+    void put(std::size_t via, const Bytes& value) { call(via, port::Call::put, key_, value); }
+    Values get() {
+        Values values = call(0, port::Call::get, key_).item.values;
+        std::ranges::sort(values);
+        return values;
+    }
+    void stop_victim() {
+        victim().stop([] {});
+        EXPECT_TRUE(wait_until(patience, [this] { return !victim().up(); }));
+    }
+
+    /// Makes an image of the running victim, which has coordinated nothing, and then removes the key until no replica
+    /// has its tombstone.
+    void purge_after_an_image() {
+        put(0, "personal data");
+        wait(seconds(1));
+        victim().keep_image();
+        call(0, port::Call::remove, key_);
+        const auto is_purged = [this] {
+            return std::ranges::all_of(
+                Places{0, 1, 2}, [this](std::size_t place) { return at(place).stored_under(stored_as_).empty(); });
+        };
+        // The engines drop a tombstone only when they compact.
+        for (int round = 0; round < 120 && !is_purged(); ++round) {
+            for (int key = 0; key < 4; ++key) call(0, port::Call::put, kit::text(round, "-", key), Bytes(4000, 'x'));
+            wait(seconds(1));
+        }
+        ASSERT_TRUE(is_purged());
+    }
+
+    /// Sets the engine back to before the value "milk", and then adds a value through the victim.
+    void add_after_the_engine_went_back() {
+        put(2, "tea");
+        stop_victim();
+        victim().keep_image();
+        start_all();
+        put(2, "milk");
+        stop_victim();
+        victim().roll_back_folder("engine");
+        start_all();
+        put(2, "sugar");
+        wait(patience);
+    }
+
+    bool victim_reports_an_outdated_copy() {
+        return wait_until(patience, [this] {
+            return victim().up() && victim().node()->facts().problem.find("outdated copy") != std::string::npos;
+        });
+    }
+
+private:
+    bool holds_back(std::size_t, std::size_t, const wire::Message&) override { return false; }
+
+    /// Waits for all replicas, and retries while one of them is being replaced.
+    OwnedAnswer call(std::size_t via, port::Call kind, const Bytes& key, const Bytes& value = {}) {
+        OwnedOrder order;
+        order.call = kind;
+        order.table = "carts";
+        order.item.key = key;
+        order.item.value = value;
+        order.consistency = Consistency{Level::all, 0};
+        for (int tries = 0; tries < 60; ++tries, wait(seconds(1))) {
+            const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
+            at(via).send(order, [answer](const OwnedAnswer& given) { *answer = given; });
+            if (wait_until(patience, [&] { return answer->has_value(); }) &&
+                (*answer)->kind == OwnedAnswer::Kind::reply)
+                return **answer;
+        }
+        complain("a request does not succeed");
+        return {};
+    }
+};
+
+Values after_a_quiet_replica_went_back(Sabotage sabotage) {
+    DiskStage stage(sabotage);
+    stage.purge_after_an_image();
+    stage.victim().roll_back();
+    stage.start_all();
+    stage.wait(seconds(15));
+    Values values = stage.get();
+    EXPECT_EQ(stage.trouble(), "");
+    return values;
+}
+
+TEST(QuietReplica, BringsNoPurgedKeyBack) {
+    EXPECT_EQ(after_a_quiet_replica_went_back(Sabotage::none), Values{});
+    EXPECT_EQ(after_a_quiet_replica_went_back(Sabotage::trust_old_copy), Values{"personal data"});
+}
+
+TEST(QuietReplica, StopsServingWhenTheMembersThatItCouldNotAskReturn) {
+    DiskStage stage;
+    stage.purge_after_an_image();
+    stage.victim().roll_back();
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).pause(seconds(5));
+    stage.victim().start();
+    stage.wait(seconds(20));
+    ASSERT_TRUE(stage.victim_reports_an_outdated_copy());
+    EXPECT_FALSE(stage.victim().node()->facts().serves_requests);
+}
+
+class QuietReplicaAfterAPowerFailure : public testing::TestWithParam<bool> {};
+
+TEST_P(QuietReplicaAfterAPowerFailure, IsReportedAndDoesNotCountForReads) {
+    const bool starts_first = GetParam();
+    DiskStage stage;
+    stage.purge_after_an_image();
+    stage.stop_anti_entropy();
+    stage.victim().roll_back();
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).crash(Loss::everything);
+    if (starts_first) stage.victim().start();
+    stage.wait(seconds(5));
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).start();
+    stage.wait(seconds(5));
+    stage.victim().start();
+    EXPECT_TRUE(stage.victim_reports_an_outdated_copy());
+    stage.wait(seconds(1));
+    EXPECT_GT(stage.victim().gaps_milli(), 0u);
+}
+
+INSTANTIATE_TEST_SUITE_P(StartsFirst, QuietReplicaAfterAPowerFailure, testing::Bool());
+
+TEST(OneFolder, AnOutdatedEngineErasesNoValue) {
+    DiskStage honest;
+    honest.add_after_the_engine_went_back();
+    EXPECT_EQ(honest.get(), (Values{"milk", "sugar", "tea"}));
+    EXPECT_EQ(honest.trouble(), "");
+
+    DiskStage careless(Sabotage::ignore_watermarks);
+    careless.add_after_the_engine_went_back();
+    EXPECT_EQ(careless.get(), (Values{"sugar", "tea"}));
+}
+
+TEST(OneFolder, OutdatedNodeMetadataIsRefusedEvenIfNoMemberAnswers) {
+    DiskStage stage;
+    const NodeId before = stage.victim().node_id();
+    stage.stop_victim();
+    stage.victim().keep_image();
+    stage.start_all();
+    stage.put(2, "tea");
+    stage.stop_victim();
+    stage.victim().roll_back_folder("node");
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).pause(seconds(5));
+    stage.start_all();
+    EXPECT_NE(stage.victim().node_id(), before);
+    EXPECT_EQ(stage.get(), Values{"tea"});
+    EXPECT_EQ(stage.trouble(), "");
+}
+
+}  // namespace
+}  // namespace ashlar::sim
