@@ -264,8 +264,7 @@ private:
         const auto silent = std::ranges::find_if(
             group_.nodes, [](const CapacityNode& node) { return node.capacity != 0 && node.busy_milli == 0; });
         if (silent != group_.nodes.end())
-            return say(State::blocked,
-                       kit::text("no advice: ", silent->name, " runs an older version that does not report its load"));
+            return say(State::blocked, kit::text("no advice: ", silent->name, " has not reported its load yet"));
         const auto refilled = std::ranges::find(group_.nodes, true, &CapacityNode::is_refilled);
         if (refilled != group_.nodes.end())
             return say(State::blocked, kit::text("no advice: ", refilled->name, " is still being rebuilt"));

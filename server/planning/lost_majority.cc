@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "consensus/recovery.h"
+#include "kit/joined.h"
 #include "kit/text.h"
 #include "server/planning/plan_risks.h"
 
@@ -61,6 +62,16 @@ std::string lost_changes_warning(const ledger::Agreed& state, const member::Memb
         last_change_text(state, members.self().wall), ". ",
         reached > state.epoch() ? kit::text("The removed nodes had reached epoch ", reached.value, ". ") : "",
         "Later changes to tables, permissions and certificate revocations may be lost: check and repeat them");
+}
+
+std::string mirrored_tables_warning(const ledger::Agreed& state) {
+    std::vector<std::string> names;
+    for (const port::Table& table : state.tables)
+        if (table.changes.us != 0) names.push_back("'" + table.name + "'");
+    if (names.empty()) return {};
+    return kit::text(names.size() == 1 ? "table " : "tables ", kit::joined(names), names.size() == 1 ? " has" : " have",
+                     " a change feed, so a mirror may hold the last copy of keys that are lost here. Keep the mirrored "
+                     "tables, and follow docs/disaster_recovery.md to copy the missing keys back");
 }
 
 }  // namespace ashlar::balance

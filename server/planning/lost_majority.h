@@ -23,4 +23,8 @@ std::vector<std::string> lost_data_warnings(const std::vector<LostKeys>& keys,
 std::string lost_changes_warning(const ledger::Agreed& state, const member::Members& members,
                                  const std::vector<NodeId>& dead);
 
+/// Warns that mirrors of the tables with a change feed may hold the last copy of what a force-removal loses. Returns an
+/// empty text if no table has a feed.
+std::string mirrored_tables_warning(const ledger::Agreed& state);
+
 }  // namespace ashlar::balance

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "balance/cut_ring.h"
+#include "balance/unserved_table.h"
+#include "kit/text.h"
 #include "server/planning/doubling.h"
 #include "server/planning/machine_risk.h"
 #include "server/planning/plan_figures.h"
@@ -82,6 +84,7 @@ public:
         describe(then);
         port::RingReport& report = out_.report;
         if (report.no_gain.empty() && !is_imagined(inputs_.asked)) report.plan = out_.wanted.plan;
+        if (auto placed = judge_unplaced_tables(then); !placed) return placed.error();
         if (report.no_gain.empty())
             if (auto safe = judge_risks(report, now_, then, inputs_.asked.allow); !safe) return safe.error();
         return std::move(out_);
@@ -119,6 +122,27 @@ private:
                         "capacity of the other nodes instead (`ashlar cluster plan --capacity NODE=WEIGHT`)");
         if (!wanted) return wanted.error();
         out_.wanted = std::move(*wanted);
+        return {};
+    }
+
+    /// A table whose nodes are all force-removed is lost anyway. One that still has a living replica would lose its
+    /// last copy, so the plan is refused whatever risks the operator accepts.
+    Result<void> judge_unplaced_tables(const PlacedTables& then) {
+        for (const std::string& name : unplaced_tables(then)) {
+            const auto& datacentres =
+                std::ranges::find(state_.tables, name, &port::Table::name)->replication.per_datacentre;
+            const bool survives = std::ranges::any_of(state_.ring.members, [&](const Member& member) {
+                const auto is_its_datacentre = [&](const auto& one) { return one.first == member.datacentre; };
+                return member.capacity > 0 && std::ranges::count(out_.wanted.dead, member.node) == 0 &&
+                       (datacentres.empty() || std::ranges::any_of(datacentres, is_its_datacentre));
+            });
+            const std::string problem = kit::text("table '", name, "' would have no replicas on the remaining nodes");
+            if (survives && out_.report.plan != 0)
+                return fail(Code::invalid_request,
+                            kit::text(problem, ": first ", unplaced_table_advice(name), ", and then plan again"));
+            out_.report.warnings.push_back(
+                kit::text(problem, ", and would reject all requests: afterwards, ", unplaced_table_advice(name)));
+        }
         return {};
     }
 

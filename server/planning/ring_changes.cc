@@ -4,8 +4,10 @@
 #include <memory>
 #include <utility>
 
+#include "balance/unserved_table.h"
 #include "base/work_of.h"
 #include "consensus/recovery.h"
+#include "kit/joined.h"
 #include "kit/text.h"
 #include "server/planning/imagined_nodes.h"
 #include "server/planning/lost_majority.h"
@@ -17,6 +19,19 @@ namespace {
 constexpr std::size_t plans_remembered = 32;
 /// Each plan that waits for the worker thread holds a copy of the cluster metadata.
 constexpr std::size_t drafts_max = 32;
+
+/// Names the members whose disks hang, because they can store neither a cluster change nor the data of a rebalancing.
+std::string hung_disks_text(const ledger::Agreed& state, const member::Members& members) {
+    std::vector<std::string> names;
+    for (const Member& member : state.members()) {
+        const wire::RosterEntry* entry = members.entry(member.node);
+        if (entry != nullptr && entry->has(wire::Alarm::disk_hangs) && members.state(member.node) != PeerState::down)
+            names.push_back(entry->name);
+    }
+    if (names.empty()) return {};
+    std::ranges::sort(names);
+    return kit::text(kit::joined(names), names.size() == 1 ? " has a disk that hangs" : " have disks that hang");
+}
 
 }  // namespace
 
@@ -154,11 +169,20 @@ Result<void> RingChanges::check(const RingEdit& edit, const DataSpread& spread,
 /// What cannot be undone.
 std::vector<std::string> RingChanges::warnings_of(const PlanDraft& draft) const {
     std::vector<std::string> out;
-    if (consensus::leaves_no_majority(agreed().voters(), draft.edit.dead)) {
+    const bool is_recovery = consensus::leaves_no_majority(agreed().voters(), draft.edit.dead);
+    if (is_recovery) {
         out = lost_data_warnings(lost_keys(draft.edit, draft.spread, AtStake::keys),
                                  lost_keys(draft.edit, draft.spread, AtStake::last_writes));
         out.push_back(lost_changes_warning(agreed(), parts_.members, draft.edit.dead));
     }
+    if (std::string mirrored = mirrored_tables_warning(agreed()); !draft.edit.dead.empty() && !mirrored.empty())
+        out.push_back(std::move(mirrored));
+    if (const std::string hung = hung_disks_text(agreed(), parts_.members); !hung.empty())
+        out.push_back(hung + ", and the change cannot finish until that is fixed");
+    if (agreed().move.paused && !draft.edit.dead.empty())
+        out.push_back(is_recovery ? "rebalancing is paused, and this plan resumes it"
+                                  : "rebalancing is paused, so the lost replicas are not rebuilt until you run `ashlar "
+                                    "cluster resume`");
     if (!draft.edit.dead.empty())
         out.push_back(kit::text(names_.list_of(draft.edit.dead),
                                 " cannot rejoin after a force-removal, not even with `ashlar cluster cancel`: never "
@@ -183,7 +207,12 @@ void RingChanges::change(const port::Turn& turn, const port::AdminRequest& reque
         return port::refuse(turn, request.ticket, able.error());
     ledger::Changes::Then then = [this, request, plan = begun.plan](const port::Turn& later,
                                                                     const Result<void>& outcome) {
-        if (!outcome) return port::refuse(later, request.ticket, outcome.error());
+        if (!outcome) {
+            Error error = outcome.error();
+            if (const std::string hung = hung_disks_text(agreed(), parts_.members); !hung.empty())
+                error.detail += " (" + hung + ")";
+            return port::refuse(later, request.ticket, std::move(error));
+        }
         if (plan != 0) std::erase_if(planned_, [plan](const Planned& one) { return one.plan == plan; });
         tell(later, request, status());
     };
@@ -298,6 +327,12 @@ port::RingReport RingChanges::status() const {
     out.partitions_joint = progress.joint;
     out.paused = progress.paused;
     out.waits_for = progress.waits_for;
+    // Whichever node the next step waits for, that node may in turn be waiting for the hung disk.
+    if (const std::string hung = hung_disks_text(agreed(), parts_.members); agreed().move.any() && !hung.empty())
+        out.waits_for = hung + (out.waits_for.empty() ? "" : "; " + out.waits_for);
+    for (const std::string& table : unplaced_tables(agreed(), parts_.replicators))
+        out.warnings.push_back(
+            kit::text("table '", table, "' has no replicas in the new ring: ", unplaced_table_advice(table)));
     out.waiting = machines().words_for(names_.waiting());
     return out;
 }

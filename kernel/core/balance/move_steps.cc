@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "balance/unserved_table.h"
 #include "kit/text.h"
 #include "tables/catalogue.h"
 
@@ -80,7 +81,7 @@ private:
             for (const NodeId node : placement->holders(span.first, true)) holders.insert(node);
         switch (span.stage) {
             case port::MoveStage::settled:
-                if (!state_.move.paused &&
+                if (!state_.move.paused && keeps_all_copies(span) &&
                     joint_ < std::max(joint_most, catalogue_.ring()->claims.size() / joint_part) &&
                     all_ready(holders, span.term)) {
                     span.stage = port::MoveStage::joint;
@@ -89,10 +90,7 @@ private:
                 return;
             case port::MoveStage::joint:
                 if (all_proven(holders, span.term)) {
-                    // If all next owners of some table are given up, its only copies are where it was.
-                    const bool goes_on = std::ranges::all_of(placements_, [&](ring::Placement* placement) {
-                        return placement->has_living_owner(state_.move.next_of(span), span.first);
-                    });
+                    const bool goes_on = keeps_all_copies(span);
                     span.stage = goes_on ? port::MoveStage::switched : port::MoveStage::settled;
                     if (!goes_on) span.towards = port::RingSpan::wanted;
                 }
@@ -108,6 +106,24 @@ private:
                 span.stage = port::MoveStage::settled;
                 return;
         }
+    }
+
+    /// Whether every table has a living owner after the step. If not, the only copies of that table are where they
+    /// were. A table that has lost all its owners and gets none in the wanted ring has nothing to keep.
+    bool keeps_all_copies(const port::RingSpan& span) {
+        const bool is_last_step = span.towards == port::RingSpan::wanted;
+        const auto stranded = std::ranges::find_if(placements_, [&](ring::Placement* placement) {
+            return !placement->has_living_owner(state_.move.next_of(span), span.first) &&
+                   (!is_last_step || placement->has_living_owner(span.layout, span.first));
+        });
+        if (stranded == placements_.end()) return true;
+        if (!is_last_step || !result_.waits_for.empty()) return false;
+        const auto table = std::ranges::find(
+            state_.tables, *stranded, [this](const port::Table& one) { return catalogue_.at(one.id).placement.get(); });
+        result_.waits_for =
+            kit::text("table '", table->name,
+                      "' would have no replicas on the remaining nodes: ", unplaced_table_advice(table->name));
+        return false;
     }
 
     /// Whether this holds for all; notes the first for which it does not, and rather who is down: it may need help.

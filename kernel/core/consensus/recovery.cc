@@ -19,6 +19,8 @@ Epoch record_recovery(const ledger::Agreed& held, std::vector<NodeId> dead, std:
     dead.erase(std::unique(dead.begin(), dead.end()), dead.end());
     next.recoveries.push_back({held.epoch(), survivors_of(held.voters(), dead), dead});
     next.last_table += leap;
+    // Partitions lack a quorum until they have moved, so a pause of an earlier rebalancing ends.
+    next.move.paused = false;
     const Epoch epoch{held.epoch().value + 1 + leap};
     // Requests carry the term of their partition, which must not be one that the removed nodes can have reached.
     for (port::RingSpan& span : next.move.spans) span.term = epoch;

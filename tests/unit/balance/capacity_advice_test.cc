@@ -283,7 +283,7 @@ TEST(CapacityAdvice, HalfOfTheNodesRunTheOlderVersion) {
     for (const std::size_t node : {1u, 2u, 3u}) east.at(node).busy_milli = 0;
     for (const std::size_t node : {4u, 5u, 6u}) east.at(node).busy_milli = 100;
     east.pass(seconds(7200));
-    expect(east, State::blocked, "no advice: n1 runs an older version that does not report its load");
+    expect(east, State::blocked, "no advice: n1 has not reported its load yet");
 }
 
 TEST(CapacityAdvice, ANodeThatIsRefilledBlocksOnlyShrinking) {

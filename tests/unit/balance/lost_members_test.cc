@@ -92,6 +92,23 @@ TEST_F(LostMembers, APlanBeginsAtANodeThatNeverHeardAMemberWhichJoinedAndWasLost
     EXPECT_FALSE(cluster_->is_settled(1));
 }
 
+TEST_F(LostMembers, ARecoveryEndsAnEarlierPause) {
+    build(4);
+    cluster_->lose({4});
+    port::RingRequest other = plan();
+    other.rack = {{"node 2", "r7"}};
+    begin(other);
+    port::RingRequest pause;
+    pause.action = Action::pause;
+    ASSERT_TRUE(ask(pause).ring->paused);
+    cluster_->lose({3});
+    port::RingRequest recovery = give_up("node 4");
+    recovery.dead.emplace_back("node 3");
+    recovery.allow = {"few-nodes", "no-majority"};
+    begin(recovery);
+    settle();
+}
+
 TEST_F(LostMembers, TheOnlyCopiesAreGivenUpKnowingly) {
     build(4, 1);
     cluster_->lose({4});

@@ -66,6 +66,12 @@ public:
         state_.tables.push_back(more);
     }
 
+    /// Another table, which lies only in this data centre.
+    void add_table_in(const std::string& datacentre) {
+        add_table(2);
+        state_.tables.back().replication.per_datacentre = {{datacentre, 2}};
+    }
+
     const ledger::Agreed& state() const { return state_; }
     std::set<NodeId> members() const {
         std::set<NodeId> out;
@@ -156,6 +162,36 @@ private:
     std::map<std::uint32_t, std::set<NodeId>> copies_;
     std::uint32_t lost_ = 0;
 };
+
+/// With two data centres, dc1 consists of the nodes 2 and 4.
+TEST(WayOut, ATableThatLayOnlyInALostDataCentreDoesNotHoldUpTheOthers) {
+    Town town(2, "datacentre_aware", 2);
+    town.add_table_in("dc1");
+    RingEdit edit;
+    edit.dead = {NodeId{2}, NodeId{4}};
+    for (const NodeId node : edit.dead) town.die(node, true);
+    ASSERT_TRUE(town.plan(edit));
+    town.run();
+    EXPECT_FALSE(town.state().move.any()) << town.waits_for();
+    EXPECT_EQ(town.lost(), 0u);
+}
+
+TEST(WayOut, ADataCentreThatLeavesKeepsTheLastCopyOfATableAndSaysSo) {
+    Town town(2, "datacentre_aware", 2);
+    town.add_table_in("dc1");
+    RingEdit edit;
+    edit.leave = {NodeId{2}, NodeId{4}};
+    ASSERT_TRUE(town.plan(edit));
+    town.run();
+    EXPECT_EQ(town.waits_for(),
+              "table 'u' would have no replicas on the remaining nodes: move it with `ashlar table alter u --replicas "
+              "DATACENTRE=N`, or drop it");
+    RingEdit altered;
+    altered.replication = {{TableId{2}, Replication{2, {{"dc2", 2}}}}};
+    ASSERT_TRUE(town.plan(altered));
+    town.run();
+    EXPECT_FALSE(town.state().move.any()) << town.waits_for();
+}
 
 RingEdit replicas(std::uint32_t count) {
     RingEdit out;
