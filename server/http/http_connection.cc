@@ -42,6 +42,14 @@ void HttpConnection::enter(Stage stage) {
     if (stage == stage_) return;
     stage_ = stage;
     since_ = server_.now();
+    has_been_used_ = true;
+}
+
+bool HttpConnection::can_make_room() const {
+    if (stage_ != Stage::idle) return stage_ == Stage::ending;
+    if (!has_been_used_ && server_.now() - since_ < server_.limits().first_request) return false;
+    error_code ignored;
+    return socket_.available(ignored) == 0;
 }
 
 void HttpConnection::start() {

@@ -31,6 +31,8 @@ public:
     void start();
     /// `busy` while a request or its response is under way.
     Instant idle_since() const { return stage_ == Stage::idle || stage_ == Stage::ending ? since_ : busy; }
+    /// Whether closing the connection now would lose no request.
+    bool can_make_room() const;
     /// nullptr: not encrypted.
     const ProvenPeer* peer() const { return tls_ ? &tls_->peer() : nullptr; }
     /// Closes the connection if a time limit has passed.
@@ -73,7 +75,8 @@ private:
     bool is_continued_ = false;   ///< the client knows that its body is awaited
     bool sends_no_more_ = false;  ///< with TLS: the client has ended its side, and may wait for an answer
     Stage stage_ = Stage::idle;
-    Instant since_;  ///< when the stage began
+    Instant since_;               ///< when the stage began
+    bool has_been_used_ = false;  ///< the first byte of a request has been read
     bool closed_ = false;
 };
 

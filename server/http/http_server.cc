@@ -11,6 +11,7 @@ namespace ashlar::host {
 namespace {
 
 constexpr Duration tick_each = milliseconds(250);
+constexpr Duration admit_retry = milliseconds(10);
 
 }  // namespace
 
@@ -24,7 +25,8 @@ HttpServer::HttpServer(Reactor& reactor, Meter& meter, Pages pages, HttpLimits l
       failed_(PortCounters(meter, "http").accept_failed()),
       open_(PortCounters(meter, "http").open()),
       acceptor_(reactor.io()),
-      ticker_(reactor) {}
+      ticker_(reactor),
+      retry_(reactor) {}
 
 HttpServer::~HttpServer() {
     const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
@@ -76,13 +78,26 @@ void HttpServer::accept() {
             failed_.add();
             return;
         }
-        if (!error) admit(std::move(socket));
-        accept();
+        if (error) return accept();
+        waiting_.emplace(std::move(socket));
+        waiting_since_ = now();
+        admit_waiting();
     });
 }
 
+/// Accepts no further connection until there is room for the waiting one.
+void HttpServer::admit_waiting() {
+    if (connections_.size() < limits_.connections || make_room())
+        admit(std::move(*waiting_));
+    else if (now() - waiting_since_ > limits_.reply)
+        refused_.add();
+    else
+        return retry_.after(admit_retry, [this] { admit_waiting(); });
+    waiting_.reset();
+    if (acceptor_.is_open()) accept();
+}
+
 void HttpServer::admit(boost::asio::ip::tcp::socket socket) {
-    if (connections_.size() >= limits_.connections && !make_room()) return refused_.add();
     accepted_.add();
     if (security_ != nullptr) security_->accepted();
     connections_.push_back(std::make_shared<HttpConnection>(*this, std::move(socket)));
@@ -91,12 +106,14 @@ void HttpServer::admit(boost::asio::ip::tcp::socket socket) {
     connection->start();
 }
 
-/// False: every connection has a request under way.
+/// Closes the connection that has been idle longest. Returns false if each has a request under way or about to arrive.
 bool HttpServer::make_room() {
-    const auto oldest = std::ranges::min_element(connections_, {}, [](const auto& one) { return one->idle_since(); });
-    if ((*oldest)->idle_since() == HttpConnection::busy) return false;
-    const std::shared_ptr<HttpConnection> connection = *oldest;
-    connection->close();
+    std::shared_ptr<HttpConnection> oldest;
+    for (const auto& connection : connections_)
+        if ((oldest == nullptr || connection->idle_since() < oldest->idle_since()) && connection->can_make_room())
+            oldest = connection;
+    if (oldest == nullptr) return false;
+    oldest->close();
     return true;
 }
 
@@ -110,7 +127,7 @@ void HttpServer::tick() {
     ticker_.after(tick_each, [this] {
         const std::vector<std::shared_ptr<HttpConnection>> all = connections_;
         for (const auto& connection : all) connection->sweep(now());
-        if (!accepting_ && acceptor_.is_open()) accept();
+        if (!accepting_ && !waiting_ && acceptor_.is_open()) accept();
         tick();
     });
 }

@@ -2,13 +2,14 @@
 //
 // Loop only. Reads requests with Boost.Beast's parser. A request has a bounded header, and only a POST under
 // /api/ has a body, which is bounded too. One request of a connection is answered at a time. Everything has a time
-// limit. At the connection limit, the connection that is idle longest makes room for a new one. These connections are
-// counted as front_http_*.
+// limit. At the connection limit, the connection that is idle longest makes room for a new one. If none can, new
+// connections wait in the kernel's backlog. These connections are counted as front_http_*.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,9 +27,10 @@ struct HttpLimits {
     std::size_t connections = 64;  ///< a browser opens six
     std::size_t header_bytes = http_header_bytes;
     std::size_t body_bytes = 16'384;
-    Duration request = seconds(5);  ///< from the first byte of a request to its last
-    Duration reply = seconds(10);   ///< for the client to take the response
-    Duration idle = seconds(180);   ///< longer than monitoring waits between two requests
+    Duration request = seconds(5);        ///< from the first byte of a request to its last
+    Duration reply = seconds(10);         ///< for the client to take the response
+    Duration idle = seconds(180);         ///< longer than monitoring waits between two requests
+    Duration first_request = seconds(1);  ///< for this long, a new connection that is silent does not have to make room
 };
 
 /// A port that is listened on, on its way from one server to another.
@@ -64,7 +66,7 @@ public:
     /// Serves on a port that another server released.
     Result<void> take(HttpPort port);
     /// Nobody is connected.
-    bool is_idle() const { return connections_.empty(); }
+    bool is_idle() const { return connections_.empty() && !waiting_; }
 
     // For HttpConnection.
     void answer(const HttpRequest& request, const Answer& answer) const {
@@ -81,6 +83,7 @@ public:
 
 private:
     void accept();
+    void admit_waiting();
     void admit(boost::asio::ip::tcp::socket socket);
     bool make_room();
     void tick();
@@ -97,6 +100,9 @@ private:
     Meter::Counter& open_;
     boost::asio::ip::tcp::acceptor acceptor_;
     Timer ticker_;
+    Timer retry_;
+    std::optional<boost::asio::ip::tcp::socket> waiting_;  ///< accepted, but there is no room for it yet
+    Instant waiting_since_;
     std::vector<std::shared_ptr<HttpConnection>> connections_;
     bool accepting_ = false;
 };

@@ -247,6 +247,31 @@ TEST_F(HttpServerTest, TheIdleConnectionMakesRoomAndABusyOneDoesNot) {
     EXPECT_TRUE(read(busy, "/busy").ends_with("/busy"));
 }
 
+TEST_F(HttpServerTest, ANewConnectionKeepsItsPlaceUntilItsFirstRequestAndOthersWait) {
+    HttpLimits limits;
+    limits.connections = 2;
+    limits.first_request = limits.reply = limits.request = seconds(600);
+    serve(limits);
+    std::vector<FileDescriptor> clients;
+    for (int i = 0; i < 20; ++i) clients.push_back(connect());
+    for (const FileDescriptor& client : clients) {
+        send(client, "GET /health HTTP/1.1\r\nHost: h\r\n\r\n");
+        EXPECT_TRUE(read(client, "/health").ends_with("/health"));
+    }
+}
+
+TEST_F(HttpServerTest, SilentConnectionsDoNotKeepOthersOutForGood) {
+    HttpLimits limits;
+    limits.connections = 1;
+    limits.first_request = milliseconds(1);
+    limits.reply = seconds(600);
+    serve(limits);
+    const FileDescriptor silent = connect(), next = connect();
+    send(next, "GET /next HTTP/1.1\r\nHost: h\r\n\r\n");
+    EXPECT_TRUE(read(next, "/next").ends_with("/next"));
+    EXPECT_EQ(read(silent, "until it is closed"), "");
+}
+
 TEST_F(HttpServerTest, APortPassesFromTheStartToTheLoopWithEveryoneWhoIsConnected) {
     ServiceManager service;
     StartProgress progress(meter_, service);
