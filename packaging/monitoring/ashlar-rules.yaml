@@ -87,6 +87,17 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full, or will be within hours"
           action: "Free or add disk space, or drop a table. Removing keys does not help, because each removal writes a tombstone."
 
+      # The node has already waited five seconds, so this alert has no waiting period of its own.
+      - alert: AshlarDiskHangs
+        expr: ashlar_disk_hung{job="ashlar"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not complete syncs"
+          action: >-
+            Check the disk and `dmesg` on that machine, and keep the other nodes running. If the disk does not recover, stop the
+            node and replace it.
+
       - alert: AshlarTableNearQuota
         expr: max by (job, table) (ashlar_table_quota_used_bytes{job="ashlar"} / ashlar_table_quota_bytes{job="ashlar"}) >= 0.9
         for: 5m

@@ -68,6 +68,8 @@ thrift::NodeStanding described(const NodeStatus& from) {
     out.clock_ahead_ms = from.clock_lead.us / 1000;
     out.disk = name_of(from.entry.disk);
     out.disk_free_bytes = static_cast<std::int64_t>(from.entry.disk_free_bytes);
+    if (from.state != PeerState::down && from.entry.has(wire::Alarm::reported))
+        out.__set_disk_hangs(from.entry.has(wire::Alarm::disk_hangs));
     return out;
 }
 
@@ -186,6 +188,7 @@ Result<port::AdminCall> check_stop_call(const thrift::CheckStopRequest& asked) {
 void tell_stop_report(const port::StopReport& report, thrift::CheckStopResponse& answer) {
     answer.reasons = report.reasons;
     answer.lasting = report.lasting;
+    answer.__set_passing_reasons(report.passing_reasons);
     answer.notes = report.notes;
     for (const port::StopReport::Member& from : report.members) {
         thrift::CheckedMember& member = answer.members.emplace_back();

@@ -42,7 +42,8 @@ std::uint32_t held_by(const ConsoleFacts& facts, NodeId node) {
 bool wants_a_look(const NodeStatus& node) {
     const std::string standing = standing_of(node);
     return (standing != "alive" && standing != "joining") || node.entry.busy_milli > busy_high_milli ||
-           node.entry.disk == wire::DiskRoom::little || node.entry.disk == wire::DiskRoom::none;
+           node.entry.has(wire::Alarm::disk_hangs) || node.entry.disk == wire::DiskRoom::little ||
+           node.entry.disk == wire::DiskRoom::none;
 }
 
 /// Nothing instead of a number that is not known.

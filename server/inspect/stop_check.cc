@@ -13,6 +13,10 @@ namespace {
 
 constexpr std::size_t stop_surveys_max = 64;
 constexpr Duration condition_timeout = seconds(2);
+/// A member must be able to report a hung disk before the check gives up on it.
+constexpr Duration sync_timeout = milliseconds(1500);
+constexpr Duration sync_poll_interval = milliseconds(5);
+constexpr std::size_t inquiries_max = 1024;
 constexpr Duration recent_gossip = seconds(3);
 
 /// The condition of a member that cannot be asked, as far as gossip tells it.
@@ -60,20 +64,40 @@ bool StopCheck::administer(const port::Turn& turn, const port::AdminRequest& req
         if (turn.effects.send(node_.members.peer(node, port::Channel::link), port::Channel::link, message))
             survey.awaited.insert(node);
     }
+    survey.awaited.insert(node_.catalogue.self());
+    inquiries_.push_back({node_.catalogue.self(), survey.ref, turn.now.steady});
     pump(turn);
     return true;
 }
 
 void StopCheck::hear(const port::Turn& turn, NodeId from, const wire::Message& message) {
-    if (const auto* asked = std::get_if<wire::ConditionRequest>(&message))
-        (void)turn.effects.send(node_.members.peer(from, port::Channel::link), port::Channel::link,
-                                own_condition(asked->ref));
-    const auto* condition = std::get_if<wire::ConditionResponse>(&message);
-    if (condition == nullptr) return;
+    if (const auto* asked = std::get_if<wire::ConditionRequest>(&message)) {
+        if (inquiries_.size() < inquiries_max) inquiries_.push_back({from, asked->ref, turn.now.steady});
+        pump(turn);
+    } else if (const auto* condition = std::get_if<wire::ConditionResponse>(&message)) {
+        note_condition(from, *condition);
+        pump(turn);
+    }
+}
+
+void StopCheck::note_condition(NodeId from, const wire::ConditionResponse& condition) {
     for (Survey& survey : surveys_)
-        if (survey.ref.value == condition->ref.value && survey.awaited.erase(from) != 0)
-            survey.conditions.emplace(from, *condition);
-    pump(turn);
+        if (survey.ref.value == condition.ref.value && survey.awaited.erase(from) != 0)
+            survey.conditions.emplace(from, condition);
+}
+
+void StopCheck::respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs) {
+    wire::ConditionResponse condition = own_condition(inquiry.ref);
+    condition.disk_hangs = disk_hangs;
+    // Earlier releases do not read `disk_hangs`, and must not rely on this node either.
+    condition.rejects_writes = condition.rejects_writes || disk_hangs;
+    if (inquiry.from == node_.catalogue.self()) return note_condition(inquiry.from, condition);
+    (void)turn.effects.send(node_.members.peer(inquiry.from, port::Channel::link), port::Channel::link, condition);
+}
+
+Instant StopCheck::due() const {
+    if (!inquiries_.empty()) return pumped_at_ + sync_poll_interval;
+    return surveys_.empty() ? port::never : surveys_.front().deadline;
 }
 
 void StopCheck::lost(const port::Turn& turn, NodeId node) {
@@ -85,6 +109,14 @@ void StopCheck::lost(const port::Turn& turn, NodeId node) {
 }
 
 void StopCheck::pump(const port::Turn& turn) {
+    pumped_at_ = turn.now.steady;
+    std::erase_if(inquiries_, [&](const Inquiry& inquiry) {
+        const bool is_confirmed = disk_confirms_(inquiry.arrived);
+        const bool is_overdue = pumped_at_ - inquiry.arrived >= sync_timeout;
+        if (!is_confirmed && !is_overdue && !node_.members.self().has(wire::Alarm::disk_hangs)) return false;
+        respond(turn, inquiry, !is_confirmed);
+        return true;
+    });
     std::erase_if(surveys_, [&](const Survey& survey) {
         if (!survey.awaited.empty() && turn.now.steady < survey.deadline) return false;
         if (auto report = report_of(survey, turn.now.steady))
@@ -96,6 +128,7 @@ void StopCheck::pump(const port::Turn& turn) {
 }
 
 void StopCheck::close(const port::Turn& turn) {
+    for (const Inquiry& inquiry : std::exchange(inquiries_, {})) respond(turn, inquiry, false);
     for (const Survey& survey : std::exchange(surveys_, {}))
         port::refuse(turn, survey.ticket, fail(Code::closed, "this node is stopping; use another node"));
 }
@@ -142,9 +175,7 @@ std::vector<SurveyedMember> StopCheck::members_of(const Survey& survey, Instant 
         if (const auto told = survey.conditions.find(node); told != survey.conditions.end()) {
             member.source = Source::response;
             member.condition = told->second;
-        } else if (node == node_.catalogue.self()) {
-            member.source = Source::response;
-            member.condition = own_condition(survey.ref);
+            member.tests_disk = entry->protocol_max >= wire::protocol_of_alarms;
         } else if (node_.members.state(node) != PeerState::down) {
             const bool is_older = !wire::is_known(wire::ConditionRequest{}, entry->protocol_max);
             const bool is_recent = !entry->stopping && now - node_.members.heard(node) < recent_gossip;

@@ -2,9 +2,11 @@
 //
 // Gossip is seconds old, and a node that has just crashed still counts as alive there. Each check therefore asks every
 // member for its condition, and relies only on those that respond. Members of earlier releases cannot be asked, so
-// their gossip is used while it is recent.
+// their gossip is used while it is recent. A member whose disk hangs still responds, so each one first has to complete
+// a sync.
 #pragma once
 
+#include <functional>
 #include <list>
 #include <map>
 #include <set>
@@ -19,11 +21,15 @@ class StopCheck final : public node::Module {
 public:
     explicit StopCheck(const node::Services& node) : node_(node) {}
 
+    /// Returns whether the disk has completed a sync that began at the given moment or later, and starts one otherwise.
+    using DiskTest = std::function<bool(Instant)>;
+    void test_disk_with(DiskTest test) { disk_confirms_ = std::move(test); }
+
     bool administer(const port::Turn& turn, const port::AdminRequest& request) override;
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message) override;
     void lost(const port::Turn& turn, NodeId node) override;
     void pump(const port::Turn& turn) override;
-    Instant due() const override { return surveys_.empty() ? port::never : surveys_.front().deadline; }
+    Instant due() const override;
     void close(const port::Turn& turn) override;
 
 private:
@@ -36,6 +42,15 @@ private:
         std::map<NodeId, wire::ConditionResponse> conditions = {};
     };
 
+    /// A request for this node's condition that waits for a sync. It may come from this node itself.
+    struct Inquiry {
+        NodeId from;
+        wire::Ref ref;
+        Instant arrived;
+    };
+
+    void respond(const port::Turn& turn, const Inquiry& inquiry, bool disk_hangs);
+    void note_condition(NodeId from, const wire::ConditionResponse& condition);
     wire::ConditionResponse own_condition(wire::Ref ref) const;
     std::vector<SurveyedMember> members_of(const Survey& survey, Instant now) const;
     Result<void> mark_targets(const port::CheckStop& call, std::vector<SurveyedMember>& members) const;
@@ -43,6 +58,9 @@ private:
 
     const node::Services node_;
     std::list<Survey> surveys_;  ///< oldest first
+    std::list<Inquiry> inquiries_;
+    DiskTest disk_confirms_ = [](Instant) { return true; };
+    Instant pumped_at_{0};
     std::uint64_t ref_ = 0;
 };
 

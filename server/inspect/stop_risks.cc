@@ -19,6 +19,7 @@ std::string own_trouble(const SurveyedMember& member, Epoch epoch) {
     if (member.source == Source::down) return "is down";
     if (member.source == Source::silent) return "did not respond";
     if (condition.incarnation != member.about.incarnation) return "has only just restarted";
+    if (condition.disk_hangs) return "has a disk that does not complete syncs";
     if (condition.rebuilding) return "is being rebuilt";
     if (condition.rejects_writes) return "is rejecting writes";
     if (condition.damaged) return "has a corrupt block that it cannot repair";
@@ -66,12 +67,26 @@ std::span<const NodeId> replicas_of(ring::Placement& placement, Token token, boo
     return std::span(walk.nodes).first(walk.owners);
 }
 
+bool is_local_level(const Consistency& level) {
+    return level.level == Level::local_one || level.level == Level::local_quorum;
+}
+
+/// Whether the table's requests, at its default levels, stay within one data centre.
+bool has_local_levels(const port::Table& table) {
+    return !table.is_serial() && is_local_level(table.read) && is_local_level(table.write);
+}
+
 /// A group of replicas in which too few would remain.
 struct Shortfall {
     Need need;
     std::uint32_t remaining = 0;
     std::vector<std::string> troubles;  ///< of the replicas that are not counted, other than the targets
-    bool lasting = false;               ///< too few would remain even if those were healthy
+};
+
+/// The first shortfall of each kind.
+struct Shortfalls {
+    std::optional<Shortfall> lasting;  ///< too few would remain even if all other replicas were healthy
+    std::optional<Shortfall> passing;
 };
 
 class QuorumCheck {
@@ -79,14 +94,15 @@ public:
     QuorumCheck(const MemberIndex& index, ring::Placement& placement, bool moves)
         : index_(index), placement_(placement), moves_(moves) {}
 
-    /// Returns the first lasting shortfall, or else the first one.
-    std::optional<Shortfall> of(const Consistency& read, const Consistency& write) {
+    Shortfalls of(const Consistency& read, const Consistency& write) {
+        const Consistency majority{is_local_level(read) && is_local_level(write) ? Level::local_quorum : Level::quorum,
+                                   0};
         for (Token token = 0;; ++token) {
             check(token, read, false);
             check(token, write, true);
-            check(token, {Level::quorum, 0}, true, 3);
+            check(token, majority, true, 3);
             const Token last = placement_.run(token).last;
-            if ((found_ && found_->lasting) || last == ~Token{0} || last < token) return found_;
+            if ((found_.lasting && found_.passing) || last == ~Token{0} || last < token) return found_;
             token = last;
         }
     }
@@ -98,9 +114,11 @@ private:
             return writes ? placement_.write_needs(at, token) : placement_.needs(at, token);
         };
         // A local level must hold for the clients of every data centre, not only for those of this node's.
-        const bool is_local = level.level == Level::local_one || level.level == Level::local_quorum;
+        const bool is_local = is_local_level(level);
         auto needs = needs_of(is_local ? Consistency{Level::each_quorum, 0} : level);
         if (!needs && is_local) needs = needs_of(level);
+        // The table lies in a single data centre, and this node is in another one.
+        if (!needs && is_local) needs = needs_of({Level::quorum, 0});
         if (!needs) return;  // requests at this level fail whichever nodes are up
         for (std::size_t group = 0; group < (*needs)->groups.size(); ++group) {
             Need need = (*needs)->groups[group];
@@ -112,31 +130,39 @@ private:
     /// `side` selects the old or the new replicas of a moving partition for a write, and is 0 for a read.
     void count(Token token, const Need& need, ring::Sides side) {
         std::uint32_t reliable = 0;
+        bool has_target = false;
         unreliable_.clear();
         for (const NodeId node : replicas_of(placement_, token, moves_ && side != 0)) {
             if (moves_ && side != 0 && (placement_.sides(token, node) & side) == 0) continue;
             if (!need.datacentre.empty() && placement_.datacentre_of(node) != need.datacentre) continue;
             const SurveyedMember* member = index_.find(node);
-            if (member != nullptr && member->is_target) continue;
-            if (member != nullptr && member->about.trouble.empty())
+            if (member != nullptr && member->is_target)
+                has_target = true;
+            else if (member != nullptr && member->about.trouble.empty())
                 ++reliable;
             else
                 unreliable_.push_back(member);
         }
-        const bool lasting = reliable + unreliable_.size() < need.count;
-        if (reliable >= need.count || (found_ && (found_->lasting || !lasting))) return;
-        found_ = Shortfall{need, reliable, {}, lasting};
+        if (!has_target || reliable >= need.count) return;
+        std::optional<Shortfall>& found = reliable + unreliable_.size() < need.count ? found_.lasting : found_.passing;
+        if (found) return;
+        found = Shortfall{need, reliable, {}};
         for (const SurveyedMember* member : unreliable_)
-            found_->troubles.push_back(member == nullptr ? "a replica was force-removed"
-                                                         : member->about.name + " " + member->about.trouble);
+            found->troubles.push_back(member == nullptr ? "a replica was force-removed"
+                                                        : member->about.name + " " + member->about.trouble);
     }
 
     const MemberIndex& index_;
     ring::Placement& placement_;
     const bool moves_;
     std::vector<const SurveyedMember*> unreliable_;
-    std::optional<Shortfall> found_;
+    Shortfalls found_;
 };
+
+void add_passing_reason(std::string reason, port::StopReport& report) {
+    report.reasons.push_back(reason);
+    report.passing_reasons.push_back(std::move(reason));
+}
 
 std::string shortfall_text(const Shortfall& shortfall) {
     const Need& need = shortfall.need;
@@ -149,8 +175,8 @@ std::string shortfall_text(const Shortfall& shortfall) {
 void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, const std::vector<std::string>& ignored,
                        port::StopReport& report) {
     using Alike = std::tuple<const ring::Placement*, Level, std::uint32_t, Level, std::uint32_t>;
-    std::map<Alike, std::optional<Shortfall>> checked;
-    std::map<std::string, std::vector<std::string>> tables_by_reason;
+    std::map<Alike, Shortfalls> checked;
+    std::map<std::string, std::vector<std::string>> lasting, passing;  // tables by reason
     for (const port::Table& table : catalogue.tables()) {
         if (std::ranges::count(ignored, table.name) != 0) continue;
         ring::Placement& placement = *catalogue.at(table.id).placement;
@@ -159,28 +185,50 @@ void add_table_reasons(const MemberIndex& index, tables::Catalogue& catalogue, c
         const Consistency write = table.is_serial() ? majority : table.write;
         const auto [at, is_new] = checked.try_emplace({&placement, read.level, read.count, write.level, write.count});
         if (is_new) at->second = QuorumCheck(index, placement, catalogue.topology().moves()).of(read, write);
-        if (!at->second) continue;
-        tables_by_reason[shortfall_text(*at->second)].push_back(table.name);
-        report.lasting = report.lasting || at->second->lasting;
+        if (const auto& found = at->second.lasting) lasting[shortfall_text(*found)].push_back(table.name);
+        if (const auto& found = at->second.passing) passing[shortfall_text(*found)].push_back(table.name);
     }
-    for (const auto& [reason, tables] : tables_by_reason)
-        report.reasons.push_back(kit::text(tables.size() == 1 ? "table " : "tables ", kit::joined(tables),
-                                           " would have no quorum: ", reason));
+    const auto sentence = [](const std::string& reason, const std::vector<std::string>& tables) {
+        return kit::text(tables.size() == 1 ? "table " : "tables ", kit::joined(tables),
+                         " would have no quorum: ", reason);
+    };
+    report.lasting = !lasting.empty();
+    for (const auto& [reason, tables] : lasting) report.reasons.push_back(sentence(reason, tables));
+    for (const auto& [reason, tables] : passing) add_passing_reason(sentence(reason, tables), report);
 }
 
-void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, port::StopReport& report) {
+/// Whether the target's hints survive a restart, and are all for nodes that are down in other data centres.
+bool stores_only_remote_hints(const SurveyedMember& target, const MemberIndex& index) {
+    const auto is_remote_and_down = [&](NodeId node) {
+        const SurveyedMember* member = index.find(node);
+        return member != nullptr && member->source == Source::down &&
+               member->about.datacentre != target.about.datacentre;
+    };
+    const wire::ConditionResponse& condition = target.condition;
+    return target.source == Source::response && !condition.is_volatile && !condition.behind.empty() &&
+           std::ranges::all_of(condition.behind, is_remote_and_down);
+}
+
+/// `reads_are_local` says that no table promises that reads see the writes of other data centres.
+void add_target_reasons(const SurveyedMember& target, const MemberIndex& index, bool reads_are_local,
+                        port::StopReport& report) {
     const std::string& name = target.about.name;
     if (target.source == Source::down) report.notes.push_back(name + " is already down");
     if (target.condition.stores_hints) {
         std::vector<std::string> names;
         for (const NodeId node : target.condition.behind)
             if (const SurveyedMember* member = index.find(node)) names.push_back(member->about.name);
-        report.reasons.push_back(kit::text(
-            name, " stores hints that it has not delivered", names.empty() ? "" : " to ", kit::joined(names),
-            target.condition.is_volatile ? ", and they would be lost" : ", and reads could miss those writes"));
+        const std::string hints =
+            kit::text(name, " stores hints that it has not delivered", names.empty() ? "" : " to ", kit::joined(names));
+        if (reads_are_local && stores_only_remote_hints(target, index))
+            report.notes.push_back(hints + ", and keeps them on its disk");
+        else if (target.condition.is_volatile)
+            add_passing_reason(hints + ", and they would be lost", report);
+        else
+            add_passing_reason(hints + ", and reads could miss those writes", report);
     }
     if (target.condition.damaged)
-        report.reasons.push_back(name + " has a corrupt block that it cannot repair: its status says what to do");
+        add_passing_reason(name + " has a corrupt block that it cannot repair: its status says what to do", report);
 }
 
 /// A node whose engine is volatile is rebuilt at its next start, which needs every other replica of its partitions.
@@ -209,8 +257,10 @@ void add_rebuild_reasons(const std::vector<SurveyedMember>& members, const Membe
         }
     }
     for (const auto& [name, trouble] : troubles)
-        report.reasons.push_back(kit::text(
-            "the data is held only in memory, and rebuilding it needs all other replicas, but ", name, " ", trouble));
+        add_passing_reason(
+            kit::text("the data is held only in memory, and rebuilding it needs all other replicas, but ", name, " ",
+                      trouble),
+            report);
 }
 
 }  // namespace
@@ -222,11 +272,15 @@ port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalo
     port::StopReport report;
     add_table_reasons(index, catalogue, ignored_tables, report);
     add_rebuild_reasons(members, index, catalogue, ignored_tables, report);
-    std::size_t remaining = 0, older = 0;
+    const bool reads_are_local = std::ranges::all_of(catalogue.tables(), [&](const port::Table& table) {
+        return has_local_levels(table) || std::ranges::count(ignored_tables, table.name) != 0;
+    });
+    std::size_t remaining = 0, older = 0, untested = 0;
     for (const SurveyedMember& member : members) {
-        if (member.is_target) add_target_reasons(member, index, report);
+        if (member.is_target) add_target_reasons(member, index, reads_are_local, report);
         remaining += !member.is_target && member.source >= Source::gossip ? 1 : 0;
         older += member.source == Source::gossip ? 1 : 0;
+        untested += !member.is_target && member.source == Source::response && !member.tests_disk ? 1 : 0;
         report.members.push_back(member.about);
     }
     if (2 * remaining <= members.size() && report.reasons.empty())
@@ -236,6 +290,9 @@ port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalo
         report.notes.push_back(
             kit::text("the condition of ", older, older == 1 ? " member" : " members",
                       " of an earlier release is known only from gossip, which is a few seconds old"));
+    if (untested != 0)
+        report.notes.push_back(kit::text(untested, untested == 1 ? " member runs" : " members run",
+                                         " a release before 0.12.0, which does not notice a disk that hangs"));
     return report;
 }
 

@@ -1,8 +1,9 @@
 // Decides from the condition of all members whether some of them can be stopped.
 //
-// They can if, in every partition of every table, the remaining reliable replicas satisfy the table's default
-// consistency levels without fallback nodes, and also form a majority where there are three or more replicas. In
-// addition, the nodes to be stopped must not store hints or have damage that they cannot repair.
+// They can if, in every group of replicas to which they belong, the remaining reliable replicas satisfy the table's
+// default consistency levels without fallback nodes, and also form a majority where there are three or more replicas.
+// For a table with local levels, such a group is the replicas of a partition in one data centre. In addition, the nodes
+// to be stopped must not store hints that reads depend on, or have damage that they cannot repair.
 #pragma once
 
 #include <string>
@@ -22,6 +23,7 @@ struct SurveyedMember {
     Source source = Source::down;
     wire::ConditionResponse condition = {};
     bool is_target = false;
+    bool tests_disk = false;  ///< Its release makes a sync before it responds.
 };
 
 port::StopReport assess_stop(std::vector<SurveyedMember> members, tables::Catalogue& catalogue,

@@ -10,6 +10,7 @@
 #include "host/files/last_written.h"
 #include "host/os/clocks.h"
 #include "host/os/process_limits.h"
+#include "host/runtime/node_alarms.h"
 #include "host/runtime/node_host.h"
 #include "host/security/key_watch.h"
 #include "host/security/renewal.h"
@@ -17,6 +18,7 @@
 #include "kit/text.h"
 #include "node/services.h"
 #include "server/admin_api/admin_handler.h"
+#include "server/inspect/stop_check.h"
 #include "server/main/startup_report.h"
 #include "server/monitoring/monitoring_port.h"
 #include "server/offline/engine_conversion.h"
@@ -85,6 +87,7 @@ public:
 private:
     // The steps of run(), in their order.
     Result<void> bind_ports();
+    void watch_for_alarms();
     void watch_signals();
     Result<void> serve_ports();
     Result<void> tell_ready();
@@ -118,6 +121,8 @@ private:
                    log_,   meter_,           process_.random};
     NodeLoop& loop_ = host_.loop();
     std::optional<server::OperatorModules> modules_;
+    std::optional<DiskProbe> disk_probe_;
+    std::optional<NodeAlarms> alarms_;
     NodeInfo info_{setup_,
                    ledger_,
                    host_.node(),
@@ -151,6 +156,7 @@ Result<void> RunningNode::run() {
     if (auto started = host_.start(start); !started) return started;
     modules_.emplace(*host_.node());
     loop_.on_busy([this] { return start_.http.client_times(loop_.now().steady); });
+    watch_for_alarms();
     watch_signals();
     renewals_.begin();
     if (auto served = serve_ports(); !served) return served;
@@ -171,6 +177,12 @@ Result<void> RunningNode::bind_ports() {
     if (!admin_at) return admin_at.error();
     admin_at_ = std::move(*admin_at);
     return {};
+}
+
+void RunningNode::watch_for_alarms() {
+    DiskProbe& disk = disk_probe_.emplace(reactor_, config_.section("node").text("data_directory"), loop_.sync_times());
+    alarms_.emplace(reactor_, disk, meter_, log_, host_.node()->services().members.self());
+    modules_->stop_check->test_disk_with([&disk](Instant moment) { return disk.confirms(moment); });
 }
 
 void RunningNode::watch_signals() {

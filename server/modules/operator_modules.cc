@@ -30,7 +30,7 @@ OperatorModules::OperatorModules(node::Node& node)
     attach<request::KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
     attach<backup::Checkpoints>(node, at);
     attach<quota::UsageExchange>(node, at);
-    attach<StopCheck>(node, at);
+    stop_check = &attach<StopCheck>(node, at);
     jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
                                     at.missing, at.changes, at.guard);
     const auto& slow = attach<slow_log::SlowLog>(node, at);

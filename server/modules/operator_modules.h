@@ -9,12 +9,15 @@
 
 namespace ashlar::server {
 
+class StopCheck;
+
 /// The node owns the modules. The members here give access to their state for as long as the node exists.
 struct OperatorModules {
     explicit OperatorModules(node::Node& node);
 
     const node::AdminJobs* jobs = nullptr;
     const balance::CapacityWatch* capacity = nullptr;
+    StopCheck* stop_check = nullptr;
     balance::CachedRingView ring_view;
 };
 

@@ -129,7 +129,7 @@ void write_replication(const MetricsFacts& facts, MetricText& out) {
         hint_bytes += node.owed_bytes;
         missed += node.partitions_missed;
         if (!node.member) continue;
-        ++states[static_cast<std::size_t>(node.state)];
+        if (!node.is_force_removed) ++states[static_cast<std::size_t>(node.state)];
         lead = std::max(lead, std::abs(node.clock_lead.us));
         if (node.entry.node == status.node) refilling = node.entry.refilling_milli;
     }

@@ -27,6 +27,7 @@ Readiness readiness_of(const StatusFacts& status, bool stopping) {
     std::uint32_t missing_milli = 0;
     for (const NodeStatus& node : status.nodes) {
         if (node.entry.node == status.node) missing_milli = node.entry.refilling_milli;
+        if (node.is_force_removed) continue;
         members += node.member ? 1 : 0;
         up += node.member && node.state != PeerState::down ? 1 : 0;
     }

@@ -30,9 +30,34 @@ SlowLog::SlowLog(const node::Services& services)
             kit::text("slow_requests_", name));
     }
     source_.observe([this](Instant now, const wire::SlowEntry& entry) {
-        if (Meter::Counter* counter = by_cause_[static_cast<std::size_t>(entry.wait.cause)]) counter->add();
-        history_.add(now, entry);
+        if (entry.wait.cause != wire::WaitCause::silent || !disk_hangs(entry.wait.node)) return record(now, entry);
+        // A replica that waits for its disk never sends the response that would say so.
+        wire::SlowEntry explained = entry;
+        explained.wait.cause = wire::WaitCause::disk;
+        record(now, explained);
     });
+}
+
+void SlowLog::record(Instant now, const wire::SlowEntry& entry) {
+    if (Meter::Counter* counter = by_cause_[static_cast<std::size_t>(entry.wait.cause)]) counter->add();
+    history_.add(now, entry);
+}
+
+bool SlowLog::disk_hangs(NodeId node) const {
+    const wire::RosterEntry* entry = members_.entry(node);
+    return entry != nullptr && entry->has(wire::Alarm::disk_hangs) && members_.state(node) != PeerState::down;
+}
+
+/// Returns the nodes that may coordinate requests. A node that has left the ring goes on doing so until it is stopped.
+std::set<NodeId> SlowLog::coordinators() const {
+    const ledger::Agreed& agreed = guard_.agreed();
+    std::set<NodeId> out;
+    for (const Member& member : agreed.members()) out.insert(member.node);
+    for (const member::MemberStatus& seen : members_.standings())
+        if (seen.state != PeerState::down && seen.entry->epoch.value != 0) out.insert(seen.entry->node);
+    std::erase_if(
+        out, [&](NodeId node) { return std::ranges::binary_search(agreed.move.dead, node) || agreed.has_lost(node); });
+    return out;
 }
 
 wire::SlowLogResponse SlowLog::collect(Instant now, const wire::SlowLogRequest& request) {
@@ -75,11 +100,10 @@ bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& reque
 }
 
 void SlowLog::ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question) {
-    const ledger::Agreed& agreed = guard_.agreed();
     const wire::Message message = request;
-    for (const Member& member : agreed.members()) {
-        const NodeId node = member.node;
-        if (node == catalogue_.self() || std::ranges::binary_search(agreed.move.dead, node)) continue;
+    for (const NodeId node : coordinators()) {
+        if (disk_hangs(node)) question.report.add_hung_disk(node);
+        if (node == catalogue_.self()) continue;
         const wire::RosterEntry* entry = members_.entry(node);
         const bool is_up = entry != nullptr && members_.state(node) != PeerState::down;
         if (entry != nullptr && !wire::is_known(message, entry->protocol_max))

@@ -42,6 +42,9 @@ private:
         ReportBuilder report;
     };
 
+    void record(Instant now, const wire::SlowEntry& entry);
+    bool disk_hangs(NodeId node) const;
+    std::set<NodeId> coordinators() const;
     void ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question);
     wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& request);
     void answer_finished(const port::Turn& turn);

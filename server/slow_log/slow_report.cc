@@ -143,6 +143,12 @@ std::string ReportBuilder::summary(const port::SlowReport& report, const Naming&
     out += is_singular ? " was " : " were ";
     out += asked_.trace.given() ? "recorded as slow" : "slow";
     const std::optional<MainCause> most = main_cause(groups_.groups());
+    if (!hung_.empty()) {
+        out = kit::text(hung_.size() == 1 ? "the disk of " : "the disks of ", kit::joined(sorted_names(hung_, naming)),
+                        hung_.size() == 1 ? " hangs; " : " hang; ", out);
+        // Requests avoid a hung disk or go on without it, so most slow ones may have waited for a healthy node.
+        if (most && std::ranges::count(hung_, most->wait.node) == 0) return out;
+    }
     if (!most || report.slow == 0) return out;
     const std::string share = report.slow == 1             ? "it"
                               : most->count == report.slow ? "all of them"

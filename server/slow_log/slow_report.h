@@ -32,6 +32,7 @@ public:
 
     void add(NodeId from, const wire::SlowLogResponse& response);
     void add_silent(NodeId node) { silent_.push_back(node); }
+    void add_hung_disk(NodeId node) { hung_.push_back(node); }
     void add_older(NodeId node) { older_.push_back(node); }
     port::SlowReport finish(const Naming& naming) const;
 
@@ -44,7 +45,7 @@ private:
     Groups groups_{groups_merged};
     std::vector<wire::SlowEntry> slowest_;
     std::uint64_t requests_ = 0;
-    std::vector<NodeId> silent_, older_, restarted_;
+    std::vector<NodeId> silent_, older_, restarted_, hung_;
 };
 
 }  // namespace ashlar::slow_log

@@ -38,6 +38,7 @@ struct NodeStatus {
     bool member = false;
     Duration clock_lead{0};          ///< how far its clock is ahead of this node's
     std::uint32_t ring_machine = 0;  ///< Member::machine, if it is a member
+    bool is_force_removed = false;   ///< it stays a member only until its replicas have been rebuilt elsewhere
 };
 
 /// What an operator wants to know first (server/status/cluster_health.h).

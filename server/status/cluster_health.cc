@@ -46,6 +46,10 @@ std::string doubt_about(const NodeStatus& node) {
         return kit::text(name, " lacks the conflict resolver ", node.lacks,
                          ", which a table uses: install conflict_resolver_", node.lacks,
                          ".so in its plugins.directory and restart the node");
+    if (node.entry.has(wire::Alarm::connections_full))
+        return kit::text(
+            name, " is refusing clients because it has reached limits.connections, ",
+            "limits.connections_per_address or limits.waits: raise the limit, or spread the clients over more nodes");
     if (node.state == PeerState::suspect)
         return kit::text(name, " may be down, so requests avoid it: check the node and its network");
     if (node.state == PeerState::slow)
@@ -59,6 +63,8 @@ std::string doubt_about(const NodeStatus& node) {
 /// the nodes that some do not reach.
 struct Causes {
     std::vector<std::string> down;
+    std::vector<std::string> removed;
+    std::vector<std::string> hung;
     std::vector<std::string> refused;  ///< they run, with other plugins or protocols
     std::vector<std::string> full;
     std::vector<std::string> refilling;
@@ -70,7 +76,7 @@ void warn_of_lost_majority(const std::vector<NodeStatus>& nodes, Verdict& verdic
     std::size_t members = 0, up = 0;
     std::vector<std::string> emptied;
     for (const NodeStatus& node : nodes) {
-        if (!node.member) continue;
+        if (!node.member || node.is_force_removed) continue;
         ++members;
         const auto waits = [&node](const NodeStatus& other) {
             return !other.member && other.state != PeerState::down && other.entry.name == node.entry.name;
@@ -101,8 +107,9 @@ Causes causes_of(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
     }
     for (auto& [warning, node] : misplaced_nodes(nodes)) verdict.warn(std::move(warning), std::move(node));
     for (const NodeStatus& node : nodes) {
-        if (!node.member || machines.contains(node.entry.machine)) continue;
         const std::string& name = node.entry.name;
+        if (node.member && node.is_force_removed) out.removed.push_back(name);
+        if (!node.member || node.is_force_removed || machines.contains(node.entry.machine)) continue;
         if (!node.refusal.empty()) {
             out.refused.push_back(name);
             continue;  // what else is known of it is old
@@ -120,6 +127,11 @@ Causes causes_of(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
         if (node.state == PeerState::down) {
             out.down.push_back(name);
             verdict.warn(kit::text(name, " is down: start it or check its network"), name);
+        } else if (node.entry.has(wire::Alarm::disk_hangs)) {
+            out.hung.push_back(name);
+            verdict.warn(kit::text("the disk of ", name, " hangs, so writes cannot rely on that node: check the disk ",
+                                   "and `dmesg` there, and keep the other nodes running"),
+                         name);
         } else if (node.entry.disk == wire::DiskRoom::none) {
             out.full.push_back(name);
             verdict.warn(kit::text(name, " is rejecting writes: check its status and log (",
@@ -131,8 +143,14 @@ Causes causes_of(const std::vector<NodeStatus>& nodes, Verdict& verdict) {
                          name);
         }
     }
+    if (!out.removed.empty())
+        verdict.warn(kit::text(first_few(out.removed), out.removed.size() == 1 ? " was" : " were",
+                               " force-removed and must stay stopped. `ashlar cluster status` shows how far the other ",
+                               "nodes have taken over"),
+                     out.removed.front());
     for (const NodeStatus& node : nodes) {
-        std::string doubt = node.member && node.state != PeerState::down ? doubt_about(node) : std::string();
+        const bool is_up = node.member && !node.is_force_removed && node.state != PeerState::down;
+        std::string doubt = is_up ? doubt_about(node) : std::string();
         if (!doubt.empty()) verdict.warn(std::move(doubt), node.entry.name);
     }
     warn_of_lost_majority(nodes, verdict);
@@ -146,6 +164,8 @@ std::string because(const Causes& causes) {
         out += kit::text(out.empty() ? ": " : ", ", kit::joined(names), names.size() == 1 ? of_one : of_several, what);
     };
     add(causes.down, " is", " are", " down");
+    add(causes.removed, " was", " were", " force-removed");
+    add(causes.hung, " has a disk that hangs", " have disks that hang", "");
     add(causes.refused, " was", " were", " rejected because of incompatible plugins or protocols");
     add(causes.full, " is", " are", " rejecting writes");
     add(causes.refilling, " is", " are", " being rebuilt");
@@ -167,12 +187,16 @@ Verdict verdict_of(const node::Facts& facts, const request::RefusedRequests& ref
     const std::string levels_refused = refusals(refused);
     if (!refused.tables.empty()) {
         out.health = Health::refusing;
-        out.sentence = kit::text("requests to ", kit::joined(refused.tables), " are failing (", levels_refused,
-                                 ", for at least some keys)", because(causes));
+        out.sentence = kit::text("requests to ", kit::joined(refused.tables), " are failing",
+                                 levels_refused.empty() ? "" : " (" + levels_refused + ", for at least some keys)",
+                                 because(causes));
     } else if (!levels_refused.empty()) {
         out.health = Health::warning;
         out.sentence = kit::text("all tables are available at their default consistency levels, but ", levels_refused,
                                  " are failing", because(causes));
+    } else if (!causes.hung.empty()) {
+        out.health = Health::warning;
+        out.sentence = kit::text("writes that need every replica may time out", because(causes));
     } else if (!out.warnings.empty() || !facts.problem.empty()) {
         out.health = Health::warning;
         out.sentence = "all consistency levels are available";

@@ -21,7 +21,8 @@ void add_ring_machines(const ledger::Agreed& agreed, std::vector<NodeStatus>& no
 std::map<std::string, std::vector<std::string>> machines_down(const std::vector<NodeStatus>& nodes) {
     std::map<std::string, std::vector<std::string>> out;
     for (const NodeStatus& node : nodes)
-        if (node.member && !node.entry.machine.empty()) out[node.entry.machine].push_back(node.entry.name);
+        if (node.member && !node.is_force_removed && !node.entry.machine.empty())
+            out[node.entry.machine].push_back(node.entry.name);
     for (const NodeStatus& node : nodes)
         if (node.member && node.state != PeerState::down) out.erase(node.entry.machine);
     return out;
@@ -35,7 +36,9 @@ std::vector<std::pair<std::string, std::string>> misplaced_nodes(const std::vect
     std::set<View> told;
     for (const NodeStatus& node : nodes) {
         const std::string& machine = node.entry.machine;
-        if (!node.member || machine.empty() || node.ring_machine == port::machine_number(machine)) continue;
+        if (!node.member || node.is_force_removed || machine.empty() ||
+            node.ring_machine == port::machine_number(machine))
+            continue;
         const bool is_alone = node.ring_machine == 0 && members[machine] == 1;
         if (is_alone || !told.insert(machine).second) continue;
         out.emplace_back(kit::text(node.entry.name, " runs on machine ", machine,

@@ -4,10 +4,12 @@
 #include <set>
 #include <string>
 
+#include "balance/unserved_table.h"
 #include "host/plugins/plugin_module.h"
 #include "kit/joined.h"
 #include "kit/text.h"
 #include "node/services.h"
+#include "request/admin/refused_requests.h"
 #include "server/planning/group_notes.h"
 #include "server/status/cluster_health.h"
 #include "server/status/machine_health.h"
@@ -230,6 +232,34 @@ void add_disk_facts(const EngineFigures& figures, const EngineHealth& health, En
     add("disk_fullness", health.is_disk_full ? 2 : figures.disk_nearly_full ? 1 : 0);
 }
 
+/// The health of the nodes as the status judges it. Requests still go to a node whose disk hangs, but no write can
+/// count on it.
+class HealthWithDisks final : public tables::Health {
+public:
+    explicit HealthWithDisks(const node::Services& node) : health_(node.health), members_(node.members) {}
+    PeerState state(NodeId node) const override { return health_.state(node); }
+    View datacentre(NodeId node) const override { return health_.datacentre(node); }
+    bool is_whole(NodeId node) const override { return health_.is_whole(node); }
+    bool takes_writes(NodeId node) const override {
+        const wire::RosterEntry* entry = members_.entry(node);
+        return health_.takes_writes(node) && (entry == nullptr || !entry->has(wire::Alarm::disk_hangs));
+    }
+
+private:
+    const tables::Health& health_;
+    const member::Members& members_;
+};
+
+/// Returns the tables that no node stores any more. While a rebalancing runs, one may still have its former replicas.
+std::vector<std::string> tables_without_replicas(const node::Services& node) {
+    std::vector<std::string> out = balance::unplaced_tables(node.changes.state().agreed, node.replicators);
+    std::erase_if(out, [&](const std::string& name) {
+        const tables::ServedTable* table = node.catalogue.find(View(name));
+        return table == nullptr || !table->placement->holders(0).empty();
+    });
+    return out;
+}
+
 StatusFacts status_of(const NodeInfo& at, bool counters) {
     const ledger::State& state = at.ledger.state();
     node::Facts facts = at.node->facts();
@@ -247,10 +277,19 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     out.nodes = nodes_of(facts, at.node->ring(), state.node, at.clock.now().steady);
     add_ring_machines(state.agreed, out.nodes);
     out.problem = facts.problem.empty() ? waiting_for(at, facts) : facts.problem;
-    request::RefusedRequests refused = at.node->refused();
+    for (NodeStatus& node : out.nodes)
+        node.is_force_removed = std::ranges::binary_search(state.agreed.move.dead, node.entry.node);
+    const node::Services services = at.node->services();
+    request::RefusedRequests refused = request::refused_now(services.catalogue, HealthWithDisks(services));
+    const std::vector<std::string> unplaced = tables_without_replicas(services);
+    for (const std::string& table : unplaced)
+        if (std::ranges::count(refused.tables, table) == 0) refused.tables.push_back(table);
     CertificateNote certificate = at.security.certificate_note(at.clock.now().wall);
     out.verdict = verdict_of(facts, refused, out.nodes, certificate.is_problem ? certificate.text : "");
     if (!certificate.is_problem && !certificate.text.empty()) out.verdict.warn(std::move(certificate.text));
+    for (const std::string& table : unplaced)
+        out.verdict.warn(kit::text("table '", table, "' has no replicas, because its data centres have no nodes: ",
+                                   balance::unplaced_table_advice(table)));
     add_security_warnings(at, out.verdict);
     const balance::GroupNotes groups = balance::group_notes(state.agreed, facts.standings);
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);

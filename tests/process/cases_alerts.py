@@ -10,6 +10,7 @@ import time
 import unittest
 
 from cases_disk import mount, unmount
+from cases_evidence import hanging_disk
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from harness import PATIENCE_S, SANITIZER, Cli, Workspace, wait_until
@@ -21,7 +22,8 @@ ONE = RequestOptions(consistency=Consistency(level=constants.LEVEL_ONE))
 # The rules that each class proves.
 OF_CLUSTERS = {"AshlarRequestsSlow", "AshlarRequestsFail", "AshlarNodeDown", "AshlarNotScraped", "AshlarHintsNearlyFull",
                "AshlarReplicasNotCompared", "AshlarRequestsRefused"}
-OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld", "AshlarTableNearQuota"}
+OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld", "AshlarTableNearQuota",
+            "AshlarDiskHangs"}
 OF_DISKS = {"AshlarDiskNearlyFull", "AshlarWritesRefused"}
 
 
@@ -94,7 +96,9 @@ class OfNodes(Failing):
         waiting = self.workspace.daemon("waiting", cluster__initial_size=3, listen__peers="127.0.0.1:0",
                                         listen__background="127.0.0.1:0", listen__http="127.0.0.1:0").start()
         crowded = self.workspace.daemon("crowded", limits__connections=1, listen__http="127.0.0.1:0").start()
-        prometheus = self.watch(waiting, crowded, self.damaged(), self.near_quota())
+        hung = self.workspace.daemon("hung", listen__http="127.0.0.1:0").start(**hanging_disk(self.workspace))
+        self.workspace.file("hang", "")
+        prometheus = self.watch(waiting, crowded, hung, self.damaged(), self.near_quota())
         with Store(crowded.client_port) as store:
             def connect():
                 store.get(GetRequest(table="default", key=b"cup"))

@@ -24,12 +24,12 @@ def cli_of(cluster, *numbers):
     return Cli(endpoints=cluster.daemons[numbers[0]].endpoint, admin=",".join(cluster.daemons[number].admin_endpoint for number in numbers))
 
 
-def rolling_restart(cluster, cli, restart, *options):
+def rolling_restart(cluster, cli, restart, *options, stable_for="0s"):
     """Runs the command. The test owns the daemons, so the shell command only asks it to call restart(number, ...), and waits for that."""
     asked = pathlib.Path(cluster.workspace.file("restart"))
     command = 'echo "$ASHLAR_NODE $ASHLAR_HOST" >{0}.new; mv {0}.new {0}; while [ -e {0} ]; do sleep 0.05; done'.format(asked)
-    with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", "--wait", str(PATIENCE_S), *options], env=cli.environment,
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen([cli.program, "cluster", "rolling-restart", "--command", command, "--json", "--wait", str(PATIENCE_S),
+                           "--stable-for", stable_for, *options], env=cli.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
         try:
             while wait_until("the next step", lambda: asked.exists() or process.poll() is not None, 3 * PATIENCE_S) and asked.exists():
                 *names, host = asked.read_text().split()
@@ -78,6 +78,36 @@ class SafeToStop(WholeCluster):
         self.assertEqual(code, 1)
         self.assertRegex(text, "(?s)table scratch would have no quorum.*--ignore-table")
         self.assertEqual(self.check("n2", "--ignore-table", "scratch", "--wait", "60s")[0], 0)
+
+    def test_a_table_with_one_replica_does_not_end_the_wait_for_the_other_tables(self):
+        self.assertEqual(self.cli("table", "create", "scratch", "--replicas", "1").returncode, 0)
+        self.addCleanup(self.cli, "table", "drop", "scratch", "--yes")
+        self.cluster.kill(2)
+        with subprocess.Popen([self.cli.program, "node", "safe-to-stop", "n2", "--wait", "2m"], env=self.cli.environment, stderr=subprocess.PIPE,
+                              text=True) as process:
+            self.assertRegex(process.stderr.readline(), "waiting: table default would have no quorum")
+            self.cluster.heal()
+            result = process.stderr.read().rpartition("it is not safe")[2]
+        self.assertEqual(process.returncode, 1)
+        self.assertIn("table scratch", result)
+        self.assertNotIn("table default", result)
+
+    def test_a_rolling_restart_stops_when_a_node_crashes_soon_after_its_start(self):
+        asked = self.workspace.file("asked")
+        with subprocess.Popen([self.cli.program, "cluster", "rolling-restart", "--command", "touch " + asked, "--from", "n2", "--stable-for", "2m",
+                               "--wait", "2m"], env=self.cli.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+            try:
+                wait_until("the command", lambda: os.path.exists(asked))
+                restart_cleanly(self.cluster, 1)
+                self.assertTrue(any("n2 must stay healthy for 120 s" in line for line in process.stdout))
+                self.cluster.kill(1)
+                rest = process.stdout.read()
+                self.assertEqual(process.wait(), 1)
+            finally:
+                process.kill()
+        self.assertRegex(rest, "(?s)n2 went down after its restart.*--from n2")
+        self.assertNotIn("restarting n3", rest)
+        self.assertIn("Start or replace n2 first", self.cli("cluster", "rolling-restart", "--dry-run").stderr.decode())
 
     def test_wrong_names_and_options_are_errors(self):
         self.assertEqual([self.check(*words)[0] for words in (["n9"], ["machine:x"], ["n1", "--ignore-table", "x"], [], ["n1", "--wait", "soon"])],
@@ -140,7 +170,7 @@ class ByMachine(unittest.TestCase):
             for number in numbers:
                 cluster.daemons[number].launch()
 
-        code, report = rolling_restart(cluster, cli, restart, "--by-machine")
+        code, report = rolling_restart(cluster, cli, restart, "--by-machine", stable_for="1s")
         self.assertEqual((code, report.get("error")), (0, None))
         self.assertEqual(([len(step) for step in steps], sorted(sum(steps, ()))), ([2, 2, 2], list(range(6))))
         self.assertTrue(all(name.startswith("machine:") for name in report["restarted"]), report)

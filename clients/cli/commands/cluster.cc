@@ -123,6 +123,7 @@ void print_json(const thrift::ChangeRingResponse& ring, bool is_plan, Session& s
         document["partitions_joint"] = ring.partitions_joint;
         document["paused"] = ring.paused;
         document["waits_for"] = ring.waits_for;
+        document["warnings"] = json::array(ring.warnings.begin(), ring.warnings.end());
         document["waiting"] = json::array(ring.waiting.begin(), ring.waiting.end());
     }
     if (ring.__isset.advice) document["advice"] = json_advice(ring.advice);
@@ -233,6 +234,7 @@ void print_status(const thrift::ChangeRingResponse& ring, Session& session) {
                          (ring.paused ? "; paused, continue with: ashlar cluster resume" : ""));
         if (!ring.waits_for.empty()) session.out.line("waiting: " + escape(ring.waits_for));
     }
+    for (const std::string& warning : ring.warnings) session.out.line("warning: " + escape(warning));
     for (const std::string& name : ring.waiting)
         session.out.line(escape(name) + " is waiting to join: ashlar cluster plan --join " + escape(name));
     print_autoscale(ring, session);

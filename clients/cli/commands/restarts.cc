@@ -21,8 +21,9 @@ boost::json::array json_texts(const std::vector<std::string>& texts) {
 
 Exit run_safe_to_stop(const SafeToStop& wanted, Session& session) {
     const auto deadline = restart::Clock::now() + std::chrono::seconds(wanted.wait_s);
-    const auto checked = restart::wait_until_safe(session.admin_route, wanted.request, deadline,
-                                                  [&](const std::string& line) { session.out.remark(escape(line)); });
+    const auto checked =
+        restart::wait_for_passing_reasons(session.admin_route, wanted.request, deadline,
+                                          [&](const std::string& line) { session.out.remark(escape(line)); });
     if (!checked) return session.fail(checked.failure());
     const bool safe = checked->reasons.empty();
     const std::string who = kit::joined(wanted.request.nodes);
@@ -75,6 +76,17 @@ void wait_option(Verb& verb, std::int64_t& seconds, const char* about) {
     verb.parsed("--wait", parse, about).called("TIME");
 }
 
+void stable_for_option(Verb& verb, std::int64_t& seconds) {
+    const auto parse = [&seconds](const std::string& typed) -> std::optional<Failure> {
+        constexpr std::int64_t day_s = 24 * 3600;
+        seconds = typed == "0" || typed == "0s" ? 0 : kit::read_seconds(typed).value_or(-1);
+        if (seconds >= 0 && seconds <= day_s) return std::nullopt;
+        return misused("--stable-for " + typed + " is not a duration from 0s to 1d, such as 2m");
+    };
+    verb.parsed("--stable-for", parse, "How long each node must stay healthy after its restart (default: 30s)")
+        .called("TIME");
+}
+
 void ignore_table_option(Verb& verb, std::vector<std::string>& tables) {
     verb.option("--ignore-table", &tables,
                 "Accept that this table becomes unavailable, or loses data held only in memory")
@@ -110,6 +122,7 @@ void add_restarts(Verb& ashlar) {
     wait_option(
         rolling, options.wait_s,
         "Time limit for a node to become safe to stop, for the command, and for the node to recover (default: 10m)");
+    stable_for_option(rolling, options.stable_s);
     rolling.option("--dry-run", &options.dry_run, "Check each node and print the order, without running the command");
     rolling.check([&options](const Common&) -> std::optional<Failure> {
         if (!options.command.empty() || options.dry_run) return std::nullopt;

@@ -69,6 +69,7 @@ json::array json_nodes(const thrift::StatusResponse& status) {
                        {"disk", node.disk},
                        {"disk_free_bytes", node.disk_free_bytes}});
         if (node.__isset.machine) out.back().as_object()["machine"] = node.machine;
+        if (node.__isset.disk_hangs) out.back().as_object()["disk_hangs"] = node.disk_hangs;
         if (node.__isset.admin_address) out.back().as_object()["admin_address"] = node.admin_address;
     }
     return out;

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t nodes_listed_max = 50;
 
 bool has_disk_trouble(const thrift::NodeStanding& node) {
-    return !node.disk.empty() && node.disk != "enough";
+    return node.disk_hangs || (!node.disk.empty() && node.disk != "enough");
 }
 
 /// `has_ring`: before there is a ring, no node is a member of it.
@@ -33,7 +33,8 @@ void print_node_table(const thrift::StatusResponse& status, const std::vector<th
         std::string why = kit::joined(node.against);
         if (!node.accused_by.empty())
             why += (why.empty() ? "" : "; ") + ("suspected by " + kit::joined(node.accused_by));
-        if (has_disk_trouble(node)) why += (why.empty() ? "disk " : "; disk ") + node.disk;
+        if (has_disk_trouble(node))
+            why += (why.empty() ? "disk " : "; disk ") + (node.disk_hangs ? "hangs" : node.disk);
         // A node that has no ring itself cannot tell.
         std::string state = node.state + (node.member || status.epoch == 0 ? "" : ", not in the ring");
         // Rounded up: what is not done is never shown as done.

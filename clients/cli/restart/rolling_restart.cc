@@ -65,15 +65,16 @@ public:
         thrift::CheckStopRequest request;
         request.ignored_tables = options_.ignored_tables;
         for (const thrift::CheckedMember& node : step.nodes) request.nodes.push_back(node.name);
-        const auto before =
-            options_.dry_run ? check_stop(admin_, request) : wait_until_safe(admin_, request, deadline(), say_);
+        if (options_.dry_run) return rehearse(step, request);
+        const auto before = wait_until_safe(admin_, request, deadline(), say_);
         if (interrupted() != 0) return interruption();
         if (!before) return before.failure();
         if (!before->reasons.empty()) return failed(unsafe_text(step.name, *before));
-        say_((options_.dry_run ? "would restart " : "restarting ") + step.name);
-        if (options_.dry_run) return Done{};
+        say_("restarting " + step.name);
         if (auto ran = run_command(step); !ran) return ran;
-        if (auto back = wait_until_back(step, before->members); !back) return back;
+        const auto back = wait_until_back(step, before->members);
+        if (!back) return back.failure();
+        if (auto stable = wait_until_stable(step, *back); !stable) return stable;
         say_(step.name + " is healthy again");
         return Done{};
     }
@@ -82,6 +83,24 @@ private:
     Clock::time_point deadline() const { return Clock::now() + std::chrono::seconds(options_.wait_s); }
     std::string wait_text() const { return std::to_string(options_.wait_s) + " s (--wait)"; }
     static Failure interruption() { return {interrupted_exit(), "interrupted", 0, {}, {}}; }
+
+    /// Checks a step of a dry run. A real run would wait out a momentary problem, so this waits briefly, too.
+    Result<Done> rehearse(const Step& step, const thrift::CheckStopRequest& request) {
+        const auto checked =
+            wait_until_safe(admin_, request, Clock::now() + std::chrono::seconds(2), [](const std::string&) {});
+        if (interrupted() != 0) return interruption();
+        if (!checked) return checked.failure();
+        if (!checked->reasons.empty()) {
+            const bool may_differ = !down_before_.empty() && !checked->lasting;
+            return failed(
+                unsafe_text(step.name, *checked) +
+                (may_differ ? "\nA real run would first restart " + down_before_ + ", and then check again." : ""));
+        }
+        const bool has_down_node = std::ranges::any_of(step.nodes, is_down);
+        if (has_down_node && down_before_.empty()) down_before_ = step.name;
+        say_("would restart " + step.name + (has_down_node ? " (it is down)" : ""));
+        return Done{};
+    }
 
     Result<Done> run_command(const Step& step) const {
         const thrift::CheckedMember& first = step.nodes.front();
@@ -105,7 +124,8 @@ private:
         return Done{};
     }
 
-    Result<Done> wait_until_back(const Step& step, const Members& before) const {
+    /// Returns all members as they are once the nodes of the step have restarted and are healthy.
+    Result<Members> wait_until_back(const Step& step, const Members& before) const {
         std::string missing, unexpected;
         const auto awaited = [&](const thrift::CheckStopResponse& checked) {
             missing.clear();
@@ -129,15 +149,53 @@ private:
         if (!unexpected.empty())
             return failed(unexpected + " restarted during the restart of " + step.name +
                           ": check its log, and that the command restarts only $ASHLAR_NODE");
-        if (checked && missing.empty()) return Done{};
+        if (checked && missing.empty()) return checked->members;
         if (interrupted() != 0) return interruption();
         if (!checked) return checked.failure();
         return failed("the command for " + step.name + " succeeded, but after " + wait_text() + " " + missing);
     }
 
+    /// Watches the restarted nodes, so that a version that crashes soon after its start reaches only one step. A
+    /// passing problem starts the period again.
+    Result<Done> wait_until_stable(const Step& step, const Members& started) const {
+        if (options_.stable_s == 0) return Done{};
+        const auto period = std::chrono::seconds(options_.stable_s);
+        auto healthy_since = Clock::now();
+        std::string crash, trouble;
+        bool is_stable = false;
+        const auto awaited = [&](const thrift::CheckStopResponse& checked) -> std::string {
+            trouble.clear();
+            for (const thrift::CheckedMember& node : step.nodes) {
+                const thrift::CheckedMember* was = member_named(started, node.name);
+                const thrift::CheckedMember* now = member_named(checked.members, node.name);
+                if (was == nullptr || now == nullptr)
+                    crash = node.name + " is no longer a member";
+                else if (is_down(*now))
+                    crash = node.name + " went down after its restart";
+                else if (!now->trouble.empty())
+                    trouble = node.name + " " + now->trouble;
+                else if (has_restarted(*was, *now))
+                    crash = node.name + " restarted a second time";
+            }
+            if (!trouble.empty()) healthy_since = Clock::now();
+            is_stable = crash.empty() && Clock::now() - healthy_since >= period;
+            if (is_stable || !crash.empty()) return {};
+            if (!trouble.empty()) return trouble;
+            return step.name + " must stay healthy for " + std::to_string(options_.stable_s) + " s (--stable-for)";
+        };
+        const auto checked = check_until(admin_, {}, deadline() + period, awaited, say_);
+        if (is_stable) return Done{};
+        if (!crash.empty()) return failed(crash + ": check its log before you restart any other node");
+        if (interrupted() != 0) return interruption();
+        if (!checked) return checked.failure();
+        return failed(step.name + " did not stay healthy for " + std::to_string(options_.stable_s) + " s within " +
+                      wait_text() + (trouble.empty() ? "" : ": " + trouble));
+    }
+
     const Route& admin_;
     const RollingOptions& options_;
     const Say& say_;
+    std::string down_before_;  ///< in a dry run, the first step that would have started a node that is down
 };
 
 }  // namespace

@@ -15,7 +15,8 @@ struct RollingOptions {
     std::string from;  ///< the first node or machine to restart; empty for the first by name
     bool by_machine = false;
     bool dry_run = false;
-    std::int64_t wait_s = 600;  ///< for each of: becoming safe to stop, the command, and becoming healthy
+    std::int64_t wait_s = 600;   ///< for each of: becoming safe to stop, the command, and becoming healthy
+    std::int64_t stable_s = 30;  ///< how long a restarted node must stay healthy before the next one is stopped
 };
 
 struct RollingOutcome {

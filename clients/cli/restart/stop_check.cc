@@ -1,10 +1,12 @@
 #include "restart/stop_check.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "ashlar_constants.h"
 #include "client/fault.h"
 #include "common/signals.h"
+#include "kit/joined.h"
 
 namespace ashlar::cli::restart {
 namespace {
@@ -14,6 +16,17 @@ constexpr auto check_interval = std::chrono::milliseconds(500);
 bool may_pass(const Failure& failure) {
     if (failure.error_code == 0) return failure.exit != Exit::usage && !failure.unknown_call;
     return client::is_transient(failure.error_code);
+}
+
+/// Returns a reason against the stop that may go away by itself, or an empty text if there is none.
+std::string first_passing_reason(const thrift::CheckStopResponse& checked) {
+    if (checked.__isset.passing_reasons) return checked.passing_reasons.empty() ? "" : checked.passing_reasons.front();
+    if (checked.reasons.empty()) return {};
+    if (!checked.lasting) return checked.reasons.front();
+    // Nodes before 0.12.0 do not say which of several reasons is lasting.
+    for (const thrift::CheckedMember& member : checked.members)
+        if (checked.reasons.size() > 1 && !member.trouble.empty()) return member.name + " " + member.trouble;
+    return {};
 }
 
 }  // namespace
@@ -57,12 +70,29 @@ Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thri
     return check_until(admin, request, deadline, first_reason, say);
 }
 
+Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, const thrift::CheckStopRequest& request,
+                                                           Clock::time_point deadline, const Say& say) {
+    return check_until(admin, request, deadline, first_passing_reason, say);
+}
+
+bool is_down(const thrift::CheckedMember& member) {
+    return member.trouble == "is down";
+}
+
 std::string unsafe_text(const std::string& who, const thrift::CheckStopResponse& checked) {
     std::string out = "it is not safe to stop " + who + ":";
     for (const std::string& reason : checked.reasons) out += "\n  " + reason;
+    std::vector<std::string> down;
+    for (const thrift::CheckedMember& member : checked.members) {
+        const auto names_it = [&](const std::string& reason) {
+            return reason.find(member.name + " " + member.trouble) != std::string::npos;
+        };
+        if (is_down(member) && std::ranges::any_of(checked.reasons, names_it)) down.push_back(member.name);
+    }
+    if (!down.empty()) out += "\nStart or replace " + kit::joined(down) + " first.";
     if (checked.lasting)
-        out +=
-            "\nWaiting will not help. Stop fewer nodes, add replicas, or accept the outage with --ignore-table TABLE.";
+        out += std::string(checked.passing_reasons.empty() ? "\nWaiting" : "\nWaiting alone") +
+               " will not help. Stop fewer nodes, add replicas, or accept the outage with --ignore-table TABLE.";
     return out;
 }
 

@@ -28,6 +28,13 @@ Result<thrift::CheckStopResponse> check_until(const Route& admin, const thrift::
 Result<thrift::CheckStopResponse> wait_until_safe(const Route& admin, const thrift::CheckStopRequest& request,
                                                   Clock::time_point deadline, const Say& say);
 
+/// Waits until every reason that can pass has passed, even if the nodes will never be safe to stop. This is for callers
+/// that stop the node whatever the result is, as Kubernetes does.
+Result<thrift::CheckStopResponse> wait_for_passing_reasons(const Route& admin, const thrift::CheckStopRequest& request,
+                                                           Clock::time_point deadline, const Say& say);
+
+bool is_down(const thrift::CheckedMember& member);
+
 /// Explains an unsafe result in several lines. `who` names the nodes.
 std::string unsafe_text(const std::string& who, const thrift::CheckStopResponse& checked);
 

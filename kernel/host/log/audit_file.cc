@@ -43,12 +43,14 @@ std::string audit_line(WallTime at, View node, View kind, View user, View text) 
 /// Opens the file for each batch, so that it may be moved or removed at any time.
 class AuditFile::Outlet final : public LogOutlet {
 public:
-    Outlet(std::string path, Limits limits, std::shared_ptr<std::atomic<int>> failure)
-        : path_(std::move(path)), limits_(limits), failure_(std::move(failure)) {}
+    Outlet(std::string path, Limits limits, std::shared_ptr<Condition> condition)
+        : path_(std::move(path)), limits_(limits), condition_(std::move(condition)) {}
     std::size_t batch_bytes() const override { return std::size_t{64} * 1024; }
     bool write(View lines) override {
+        condition_->busy_since_us.store(steady_now().us);
         const int failure = append(lines);
-        failure_->store(failure);
+        condition_->failure.store(failure);
+        condition_->busy_since_us.store(INT64_MAX);
         return failure == 0;
     }
     void check() override {
@@ -57,7 +59,7 @@ public:
         const std::string needed =
             is_there ? path_ : std::filesystem::absolute(path_, ignored).parent_path().string() + "/";
         const int failure = ::faccessat(AT_FDCWD, needed.c_str(), W_OK, AT_EACCESS) == 0 ? 0 : errno;
-        failure_->store(std::filesystem::is_directory(path_, ignored) ? EISDIR : failure);
+        condition_->failure.store(std::filesystem::is_directory(path_, ignored) ? EISDIR : failure);
     }
 
 private:
@@ -89,23 +91,29 @@ private:
 
     const std::string path_;
     const Limits limits_;
-    const std::shared_ptr<std::atomic<int>> failure_;
+    const std::shared_ptr<Condition> condition_;
 };
 
 AuditFile::AuditFile(std::string path, std::string node, std::shared_ptr<Meter> meter, Limits limits)
     : path_(std::move(path)),
       node_(std::move(node)),
-      writer_(std::make_unique<Outlet>(path_, limits, failure_), std::move(meter), [name = node_](std::uint64_t lost) {
-          return audit_line(wall_now(), name, "gap", {},
-                            kit::text(lost, " lines are missing here: the file could not be written"));
-      }) {}
+      blocked_after_(limits.blocked),
+      writer_(std::make_unique<Outlet>(path_, limits, condition_), std::move(meter),
+              [name = node_](std::uint64_t lost) {
+                  return audit_line(wall_now(), name, "gap", {},
+                                    kit::text(lost, " lines are missing here: the file could not be written"));
+              }) {}
 
 void AuditFile::write(WallTime at, View kind, View user, View text) {
     writer_.write(audit_line(at, node_, kind, user, text));
 }
 
 std::string AuditFile::problem() const {
-    const int failure = failure_->load();
+    if (condition_->busy_since_us.load() < steady_now().us - blocked_after_.us)
+        return kit::text("the audit file ", path_,
+                         " cannot be written (a write is blocked), so audit records go only to the node's log: "
+                         "start the program that reads this pipe, or check the file's disk");
+    const int failure = condition_->failure.load();
     if (failure == 0) return {};
     return kit::text(
         "the audit file ", path_, " cannot be written (", std::generic_category().message(failure),

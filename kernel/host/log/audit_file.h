@@ -16,6 +16,7 @@ public:
     struct Limits {
         std::uint64_t file_bytes = 64 << 20;
         unsigned files = 8;
+        Duration blocked = seconds(5);  ///< a write that takes longer is reported as a problem
     };
     /// `node`: its name, for each line.
     AuditFile(std::string path, std::string node, std::shared_ptr<Meter> meter, Limits limits);
@@ -30,9 +31,15 @@ public:
 
 private:
     class Outlet;
+    /// What the writing thread tells the others.
+    struct Condition {
+        std::atomic<int> failure{0};  ///< an errno
+        std::atomic<std::int64_t> busy_since_us{INT64_MAX};
+    };
     const std::string path_;
     const std::string node_;
-    const std::shared_ptr<std::atomic<int>> failure_ = std::make_shared<std::atomic<int>>(0);  ///< an errno
+    const Duration blocked_after_;
+    const std::shared_ptr<Condition> condition_ = std::make_shared<Condition>();
     LogWriter writer_;
 };
 

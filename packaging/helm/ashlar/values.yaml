@@ -41,6 +41,8 @@ rollout:
   strategy: RollingUpdate
   # How long a terminating pod waits until it is safe to stop. After that it stops anyway. 0 disables the wait.
   safeStopWaitSeconds: 120
+  # How long a new pod must stay ready before the next one is stopped, so that a version that crashes reaches only one pod.
+  stableSeconds: 30
 
 disruptionBudget:
   enabled: true

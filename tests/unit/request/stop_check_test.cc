@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "kit/joined.h"
+#include "server/inspect/stop_check.h"
 #include "test_cluster.h"
 
 namespace ashlar::test {
@@ -60,6 +61,46 @@ TEST(StopCheck, ALocalQuorumMustHoldInEveryDataCentre) {
     set_default_levels(cluster, "local_quorum");
     EXPECT_EQ(stop_reasons(cluster, 1, {1, 4}), "");
     EXPECT_NE(stop_reasons(cluster, 1, {4, 5}).find("2 of 3 replicas in dc2"), std::string::npos);
+}
+
+TEST(StopCheck, ADataCentreThatIsDownDoesNotMatterToTablesWithLocalLevelsInAnother) {
+    TestCluster cluster(ClusterOptions{.nodes = 3, .datacentres = 2});
+    set_default_levels(cluster, "local_quorum");
+    cluster.lose({4, 5, 6});
+    cluster.run(seconds(4));
+    EXPECT_EQ(stop_reasons(cluster, 1, {2}), "");
+    ASSERT_TRUE(cluster.put(2, "key", "value").ok());
+    cluster.run(seconds(4));
+    const port::StopReport report = stop_report(cluster, 1, {2});
+    EXPECT_EQ(kit::joined(report.reasons), "");
+    EXPECT_NE(kit::joined(report.notes).find("node 2 stores hints"), std::string::npos) << kit::joined(report.notes);
+    EXPECT_NE(stop_reasons(cluster, 1, {2, 3}).find("2 of 3 replicas in dc1"), std::string::npos);
+}
+
+TEST(StopCheck, AMemberCountsOnlyAfterItsDiskHasCompletedASync) {
+    TestCluster cluster(3);
+    cluster.at(3).modules->stop_check->test_disk_with([](Instant) { return false; });
+    for (const std::uint32_t asked : {1u, 3u})
+        EXPECT_EQ(stop_reasons(cluster, asked, {2}),
+                  "table default would have no quorum: some keys need 2 of 3 replicas, but only 1 would remain "
+                  "(node 3 has a disk that does not complete syncs)");
+    EXPECT_EQ(stop_reasons(cluster, 1, {3}), "");
+    cluster.at(3).modules->stop_check->test_disk_with(
+        [&](Instant asked_at) { return cluster.at(3).now.steady - asked_at >= seconds(1); });
+    EXPECT_EQ(stop_reasons(cluster, 1, {2}), "") << "a slow disk still counts";
+}
+
+TEST(StopCheck, ALastingReasonDoesNotHideOneThatCanPass) {
+    TestCluster cluster(3);
+    set_default_levels(cluster, "all");
+    EXPECT_EQ(kit::joined(stop_report(cluster, 1, {2}).passing_reasons), "");
+    cluster.lose({3});
+    cluster.run(seconds(4));
+    const port::StopReport report = stop_report(cluster, 1, {2});
+    EXPECT_TRUE(report.lasting);
+    EXPECT_EQ(
+        kit::joined(report.passing_reasons),
+        "table default would have no quorum: some keys need 2 of 3 replicas, but only 1 would remain (node 3 is down)");
 }
 
 TEST(StopCheck, HintsKeepTheirHolderAndTheOtherReplicasRunning) {

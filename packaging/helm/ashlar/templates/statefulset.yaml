@@ -13,7 +13,7 @@ spec:
   # No pod is ready until all of them have formed the first ring.
   podManagementPolicy: Parallel
   updateStrategy: {type: {{ .Values.rollout.strategy }}}
-  minReadySeconds: 10
+  minReadySeconds: {{ int .Values.rollout.stableSeconds }}
   selector:
     matchLabels: {{- include "ashlar.nodeLabels" . | nindent 6 }}
   template:

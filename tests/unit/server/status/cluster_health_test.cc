@@ -59,6 +59,19 @@ TEST(ClusterHealth, ANodeWithAnotherPluginIsNamedWithTheDifferenceAndNotCalledDo
                   "conflict_resolver_mine.so in its plugins.directory and restart the node"}));
 }
 
+TEST(ClusterHealth, NobodyIsToldToStartAForceRemovedNode) {
+    std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
+    for (NodeStatus* node : {&nodes[1], &nodes[2]}) {
+        node->state = PeerState::down;
+        node->is_force_removed = true;
+        node->entry.machine = "lost";
+    }
+    const Verdict out = verdict(nodes);
+    EXPECT_EQ(out.health, Health::warning);
+    for (const std::string& warning : out.warnings) EXPECT_EQ(warning.find("start it"), std::string::npos) << warning;
+    EXPECT_TRUE(out.warnings.back().starts_with("n2, n3 were force-removed and must stay stopped"));
+}
+
 TEST(ClusterHealth, NodesThatAreDownComeBeforeThoseInDoubt) {
     std::vector<NodeStatus> nodes{member("n1"), member("n2"), member("n3")};
     nodes[1].accusers = {"n1"};

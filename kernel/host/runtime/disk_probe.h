@@ -1,0 +1,37 @@
+// Finds out whether the disks of the data directory complete syncs, by making one.
+//
+// A disk that hangs reports no error, and an idle node would never notice it. The probe overwrites one block of an
+// unnamed file on each disk and syncs it. It has a thread of its own, so that it never delays the commit log and never
+// keeps the process from ending. Loop only.
+#pragma once
+
+#include <string>
+
+#include "host/event_loop/job_thread.h"
+#include "host/files/sync_times.h"
+
+namespace ashlar::host {
+
+class DiskProbe {
+public:
+    /// `commit_log` must outlive the probe.
+    DiskProbe(Reactor& reactor, const std::string& data_directory, const SyncTimes& commit_log);
+    ~DiskProbe();
+
+    /// Returns whether the disks are known to have worked at `moment` or later: a probe that began no earlier has
+    /// succeeded, and the commit log does not wait for an earlier sync. Starts a probe if one is needed.
+    bool confirms(Instant moment);
+
+private:
+    struct Attempt {
+        Instant began;
+        bool has_succeeded = false;
+    };
+
+    const SyncTimes& commit_log_;
+    JobThread<Attempt> thread_;
+    Instant confirmed_{INT64_MIN};  ///< when the latest successful probe began
+    bool is_running_ = false;
+};
+
+}  // namespace ashlar::host

@@ -1,0 +1,67 @@
+#include "host/runtime/node_alarms.h"
+
+#include <utility>
+
+#include "host/net/port_counters.h"
+#include "host/os/clocks.h"
+#include "kit/text.h"
+
+namespace ashlar::host {
+namespace {
+
+/// With one check a second, a hang is reported after seven seconds at most, which leaves three for gossip.
+constexpr int checks_between_probes = 2, checks_until_hung = 5;
+constexpr int checks_after_refusal = 10;
+
+constexpr std::uint32_t alarm_bit(wire::Alarm alarm, bool is_raised) {
+    return is_raised ? static_cast<std::uint32_t>(alarm) : 0;
+}
+
+}  // namespace
+
+NodeAlarms::NodeAlarms(Reactor& reactor, DiskProbe& disk, Meter& meter, Log& log, wire::RosterEntry& self)
+    : disk_(disk),
+      log_(log),
+      self_(self),
+      hung_(meter.metric("ashlar_disk_hung", "1 if a sync on the data disk has not completed for 5 s, otherwise 0.")),
+      refusals_{
+          &PortCounters(meter, "clients").refused("connections"),
+          &PortCounters(meter, "clients").refused("connections_per_address"),
+          &meter.metric("ashlar_waits_refused_total", "Watches and followers that were refused because of a limit.")},
+      timer_(reactor),
+      probed_at_(steady_now()) {
+    check();
+}
+
+void NodeAlarms::check() {
+    const bool hangs = disk_hangs();
+    if (hangs && !self_.has(wire::Alarm::disk_hangs))
+        log_.write(LogLevel::error, kit::text("the data disk has not completed a sync for ", checks_until_hung,
+                                              " s: check the disk and `dmesg`"));
+    if (!hangs && self_.has(wire::Alarm::disk_hangs)) log_.write(LogLevel::info, "the data disk completes syncs again");
+    hung_.set(hangs ? 1 : 0);
+    self_.alarms = alarm_bit(wire::Alarm::reported, true) | alarm_bit(wire::Alarm::disk_hangs, hangs) |
+                   alarm_bit(wire::Alarm::connections_full, refuses_clients());
+    timer_.after(seconds(1), [this] { check(); });
+}
+
+bool NodeAlarms::disk_hangs() {
+    if (!disk_.confirms(probed_at_)) return checks_since_probe_++ >= checks_until_hung;
+    if (checks_since_probe_++ < checks_between_probes) return false;
+    probed_at_ = steady_now();
+    checks_since_probe_ = 1;
+    (void)disk_.confirms(probed_at_);
+    return false;
+}
+
+bool NodeAlarms::refuses_clients() {
+    std::int64_t refusals = 0;
+    for (const Meter::Counter* counter : refusals_) refusals += counter->value.load(std::memory_order_relaxed);
+    if (std::exchange(refusals_seen_, refusals) != refusals)
+        checks_until_refusal_expires_ = checks_after_refusal;
+    else if (checks_until_refusal_expires_ > 0)
+        --checks_until_refusal_expires_;
+    return checks_until_refusal_expires_ > 0;
+}
+
+}  // namespace ashlar::host

@@ -1,0 +1,158 @@
+"""The status, `slow` and `safe-to-stop` say yes only on evidence, and a recovery ends or says what it waits for."""
+
+import contextlib
+import json
+import os
+import shutil
+import socket
+import subprocess
+import unittest
+
+from cases_lost_majority import KEYS, SETTINGS, Recovering
+from client import *  # noqa: F403
+from cluster import QUICK, Cluster
+from harness import SANITIZER, Cli, Workspace, wait_until
+from monitoring import metrics
+
+HUNG_DISK = """
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static void hang(void) { while (access(getenv("HANG_WHILE"), F_OK) == 0) usleep(50000); }
+int fdatasync(int file) { hang(); return syscall(SYS_fdatasync, file); }
+int fsync(int file) { hang(); return syscall(SYS_fsync, file); }
+"""
+
+
+def hanging_disk(workspace):
+    """Returns the environment of a node whose syncs block for as long as the workspace has a file called `hang`."""
+    if shutil.which("cc") is None or SANITIZER != "none":
+        raise unittest.SkipTest("a hung disk is played by a library, which needs cc and a build without sanitizers")
+    library = workspace.file("hang.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, workspace.file("hang.c", HUNG_DISK)], check=True)
+    return {"LD_PRELOAD": library, "HANG_WHILE": workspace.file("hang")}
+
+
+class WithWorkspace(Recovering, unittest.TestCase):
+    def setUp(self):
+        self.workspace = Workspace()
+        self.addCleanup(self.workspace.close)
+
+    def wait_warning(self, daemon, words):
+        """Returns the status once one of its warnings contains these words."""
+        def warns():
+            status = Cli(daemon).json("status")[1]
+            return any(words in warning for warning in status["warnings"]) and status
+        return wait_until("the warning '%s'" % words, warns)
+
+    def wait_healthy(self, daemon):
+        wait_until("a healthy status", lambda: Cli(daemon).json("status")[1]["health"] == "good")
+
+
+class HungDisk(WithWorkspace):
+    def test_a_disk_that_hangs_in_an_idle_cluster_is_named_everywhere_until_it_works_again(self):
+        cluster = Cluster(self.workspace, 3, partitioner__equal_partitions__partitions="16")
+        cluster.daemons[2].environment.update(hanging_disk(self.workspace))
+        cluster.start()
+        cli = Cli(cluster.daemons[0])
+        self.ok(cluster, "node", "safe-to-stop", "n2", "--wait", "60s")
+        self.workspace.file("hang", "")
+        self.assertEqual(cli("node", "safe-to-stop", "n2").returncode, 1, "the very first check must refuse")
+        wait_until("the reason", lambda: "n3 has a disk that does not complete syncs" in self.refusal(cluster, "node", "safe-to-stop", "n2"))
+        for daemon in cluster.daemons[0], cluster.daemons[2]:
+            status = self.wait_warning(daemon, "the disk of n3 hangs")
+            self.assertNotEqual(status["health"], "good")
+            self.assertTrue(status["nodes"][2]["disk_hangs"])
+        wait_until("the metric", lambda: metrics(cluster.daemons[2])["ashlar_disk_hung", ""] == 1)
+        wait_until("the report of slow requests", lambda: cli.json("slow")[1]["summary"].startswith("the disk of n3 hangs; "))
+        self.ok(cluster, "node", "safe-to-stop", "n3", "--wait", "60s")
+
+        self.ok(cluster, "table", "alter", "default", "--replicas", "2", "--timeout", "30s")
+        wait_until("the rebalancing to name the disk", lambda: "n3 has a disk that hangs" in cli.json("cluster", "status")[1]["waits_for"])
+        os.remove(self.workspace.file("hang"))
+        wait_until("the end of rebalancing", lambda: not cli.json("cluster", "status")[1]["plan"])
+        self.wait_healthy(cluster.daemons[0])
+
+
+class OneNodeInTrouble(WithWorkspace):
+    def test_an_audit_pipe_that_nobody_reads_is_a_warning(self):
+        pipe = self.workspace.file("audit")
+        os.mkfifo(pipe)
+        daemon = self.workspace.daemon(security__audit_file=pipe).start()
+        self.assertEqual(self.wait_warning(daemon, "a write is blocked")["health"], "warning")
+        self.addCleanup(os.close, os.open(pipe, os.O_RDWR))
+        self.wait_healthy(daemon)
+
+    def test_refused_clients_are_a_warning(self):
+        daemon = self.workspace.daemon(limits__connections=1).start()
+        with Store(daemon.client_port) as store:
+            def warns():
+                with contextlib.suppress(Exception):  # On a busy machine, this connection may have had to make room.
+                    store.get(GetRequest(table="default", key=b"cup"))
+                with contextlib.ExitStack() as crowd:
+                    for _ in range(3):
+                        crowd.enter_context(socket.create_connection(("127.0.0.1", daemon.client_port)))
+                    return "is refusing clients" in " ".join(Cli(daemon).json("status")[1]["warnings"])
+            wait_until("the warning", warns)
+
+
+class LostDataCentre(WithWorkspace):
+    def test_a_table_that_lay_only_in_the_lost_data_centre_holds_up_nothing(self):
+        cluster = Cluster(self.workspace, 4, dcs=2, **SETTINGS).start()
+        places = {node.name: node.datacentre for node in cluster.status(0).nodes}
+        here = places["n1"]
+        there, = set(places.values()) - {here}
+        lost = sorted(name for name, datacentre in places.items() if datacentre == there)
+        self.ok(cluster, "table", "create", "abroad", "--replicas", there + "=2")
+        self.ok(cluster, "table", "create", "carts", "--changes", "1h")
+        cluster.wait_table("carts")
+        self.fill_table(cluster, "carts")
+        risks = ["--allow=" + risk for risk in ("empty-datacentre", "few-nodes", "data-loss", "fewer-racks", "one-rack")]
+        self.assertRegex(self.refusal(cluster, "cluster", "plan", *("--leave=" + name for name in lost), *risks),
+                         "table 'abroad' would have no replicas.*ashlar table alter abroad")
+
+        for name in lost:
+            cluster.kill(int(name[1:]) - 1)
+        survivors = [int(name[1:]) - 1 for name in places if name not in lost]
+        wait_until("the loss to be noticed", lambda: all(
+            cluster.standing(at, int(name[1:]) - 1).state == "down" for at in survivors for name in lost))
+        plan = self.apply(cluster, "cluster", "plan", *("--dead=" + name for name in lost), "--allow=no-majority", *risks)
+        self.assertRegex(plan, "table 'abroad' would have no replicas.*ashlar table alter abroad")
+        self.assertRegex(plan, "table 'carts' has a change feed.*docs/disaster_recovery.md")
+        self.nothing_lost(cluster, KEYS, "carts")
+        status = self.wait_warning(cluster.daemons[0], "ashlar table alter abroad")
+        self.assertEqual(status["health"], "refusing")
+        self.assertNotIn("start it", " ".join(status["warnings"]))
+        self.assertIn("ashlar table alter abroad", self.ok(cluster, "cluster", "status"))
+
+        self.ok(cluster, "table", "alter", "abroad", "--replicas", here + "=2")
+        wait_until("the end of rebalancing", lambda: not json.loads(self.ok(cluster, "cluster", "status", "--json"))["plan"])
+        self.fill_table(cluster, "abroad")
+        self.wait_healthy(cluster.daemons[0])
+
+
+class LeftNode(WithWorkspace):
+    def test_slow_asks_a_node_that_has_left_but_still_runs(self):
+        cluster = Cluster(self.workspace, 4, partitioner__equal_partitions__partitions="16").start()
+        self.apply(cluster, "cluster", "plan", "--leave", "n4")
+        wait_until("the report of n4", lambda: "n4" in Cli(cluster.daemons[0]).json("slow")[1]["restarted"])
+
+
+class MissedWrites(WithWorkspace):
+    def test_every_part_of_a_doubled_partition_keeps_its_missed_writes_also_after_a_restart(self):
+        cluster = Cluster(self.workspace, 3, limits__hint_bytes="1 MiB", partitioner__equal_partitions__partitions="16", **QUICK).start()
+        self.lose(cluster, 2)
+        with cluster.store(0) as store:
+            items = [PutItem(key=b"%d" % number, value=bytes(9000), overwrite=True) for number in range(400)]
+            for first in range(0, len(items), 50):
+                wait_until("a batch", lambda: not any(
+                    item.error_code for item in store.multi_put(MultiPutRequest(table="default", items=items[first:first + 50])).items))
+
+        def missed():
+            return sum(node.partitions_missed for node in cluster.status(0).nodes)
+        wait_until("missed writes in every partition", lambda: missed() == 16)
+        self.apply(cluster, "cluster", "plan", "--partitions", "64")
+        wait_until("missed writes in every part", lambda: missed() == 64)
+        cluster.terminate(0)
+        cluster.restart(0)
+        wait_until("the same after a restart", lambda: missed() == 64)
