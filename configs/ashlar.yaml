@@ -137,8 +137,8 @@ limits:
   # Disk space for the change logs of all tables with a change feed. Beyond it, the largest log loses its
   # oldest records, and followers that still needed them receive a snapshot. (bytes; 64 KiB to 1024 GiB)
   feed_bytes: 1 GiB
-  # Maximum number of watchers and followers that wait at this node. Further calls are rejected as overloaded.
-  # (integer; 1 to 1000000)
+  # Maximum number of watchers and followers that wait at this node. Further calls are rejected as overloaded,
+  # but followers may exceed the limit by 5%. (integer; 1 to 1000000)
   waits: 10000
   # Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as
   # overloaded. (integer; 16 to 1000000)
@@ -154,10 +154,11 @@ limits:
   # Maximum size of a request. Larger requests are rejected. Clients learn this limit from `hello`. (bytes; 64
   # KiB to 256 MiB)
   frame_bytes: 16 MiB
-  # Maximum number of client connections. (integer; 1 to 1000000)
-  connections: 10000
-  # Maximum number of client connections from one address. (integer; 1 to 1000000)
-  connections_per_address: 4000
+  # Maximum number of client connections. Watchers may take five sixths of them. (integer; 1 to 1000000)
+  connections: 12000
+  # Maximum number of client connections from one address. Watchers may take five sixths of them. (integer; 1
+  # to 1000000)
+  connections_per_address: 4800
   # Maximum number of connections to the admin port. (integer; 1 to 10000)
   admin_connections: 64
   # Maximum number of connections from other nodes to each port, which must exceed the number of nodes. One

@@ -51,8 +51,8 @@ class Doctor(unittest.TestCase):
             daemon.settings["listen.clients"] = "127.0.0.1:%d" % free.getsockname()[1]
         daemon.start()
 
-        def names():  # but for one that the node itself gives its ledger now and then, while it writes it anew
-            return set(os.listdir(daemon.data)) - {"ledger.new"}
+        def names():  # but for those that the node itself gives its files now and then, while it writes them anew
+            return set(os.listdir(daemon.data)) - {"ledger.new", "watermark.new"}
         before = names()
         found = self.checks(daemon)
         self.assertIn("in use by the node", found["port %d" % daemon.client_port]["measured"])
@@ -83,7 +83,7 @@ class Doctor(unittest.TestCase):
         self.assertEqual(resource.getrlimit(resource.RLIMIT_NOFILE), before)
         found = self.checks(daemon)["descriptors"]
         self.assertFalse(found["good"])
-        self.assertRegex(found["measured"], r"^500 open files allowed, 14\d\d\d needed$")
+        self.assertRegex(found["measured"], r"^500 open files allowed, 16\d\d\d needed$")
 
     def test_settings_above_the_memory_and_the_disk_are_told(self):
         daemon = self.workspace.daemon(limits__buffer_bytes="64 GiB", limits__scan_bytes="64 GiB",

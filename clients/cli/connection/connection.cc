@@ -42,10 +42,12 @@ const char* other_port(bool is_admin) {
 }
 
 const char* no_port(bool is_admin) {
-    return is_admin ? " accepts connections but does not speak the admin protocol: it may be a node's peer port. Pass "
-                      "the port of listen.admin (7312 by default) with --admin or ASHLAR_ADMIN"
-                    : " accepts connections but does not speak the client protocol: it may be a node's peer port. Pass "
-                      "the port of listen.clients (7311 by default) with --endpoints or ASHLAR_ENDPOINTS";
+    return is_admin
+               ? " accepts connections but does not speak the admin protocol: it may be a node's peer port. Pass "
+                 "the port of listen.admin (7312 by default) with --admin or ASHLAR_ADMIN"
+               : " accepts connections but does not speak the client protocol: it may be a node's peer port. Pass "
+                 "the port of listen.clients (7311 by default) with --endpoints or ASHLAR_ENDPOINTS. If it is that "
+                 "port, the node has probably reached limits.connections";
 }
 
 }  // namespace

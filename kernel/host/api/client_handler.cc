@@ -8,6 +8,7 @@ namespace {
 
 void refuse_now(Connection& from, const ReplyTo& to, Error error) {
     port::Failure failure;
+    if (error.code == Code::overloaded) failure.retry_after = milliseconds(100);
     failure.error = std::move(error);
     from.answer_now([&](Bytes& out) { encode_refusal(to, failure, out); });
 }
@@ -57,6 +58,9 @@ bool ClientHandler::take_any(Connection& from, View payload, ClientMethod method
     ReadOutcome outcome = parse_request(method, to.format, payload, parsed);
     if (outcome == ReadOutcome::malformed) return false;
     if (outcome == ReadOutcome::too_many) parsed.verdict = too_many_items();
+    const port::Following* following = parsed.node_request.following;
+    if (parsed.verdict && following != nullptr && following->wait.us > 0)
+        parsed.verdict = from.admit_wait(parsed.node_request.call);
     hand_over(from, to, parsed.options, parsed.verdict, parsed.node_request);
     return true;
 }

@@ -27,6 +27,8 @@ constexpr std::size_t requests_in_a_row = 32;
 constexpr std::size_t keep_bytes = 64 * 1024;
 /// A connection that is idle for this long frees its buffers.
 constexpr Duration buffers_rest = seconds(1);
+/// A connection that exceeds a limit stays open for this long, so that its first call can be told why.
+constexpr Duration turned_away_patience = seconds(1);
 /// Before each frame.
 constexpr std::size_t prefix_bytes = 4;
 
@@ -48,7 +50,7 @@ Connection::Connection(Listener& listener, boost::asio::ip::tcp::socket socket)
     boost::system::error_code gone;
     address_ = remote_address(new_socket_, gone);
     user_.address = address_.to_string();
-    moments_.active = listener_.shared().reactor.now().steady;
+    moments_.opened = moments_.active = listener_.shared().reactor.now().steady;
 }
 
 void Connection::socket_ready(std::uint32_t events) {
@@ -246,6 +248,7 @@ std::size_t Connection::take_frames(View data) {
             return taken;
         }
         is_.first_taken = true;
+        if (is_.refused) return data.size();
     }
     return taken;
 }
@@ -274,7 +277,7 @@ std::size_t Connection::pass_over(View frame, std::size_t frame_bytes, const Err
 /// Answers the first call with the reason, and ends the connection once the client has read it.
 std::size_t Connection::refuse_all(View frame, std::size_t frame_bytes) {
     if (pass_over(frame, frame_bytes, *refusal_) == 0) return 0;
-    listener_.tell(*this, refusal_->detail);
+    if (!is_.turned_away) listener_.tell(*this, refusal_->detail);
     is_.refused = true;
     is_.frame_open = false;
     return frame.size();
@@ -356,6 +359,7 @@ Instant Connection::silent_since() const {
 }
 
 void Connection::sweep(Instant now, Duration stood) {
+    if (is_.turned_away && now - moments_.opened > turned_away_patience + stood) return close(CloseReason::refused);
     for (Instant* since : {&moments_.frame_began, &moments_.stuck_since}) *since = std::min(*since + stood, now);
     const ListenerLimits& limits = listener_.limits();
     const bool quiet = is_quiet();

@@ -33,6 +33,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, privat
 public:
     Connection(Listener& listener, boost::asio::ip::tcp::socket socket);
 
+    /// Must be called before start(). The first call is answered with this error, if it arrives within a second.
+    void turn_away(Error why);
     void start();
 
     // For the FrameHandler.
@@ -48,6 +50,9 @@ public:
         write(slot_buffer(slot));
         finish_slot(slot);
     }
+    /// Asks for a place among the clients that wait for writes. If there is none, the call must be answered with the
+    /// error, and the connection then ends.
+    Result<void> admit_wait(port::Call call);
     const port::User& user() const { return user_; }
     /// Sets the name that the client has given itself.
     void set_library(View name);
@@ -70,6 +75,8 @@ public:
     const ProvenPeer* peer() const { return tls_ ? &tls_->peer() : nullptr; }
     /// Where clients must prove who they are, this one has.
     bool is_proven() const { return is_.proven; }
+    bool is_waiter() const { return is_.waiter; }
+    bool is_turned_away() const { return is_.turned_away; }
     std::size_t position = 0;  ///< in the listener's list
 
 private:
@@ -148,6 +155,7 @@ private:
     std::size_t slot_bytes_ = 0;    ///< of replies that wait for an earlier one
     std::size_t accounted_ = 0;     ///< memory as reported to the listener's budget
     struct Moments {
+        Instant opened;
         Instant active;       ///< opened, or bytes arrived or left
         Instant frame_began;  ///< the first byte of an incomplete frame arrived
         Instant stuck_since;  ///< the client reads no more
@@ -170,8 +178,10 @@ private:
         bool first_taken : 1 = false;  ///< the first complete frame was a valid message
         bool ended : 1 = false;        ///< the client sends no more
         bool proven : 1 = false;
-        bool may_renew : 1 = false;  ///< it was opened well before its certificate expires
-        bool refused : 1 = false;    ///< the client has its refusal, or will have; nothing more is taken
+        bool may_renew : 1 = false;    ///< it was opened well before its certificate expires
+        bool refused : 1 = false;      ///< the client has its refusal, or will have; nothing more is taken
+        bool waiter : 1 = false;       ///< it has made a call that waits for a write
+        bool turned_away : 1 = false;  ///< it exceeds a limit, and is open only to be told so
         bool closed : 1 = false;
     } is_;
 };

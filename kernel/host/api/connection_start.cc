@@ -10,6 +10,20 @@ constexpr Duration reconnect_before_expiry = seconds(60);
 
 }  // namespace
 
+void Connection::turn_away(Error why) {
+    is_.turned_away = true;
+    refusal_ = std::make_unique<Error>(std::move(why));
+}
+
+Result<void> Connection::admit_wait(port::Call call) {
+    if (is_.waiter) return {};
+    const auto kept = listener_.keep_waiter(*this, call);
+    is_.waiter = static_cast<bool>(kept);
+    is_.refused = !kept;
+    moments_.frame_began = listener_.shared().reactor.now().steady;
+    return kept;
+}
+
 void Connection::start() {
     boost::system::error_code ignored;
     new_socket_.non_blocking(true, ignored);
@@ -75,7 +89,7 @@ void Connection::shaken(std::unique_ptr<TlsSession> session, const std::string& 
 /// Requests under way are answered; the next one hears why it is not served.
 void Connection::security_changed() {
     // Until it is known whether it speaks TLS, nothing was decided.
-    if (!is_watched() || is_.refused) return;
+    if (!is_watched() || is_.refused || is_.turned_away) return;
     refusal_.reset();
     if (tls_) {
         judged_by_ = listener_.shared().security->revocations_changed();
@@ -97,6 +111,7 @@ void Connection::close_before_expiry() {
 }
 
 void Connection::judge_client() {
+    if (is_.turned_away) return;
     if (!tls_)
         refusal_ = std::make_unique<Error>(PortSecurity::tls_only());
     else if (!tls_->peer().is_proven())

@@ -8,6 +8,7 @@
 #include "host/net/bound_port.h"
 #include "host/net/port_counters.h"
 #include "kit/text.h"
+#include "port/refused_waits.h"
 
 namespace ashlar::host {
 namespace {
@@ -27,6 +28,14 @@ Duration tick_of(const ListenerLimits& limits) {
 std::size_t for_proven(std::size_t places) {
     return places - places / 16;
 }
+
+/// How many of these places waiting clients may take. Followers get more, so that watches cannot stall a mirror.
+std::size_t for_waiters(std::size_t places, port::Call call) {
+    return places - places / (call == port::Call::changes ? 8 : 6);
+}
+
+/// Beyond the limits, this many connections are kept open to be told the reason. Further ones are closed at once.
+constexpr std::size_t turned_away_most = 8;
 
 }  // namespace
 
@@ -105,6 +114,7 @@ bool Listener::make_room(const boost::asio::ip::address* from, bool among_proven
     if (now < crowded_until) return false;
     std::shared_ptr<Connection> oldest;
     for (const auto& one : connections_) {
+        if (one->is_turned_away()) continue;
         if (one->is_proven() != among_proven || (from != nullptr && one->address() != *from)) continue;
         if (oldest == nullptr || one->silent_since() < oldest->silent_since()) oldest = one;
     }
@@ -123,24 +133,42 @@ void Listener::admit(tcp::socket socket) {
     const auto known = per_address_.find(address);
     if (known != per_address_.end() && known->second.all >= limits_.connections_per_address)
         (void)make_room(&address, false);
-    else if (connections_.size() >= limits_.connections)
+    else if (served() >= limits_.connections)
         (void)make_room(nullptr, false);
     std::size_t& from_there = per_address_[address].all;
-    const char* why = connections_.size() >= limits_.connections      ? "connections"
+    const char* why = served() >= limits_.connections                 ? "connections"
                       : from_there >= limits_.connections_per_address ? "connections_per_address"
                       : shared_.budget.met()                          ? "buffers_full"
                                                                       : nullptr;
     if (why != nullptr) {
         if (from_there == 0) per_address_.erase(address);
-        return count(kit::text("refused_", why));
+        count(kit::text("refused_", why));
+        if (!shared_.budget.met() && turned_away_ < turned_away_most) turn_away(std::move(socket));
+        return;
     }
     ++from_there;
+    count("accepted");
+    add(std::make_shared<Connection>(*this, std::move(socket)));
+}
+
+void Listener::turn_away(tcp::socket socket) {
+    const bool is_full = served() >= limits_.connections;
+    const char* setting = name_ == "admin" ? "admin_connections" : is_full ? "connections" : "connections_per_address";
     auto connection = std::make_shared<Connection>(*this, std::move(socket));
+    connection->turn_away(
+        fail(Code::overloaded, kit::text("this node has reached its limit of ",
+                                         is_full ? limits_.connections : limits_.connections_per_address,
+                                         is_full ? " connections" : " connections from one address", " (limits.",
+                                         setting, "), and none of them is idle")));
+    ++turned_away_;
+    add(std::move(connection));
+}
+
+void Listener::add(std::shared_ptr<Connection> connection) {
     connection->position = connections_.size();
     connections_.push_back(connection);
     if (shared_.security != nullptr) shared_.security->accepted();
-    count("accepted");
-    shared_.meter.counter(kit::text("front_", name_, "_open")).set(static_cast<std::int64_t>(connections_.size()));
+    shared_.meter.counter(kit::text("front_", name_, "_open")).set(static_cast<std::int64_t>(served()));
     connection->start();
 }
 
@@ -163,6 +191,21 @@ bool Listener::keep_proven(Connection& connection) {
     return true;
 }
 
+Result<void> Listener::keep_waiter(const Connection& connection, port::Call call) {
+    Count& from_there = per_address_[connection.address()];
+    const bool is_full = waiters_ >= for_waiters(limits_.connections, call);
+    if (is_full || from_there.waiters >= for_waiters(limits_.connections_per_address, call)) {
+        port::refused_waits(shared_.meter).add();
+        return fail(Code::overloaded,
+                    kit::text(is_full ? waiters_ : from_there.waiters, " watchers and followers",
+                              is_full ? "" : " from this address", " are already waiting, and the rest of limits.",
+                              is_full ? "connections" : "connections_per_address", " is kept for other requests"));
+    }
+    ++from_there.waiters;
+    ++waiters_;
+    return {};
+}
+
 void Listener::refuse_tls(const Connection& connection, int socket) {
     (void)!::send(socket, no_tls_alert.data(), no_tls_alert.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     tell(connection, PortSecurity::no_tls);
@@ -175,14 +218,22 @@ void Listener::closed(Connection& connection, CloseReason why) {
         --found->second.proven;
         --proven_;
     }
-    if (found != per_address_.end() && --found->second.all == 0) per_address_.erase(found);
+    if (connection.is_waiter()) {
+        --found->second.waiters;
+        --waiters_;
+    }
+    if (connection.is_turned_away())
+        --turned_away_;
+    else if (found != per_address_.end() && --found->second.all == 0)
+        per_address_.erase(found);
     std::size_t position = connection.position;
     connections_.back()->position = position;
     std::swap(connections_[position], connections_.back());
     // A pending handler or the list of this turn may still hold the connection. The last of them destroys it.
     connections_.pop_back();
+    if (connection.is_turned_away()) return;
     count(kit::text("closed_", name_of(why)));
-    shared_.meter.counter(kit::text("front_", name_, "_open")).set(static_cast<std::int64_t>(connections_.size()));
+    shared_.meter.counter(kit::text("front_", name_, "_open")).set(static_cast<std::int64_t>(served()));
     if (is_usual(why)) return;
     Instant now = shared_.reactor.now().steady;
     if (now < next_note_) return;

@@ -3,7 +3,8 @@
 // Loop only. Limits the number of connections (in all and per address), the time of each step, and the memory of all
 // buffers, for which listeners may share a budget. At the limit, the connection that is idle longest makes room for a
 // new one. Where clients must prove who they are (security.mode: required), those who have never make room for those
-// who have not. Every close is counted by its reason: front_NAME_closed_REASON.
+// who have not. Clients that wait for writes are never idle, so they get only a share of the connections. Every close
+// is counted by its reason: front_NAME_closed_REASON.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -75,6 +76,8 @@ public:
     void tell(const Connection& connection, View why);
     /// The client has proven who it is. False: there is no place for it.
     bool keep_proven(Connection& connection);
+    /// Counts the connection among those that wait for writes. Fails with overloaded if they have their share.
+    Result<void> keep_waiter(const Connection& connection, port::Call call);
     /// Tells a client that speaks TLS that this port does not.
     void refuse_tls(const Connection& connection, int socket);
     /// Only the loop writes these counters, so no lock is needed.
@@ -86,6 +89,10 @@ public:
 private:
     void accept();
     void admit(boost::asio::ip::tcp::socket socket);
+    void turn_away(boost::asio::ip::tcp::socket socket);
+    void add(std::shared_ptr<Connection> connection);
+    /// The connections that count towards the limit.
+    std::size_t served() const { return connections_.size() - turned_away_; }
     bool make_room(const boost::asio::ip::address* from, bool among_proven);
     void tick();
     void end_turn();
@@ -110,9 +117,10 @@ private:
     struct Count {
         std::size_t all = 0;
         std::size_t proven = 0;
+        std::size_t waiters = 0;
     };
     std::map<boost::asio::ip::address, Count> per_address_;
-    std::size_t proven_ = 0;  ///< of connections_
+    std::size_t proven_ = 0, waiters_ = 0, turned_away_ = 0;  ///< of connections_
     bool accepting_ = false;
     /// No search for an idle connection before then, among others and among those who are proven.
     struct Crowded {

@@ -178,7 +178,7 @@ struct MemberRows {
                "oldest records, and followers that still needed them receive a snapshot."),
         member("limits.waits", &Limits::waits, 1, 1'000'000,
                "Maximum number of watchers and followers that wait at this node. Further calls are rejected as "
-               "overloaded."),
+               "overloaded, but followers may exceed the limit by 5%."),
         member("limits.requests_in_flight", &Limits::requests_in_flight, 16, 1'000'000,
                "Maximum number of requests waiting for the disk or for other nodes. Further requests are rejected as "
                "overloaded.",
@@ -192,9 +192,9 @@ struct MemberRows {
         member("limits.frame_bytes", &ListenerLimits::frame_bytes, 64 * kib, 256 * mib,
                "Maximum size of a request. Larger requests are rejected. Clients learn this limit from `hello`."),
         member("limits.connections", &ListenerLimits::connections, 1, 1'000'000,
-               "Maximum number of client connections."),
+               "Maximum number of client connections. Watchers may take five sixths of them."),
         member("limits.connections_per_address", &ListenerLimits::connections_per_address, 1, 1'000'000,
-               "Maximum number of client connections from one address."),
+               "Maximum number of client connections from one address. Watchers may take five sixths of them."),
         SettingSpec{"admin_connections", integer, "64", 1, 10'000, nullptr,
                     "Maximum number of connections to the admin port."},
         member(

@@ -11,8 +11,8 @@ namespace ashlar::host {
 
 /// The limits of one port for clients or operators.
 struct ListenerLimits {
-    std::size_t connections = 10'000;
-    std::size_t connections_per_address = 4'000;
+    std::size_t connections = 12'000;
+    std::size_t connections_per_address = 4'800;
     std::size_t pipeline_depth = 128;
     std::size_t frame_bytes = 16 << 20;
     Duration idle = seconds(600);

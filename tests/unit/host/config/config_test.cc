@@ -354,7 +354,7 @@ TEST(DescriptorShares, ClientsLeaveWhatOthersNeed) {
     const DescriptorShares ample = share_descriptors(*config, 1 << 20, true);
     EXPECT_EQ(ample.note, "");
     EXPECT_GE(ample.files, 4096u);
-    EXPECT_EQ(config->section("limits").integer("connections"), 10'000);
+    EXPECT_EQ(config->section("limits").integer("connections"), 12'000);
     for (std::size_t limit : {100u, 160u, 1024u, 4096u})
         for (bool clustered : {false, true}) {
             SCOPED_TRACE(limit);
@@ -367,7 +367,7 @@ TEST(DescriptorShares, ClientsLeaveWhatOthersNeed) {
             EXPECT_GE(few.files, 8u);
             EXPECT_GE(number("connections"), 2u);
             EXPECT_NE(few.note.find("LimitNOFILE"), std::string::npos);
-            EXPECT_NE(config->entry("limits.connections").origin.find("lowered from 10000"), std::string::npos);
+            EXPECT_NE(config->entry("limits.connections").origin.find("lowered from 12000"), std::string::npos);
         }
 }
 

@@ -1,0 +1,14 @@
+// The counter that the feed and the client port share, since each has a limit for waiting clients.
+#pragma once
+
+#include "ashlar/host.h"
+
+namespace ashlar::port {
+
+inline Meter::Counter& refused_waits(Meter& meter) {
+    return meter.metric("ashlar_waits_refused_total",
+                        "Calls of watchers and followers that were rejected because of limits.waits, or because "
+                        "waiting clients had their share of the connections.");
+}
+
+}  // namespace ashlar::port
