@@ -26,6 +26,7 @@ int main(int count, char** arguments) {
         out.flush();
         if (out.trouble().empty()) return end_interrupted(static_cast<int>(exit));
         out.complain(out.trouble());
+        if (out.was_abandoned()) return end_interrupted(static_cast<int>(interrupted_exit()));
     } catch (const std::exception& problem) {
         // Out of memory, or a flaw of ours: say so and fail, with what was printed before it flushed.
         out.complain(std::string("unexpected error: ") + problem.what());

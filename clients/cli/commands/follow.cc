@@ -27,6 +27,7 @@ public:
         auto channel = follow::open_patient_channel(session_);
         if (!channel) return channel.failure();
         watch_interrupts();
+        session_.out.end_incomplete_line();
         const client::ChangesOptions from{file_ ? file_->position() : std::nullopt, wanted_.share.number,
                                           wanted_.share.count, wanted_.from_now};
         client::FeedReader reader(std::move(*channel), wanted_.table, from, wanted_.request);

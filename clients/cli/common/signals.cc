@@ -85,6 +85,10 @@ bool wait_for_interrupt(int ms) {
     return came != 0;
 }
 
+bool are_interrupts_watched() {
+    return bell[0] >= 0;
+}
+
 int interrupted() {
     return came;
 }

@@ -17,6 +17,8 @@ void watch_interrupts();
 /// this before starting any thread.
 void defer_interrupts();
 
+/// Whether watch_interrupts() was called, so that a signal no longer ends a call that blocks.
+bool are_interrupts_watched();
 /// The signal that has arrived, or 0.
 int interrupted();
 /// The number of deferred signals that have arrived.

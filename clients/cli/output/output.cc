@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <cstdlib>
 #include <cstring>
 
 #include <fcntl.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -32,14 +34,44 @@ bool may_colour() {
     return terminal != nullptr && std::string_view(terminal) != "dumb";
 }
 
+bool may_stall(int descriptor) {
+    struct stat facts {};
+    return ::fstat(descriptor, &facts) == 0 &&
+           (S_ISFIFO(facts.st_mode) || S_ISSOCK(facts.st_mode) || isatty(descriptor) == 1);
+}
+
+/// Waits until a write of PIPE_BUF bytes would not block. Returns false if the command has run out of time first.
+bool wait_writable(int descriptor) {
+    pollfd output{descriptor, POLLOUT, 0};
+    while (::poll(&output, 1, 100) <= 0)
+        if (out_of_time()) return false;
+    return true;
+}
+
+/// The bytes that the reader of a pipe or socket has not taken yet. Over TCP, they count as taken once the reader's
+/// machine has acknowledged them.
+int unread_bytes(int descriptor, bool is_socket) {
+    int unread = 0;
+    return ::ioctl(descriptor, is_socket ? SIOCOUTQ : FIONREAD, &unread) == 0 ? unread : 0;
+}
+
+/// A reader that closes a socket discards the unread bytes, so they vanish from the count. Only the error tells.
+bool has_discarded_bytes(int socket) {
+    pollfd output{socket, 0, 0};
+    return ::poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
+}
+
 }  // namespace
 
 int write_all(int descriptor, std::string_view bytes) {
-    while (!bytes.empty()) {
-        ssize_t wrote = ::write(descriptor, bytes.data(), bytes.size());
-        if (wrote < 0 && errno == EINTR) continue;
-        if (wrote < 0) return errno;
-        bytes.remove_prefix(static_cast<std::size_t>(wrote));
+    const bool is_cautious = are_interrupts_watched() && may_stall(descriptor);
+    for (bool waits = is_cautious; !bytes.empty();) {
+        if (waits && !wait_writable(descriptor)) return errno = EINTR;
+        const std::size_t count = is_cautious ? std::min<std::size_t>(bytes.size(), PIPE_BUF) : bytes.size();
+        const ssize_t wrote = ::write(descriptor, bytes.data(), count);
+        if (wrote < 0 && errno != EINTR && errno != EAGAIN) return errno;
+        waits = is_cautious || wrote < 0;
+        if (wrote > 0) bytes.remove_prefix(static_cast<std::size_t>(wrote));
     }
     return 0;
 }
@@ -71,8 +103,11 @@ void Output::flush() {
     if (buffer_.empty()) return;
     int error = write_all(STDOUT_FILENO, buffer_);
     buffer_.clear();
-    if (error == EPIPE) {
+    if (error == EPIPE || error == ECONNRESET) {
         gone_ = true;
+    } else if (error == EINTR) {
+        was_abandoned_ = true;
+        trouble_ = "interrupted while the reader of standard output was not reading, so the output is incomplete";
     } else if (error != 0) {
         trouble_ = std::string("cannot write to standard output: ") + std::strerror(error);
     }
@@ -84,15 +119,30 @@ bool Output::deliver() {
     if (gone_ || !trouble_.empty() || ::fstat(STDOUT_FILENO, &facts) != 0) return false;
     if (S_ISREG(facts.st_mode) && ::fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL)
         trouble_ = std::string("cannot write to standard output: ") + std::strerror(errno);
-    while (S_ISFIFO(facts.st_mode)) {
+    const bool is_socket = S_ISSOCK(facts.st_mode);
+    while (is_socket || S_ISFIFO(facts.st_mode)) {
         // In this order, a reader that takes everything and then exits counts as a success.
         const bool was_gone = check_gone();
-        int unread = 0;
-        if (::ioctl(STDOUT_FILENO, FIONREAD, &unread) != 0 || unread == 0) break;
-        if (was_gone || out_of_time()) return false;
+        if (unread_bytes(STDOUT_FILENO, is_socket) == 0) break;
+        if ((was_gone && !is_socket) || (is_socket && has_discarded_bytes(STDOUT_FILENO)) || out_of_time())
+            return false;
         ::poll(nullptr, 0, 5);
     }
+    if (is_socket && has_discarded_bytes(STDOUT_FILENO)) return !check_gone();
     return trouble_.empty();
+}
+
+void Output::end_incomplete_line() {
+    struct stat facts {};
+    if (::fstat(STDOUT_FILENO, &facts) != 0 || !S_ISREG(facts.st_mode)) return;
+    const bool appends = (::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0;
+    const off_t end = appends ? facts.st_size : ::lseek(STDOUT_FILENO, 0, SEEK_CUR);
+    // Standard output is usually open for writing only.
+    const int file = end > 0 ? ::open("/proc/self/fd/1", O_RDONLY | O_CLOEXEC) : -1;
+    if (file < 0) return;
+    char last = '\n';
+    if (::pread(file, &last, 1, end - 1) == 1 && last != '\n') raw("\n");
+    ::close(file);
 }
 
 bool Output::check_gone() {

@@ -14,7 +14,8 @@ namespace ashlar::cli {
 /// what is printed would be written there. Takes these numbers, so that reading and writing them fails. First of all in
 /// main.
 void hold_standard_descriptors();
-/// Writes all the bytes. Returns 0, or the errno, which also stays set.
+/// Writes all the bytes. Returns 0, or the errno, which also stays set. It is EINTR if the command was interrupted and
+/// the reader has stalled.
 int write_all(int descriptor, std::string_view bytes);
 
 enum class Colour { plain, bold, dim, green, yellow, red };
@@ -30,9 +31,11 @@ public:
     void raw(std::string_view bytes);
     void line(std::string_view text);
     void flush();
-    /// Flushes, and waits until a file has the output on disk, or until the reader of a pipe has taken it. Returns
-    /// false if that failed, or if the command was interrupted and the reader is slow.
+    /// Flushes, and waits until a file has the output on disk, or until the reader of a pipe or socket has taken it.
+    /// Returns false if that failed, or if the command was interrupted and the reader is slow.
     bool deliver();
+    /// If the output is appended to a file whose last line is incomplete, ends that line.
+    void end_incomplete_line();
     /// Sets gone() if the reader has closed the pipe, which otherwise shows only at the next write. Returns gone().
     bool check_gone();
     /// To standard error, at once, after what is buffered: "ashlar: TEXT".
@@ -50,6 +53,8 @@ public:
     bool error_to_terminal() const { return error_terminal_; }
     /// The reader closed the pipe: nobody wants more.
     bool gone() const { return gone_; }
+    /// Output was dropped, because the command was interrupted while the reader was not reading. trouble() says so.
+    bool was_abandoned() const { return was_abandoned_; }
     /// Standard output could not be written, for another reason than gone(): why.
     const std::string& trouble() const { return trouble_; }
 
@@ -60,6 +65,7 @@ private:
     bool error_terminal_ = false;
     bool colour_ = false;
     bool gone_ = false;
+    bool was_abandoned_ = false;
     std::size_t progress_width_ = 0;  ///< of what stands there
 };
 
