@@ -22,6 +22,7 @@ type found struct {
 	page     []byte   // scan: the page token; wait_for_write: the mark; changes: the position
 	begins   bool     // a snapshot, before this page of a feed
 	ends     bool     // a snapshot, after this page
+	lacking  int      // the number of nodes whose change logs could not be read for this page
 	wins     bool     // the latest write, in this table
 	serial   bool     // this table
 	outcome  int32    // of an increment
@@ -68,7 +69,7 @@ func (r *reader) items(read func() found) (all []found) {
 }
 
 // layout tells at which numbers a response has its fields; 0: nowhere.
-type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends int }
+type layout struct{ versions, context, epoch, yes, items, page, wins, sum, serial, written, outcome, begins, ends, lacking int }
 
 var layouts = map[string]layout{
 	"get":       {versions: getResponseValues, context: getResponseContext, epoch: getResponseAchieved, wins: getResponseLatestWins, serial: getResponseSerial},
@@ -81,7 +82,7 @@ var layouts = map[string]layout{
 	"multi_put": {items: multiPutResponseItems},
 	"scan":      {items: scanResponseEntries, page: scanResponsePage, epoch: scanResponseAchieved},
 	"changes": {items: changesResponseChanges, page: changesResponsePosition, yes: changesResponseCaughtUp,
-		begins: changesResponseSnapshotBegins, ends: changesResponseSnapshotEnds},
+		begins: changesResponseSnapshotBegins, ends: changesResponseSnapshotEnds, lacking: changesResponseUnreachable},
 	"wait_for_write": {page: waitResponseMark, yes: waitResponseChanged},
 }
 
@@ -117,6 +118,8 @@ func (r *reader) response(call string) (f found) {
 			f.begins = r.flag()
 		case at.ends:
 			f.ends = r.flag()
+		case at.lacking:
+			f.lacking = r.i32()
 		case at.wins:
 			f.wins = r.flag()
 		case at.serial:

@@ -51,6 +51,7 @@ const (
 	changesResponseSnapshotBegins = 4
 	changesResponseSnapshotEnds   = 5
 	changesResponseCaughtUp       = 6
+	changesResponseUnreachable    = 8
 
 	consistencyLevel    = 1
 	consistencyReplicas = 2

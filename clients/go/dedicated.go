@@ -22,6 +22,7 @@ type dedicated struct {
 
 	node       *node   // that answered the last request; requests stay with it, because a mark is valid only there
 	asked      []*node // that have failed since the last success
+	left       []*node // that moveOn has left
 	knownFirst bool
 	longest    time.Duration // of the next pause
 	after      time.Duration // the pause that a node has asked for
@@ -138,6 +139,27 @@ func (d *dedicated) call(ctx context.Context, q *request) (out found, err error)
 		d.asked, d.knownFirst, d.after = s.asked, s.knownFirst, bad.wait
 	}
 	return found{}, &Error{Code: bad.code, Tries: []Try{{n.address, bad.why}}, kind: kindOf(bad.code, false), why: "the request failed"}
+}
+
+// moveOn leaves a node that responds but does not help. It is not asked again until all others have been left too.
+func (d *dedicated) moveOn(q *request) {
+	if d.node == nil {
+		return
+	}
+	count := len(d.caller.ring.Load().candidates(q))
+	if count < 2 {
+		return
+	}
+	startsOver := len(d.left)+1 >= count
+	for _, one := range d.left {
+		startsOver = startsOver || one == d.node
+	}
+	if startsOver {
+		d.left = nil
+	}
+	d.left = append(d.left, d.node)
+	d.node, d.asked = nil, append([]*node(nil), d.left...)
+	d.replace(nil, nil)
 }
 
 func (l *lost) isBusy() bool { return l != nil && l.busy }

@@ -11,6 +11,8 @@ import (
 const (
 	sharesMax = 65536
 	feedIdle  = 50 * time.Millisecond // at least, from the start of a request that brings nothing to the start of the next
+	// A follower stays this long with a node that delivers changes but cannot read all change logs.
+	lackingMax = 10 * time.Second
 )
 
 // Feed says where a follower starts, and what it follows. Every field is optional.
@@ -59,6 +61,7 @@ type Follower[T any] struct {
 	route    string // any key: the walk from it visits the nodes of the client's data centre first
 	pending  []pendingEvent
 	caughtUp bool
+	leaveAt  time.Time // when to try another node, if this one still cannot read all change logs
 	event    FeedEvent[T]
 }
 
@@ -133,6 +136,7 @@ func (f *Follower[T]) readPage(ctx context.Context) error {
 		return err
 	}
 	f.before, f.feed.Since, f.caughtUp = f.feed.Since, append([]byte{}, page.page...), page.yes
+	f.judgeNode(&page)
 	if page.begins {
 		f.pending = append(f.pending, pendingEvent{kind: SnapshotBegin})
 	}
@@ -146,6 +150,19 @@ func (f *Follower[T]) readPage(ctx context.Context) error {
 		f.pending = append(f.pending, pendingEvent{kind: Progress})
 	}
 	return nil
+}
+
+// judgeNode leaves a node that cannot catch up without the change logs of others, because another node may reach them.
+func (f *Follower[T]) judgeNode(page *found) {
+	if page.yes || page.lacking == 0 {
+		f.leaveAt = time.Time{}
+		return
+	}
+	f.leaveAt = earlier(f.leaveAt, time.Now().Add(lackingMax))
+	if len(page.items) == 0 && !page.begins || time.Now().After(f.leaveAt) {
+		f.leaveAt = time.Time{}
+		f.line.moveOn(f.request())
+	}
 }
 
 func (f *Follower[T]) request() *request {

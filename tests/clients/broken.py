@@ -236,6 +236,7 @@ FAULTS: dict[str, list[Patch]] = {
     "feed-ends-when-it-has-caught-up": [("_feed.py", "WAIT if self.follow and self.position", "WAIT if self.position")],
     "feed-from-now-gets-its-position-at-once": [("_feed.py", "WAIT if self.follow and self.position", "WAIT if self.follow")],
     "feed-survives-failures": [("_feed.py", "        if page is None:\n", "        if page is None:\n            self.position = None\n")],
+    "feed-leaves-nodes-that-cannot-catch-up": [("_feed.py", "            self.polls.move_on()\n", "")],
     "feed-stays-in-its-data-centre": [("_feed.py", "stays_local=self.level != QUORUM", "stays_local=False")],
     "feed-waits-longer-than-the-timeout": [("_rules.py", "max(span - self.wait, PATIENCE)", "span")],
     "feed-over-a-slow-connection": [ASYNC, ("_channels.py", " for one in peer.connections if not one.ready):", " for one in list(peer.connections)):")],

@@ -89,6 +89,23 @@ def feed_survives_failures(t: Trial) -> None:
     expect(events(t, 2) == [("change", "b", "tea", "p2")], "the other node was not asked")
 
 
+@case(nodes=3)
+def feed_leaves_nodes_that_cannot_catch_up(t: Trial) -> None:
+    """Two nodes respond, but cannot read the change logs of the others. Only the node that is asked last can."""
+    asked: list[Any] = []
+
+    def only_the_last_catches_up(arrival: Arrival) -> object:
+        if arrival.node not in asked:
+            asked.append(arrival.node)
+        is_last = asked.index(arrival.node) == 2
+        return (page("p1", {"a": "tea"}, caught_up=True) if is_last else page("p0", unreachable=2, lag_us=1000))(arrival)
+    for node in t.nodes:
+        node.does(changes=[only_the_last_catches_up])
+    t.ask("changes", since="p0", follow=False)
+    expect(events(t, 2) == [("change", "a", "tea", "p1")], "the change was not delivered")
+    expect(len(positions(t)) == 3, f"it asked {len(positions(t))} times")
+
+
 @case(nodes=2, datacentre="near")
 def feed_stays_in_its_data_centre(t: Trial) -> None:
     """A position at local_quorum is valid only in the data centre that issued it. With quorum, any node will do."""

@@ -4,11 +4,13 @@ import base64
 import contextlib
 import json
 import os
+import select
 import shutil
+import socket
 import subprocess
 
 from cases_rights import WithUsers
-from client import MultiGetRequest, MultiPutRequest, PutItem, RequestOptions, StoreError
+from client import GetRequest, MultiGetRequest, MultiPutRequest, PutItem, RequestOptions, Store, StoreError, WaitRequest
 from cluster import QUICK, WholeCluster
 from followers import Background, Churn, cli_of, exported, ok, replayed
 from harness import PATIENCE_S, Cli, OneNode, closed_port, wait_until
@@ -134,6 +136,45 @@ class Follow(OneNode):
         self.assertEqual((follower.returncode, content(position)), (1, before))
         self.assertEqual(set(replayed(caught_up(self.cli, "lost", "--position", position))), {"a", "b"})
 
+    def test_the_position_stays_behind_lines_that_wait_in_a_socket(self):
+        position = self.table("socket")
+        caught_up(self.cli, "socket", "--position", position)
+        before = content(position)
+        fill(self.cli, "socket", ["a", "b"])
+        words = [self.cli.program, "follow", "socket", "--position", position, "--until-caught-up"]
+        for reads_all in False, True:
+            ours, theirs = socket.socketpair()
+            with subprocess.Popen(words, stdout=theirs, stderr=subprocess.DEVNULL, env=self.cli.environment) as follower, ours:
+                theirs.close()
+                ours.settimeout(PATIENCE_S)
+                taken = ours.makefile("rb").read() if reads_all else ours.recv(1)
+            self.assertEqual((follower.returncode, content(position) == before), (0, False) if reads_all else (1, True))
+        self.assertEqual(set(replayed(map(json.loads, taken.splitlines()))), {"a", "b"})
+
+    def test_a_signal_ends_a_follower_whose_reader_has_stalled(self):
+        position = self.table("stalled", ["%d%s" % (number, "k" * 1000) for number in range(200)])
+        # With a position, the follower waits for its first line to be read. Without one, it fills the pipe.
+        for options in ([], ["--position", position]):
+            reader, writer = os.pipe()
+            with open(reader), open(writer, "w"):
+                follower = subprocess.Popen([self.cli.program, "follow", "stalled", *options], stdout=writer, stderr=writer,
+                                            env=self.cli.environment)
+                self.addCleanup(follower.kill)
+                wait_until("the first line", lambda: select.select([reader], [], [], 0)[0])
+                wait_until("a full pipe", lambda: options or not select.select([], [writer], [], 0)[1])
+                follower.terminate()
+                self.assertEqual(follower.wait(PATIENCE_S), 143)
+        self.assertEqual(len([line for line in caught_up(self.cli, "stalled", "--position", position) if "key" in line]), 200)
+
+    def test_an_incomplete_line_is_ended_before_more_are_appended(self):
+        self.table("torn")
+        path = self.workspace.file("torn.jsonl", b'{"key":"a","val')
+        for _ in range(2):
+            with open(path, "ab") as out:
+                subprocess.run([self.cli.program, "follow", "torn", "--until-caught-up"], stdout=out, env=self.cli.environment, check=True,
+                               timeout=PATIENCE_S)
+        self.assertEqual(content(path), b'{"key":"a","val\n' + 2 * b'{"snapshot":"begin"}\n{"snapshot":"end"}\n')
+
     def test_one_follower_has_the_file_until_its_table_is_dropped(self):
         position = self.table("twice", ["a"])
         follower = Background(self, self.cli, "follow", "twice", "--position", position)
@@ -177,6 +218,21 @@ class Restarts(OneNode):
             lines += caught_up(cli, "t", "--position", position)
             self.assertEqual((lines.count(BEGIN), replayed(lines)), (snapshots, exported(cli, "t")))
 
+    def test_a_position_from_an_epoch_that_a_rollback_has_lost_is_refused(self):
+        position, copy = self.workspace.file("rolled-back"), self.workspace.file("copy")
+        daemon = self.workspace.daemon("rolled").start()
+        daemon.terminate()
+        shutil.copytree(daemon.data, copy)
+        cli = Cli(daemon.start())
+        ok(cli, "table", "create", "later", "--changes", "1h")
+        caught_up(cli, "later", "--position", position)
+        daemon.terminate()
+        shutil.rmtree(daemon.data)
+        shutil.copytree(copy, daemon.data)
+        done = Cli(daemon.start())("follow", "later", "--position", position)
+        self.assertEqual((done.returncode, done.stdout), (6, b""))
+        self.assertIn(b"restored from an earlier copy", done.stderr)
+
     def test_a_position_of_another_cluster_is_refused(self):
         position, other = self.workspace.file("foreign"), Cli(self.workspace.daemon("other").start())
         for cli in Cli(self.daemon), other:
@@ -185,6 +241,30 @@ class Restarts(OneNode):
         done = Cli(self.daemon)("follow", "default", "--position", position)
         self.assertEqual((done.returncode, done.stdout), (6, b""))
         self.assertIn(b"another cluster", done.stderr)
+
+
+class Limits(OneNode):
+    def test_waiting_clients_leave_connections_for_others_and_refusals_name_the_limit(self):
+        daemon = self.workspace.daemon("small", limits__connections=12, limits__handshake_timeout="1 h").start()
+
+        def waits(store):
+            return store.wait_for_write(WaitRequest(table="default", key=b"k", wait_ms=1))
+
+        def connected():
+            """A connection that the node serves. Those that were closed may take a moment to stop counting."""
+            store = self.enterContext(Store(daemon.client_port))
+            with contextlib.suppress(Exception):
+                store.get(GetRequest(table="default", key=b"k"))
+                return store
+        for _ in range(10):
+            waits(wait_until("a connection", connected))
+        with wait_until("a connection", connected) as store, self.assertRaises(StoreError) as refused:
+            store.send_wait_for_write(WaitRequest(table="default", key=b"k", wait_ms=1))
+            store.recv_wait_for_write()
+        self.assertIn("10 watchers and followers are already waiting, and the rest of limits.connections", refused.exception.detail)
+        for _ in range(2):
+            wait_until("room for another client", connected)
+        wait_until("a refusal that names the limit", lambda: b"limit of 12 connections (limits.connections)" in Cli(daemon)("get", "k").stderr)
 
 
 class Permissions(WithUsers):

@@ -127,8 +127,15 @@ void FeedClients::write() {
     Machine& machine = *town_.machines[random_.below(town_.machines.size())];
     town_.trace.note(town_.agenda.now(), "feed writer: call ", static_cast<int>(order.call), " of ", order.table, " ",
                      View(order.item.key).substr(0, 40), " at ", machine.name());
-    machine.send(order, [this, must_wake, key = order.item.key, sent = town_.agenda.now()](const OwnedAnswer& answer) {
-        if (must_wake && answer.kind == OwnedAnswer::Kind::reply) expect_wakeup(key, sent);
+    // A node on an outdated disk has lost records without a gap, until the others notice it.
+    const bool is_strict_quorum = order.strict && order.consistency.level == Level::quorum;
+    const bool must_arrive = is_new && town_.storm->rollback_every.us == 0 &&
+                             (is_strict_quorum || (order.table == table && setup_.is_serial));
+    const AcknowledgedWrite sent{order.table, order.item.key, town_.agenda.now(), {}};
+    machine.send(order, [this, must_wake, must_arrive, sent](const OwnedAnswer& answer) {
+        if (answer.kind != OwnedAnswer::Kind::reply) return;
+        if (must_wake) expect_wakeup(sent.key, sent.sent);
+        if (must_arrive) context_.acknowledged.emplace_back(sent).acknowledged = town_.agenda.now();
     });
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "acknowledged_write.h"
 #include "feed_counts.h"
 #include "machine.h"
 
@@ -28,6 +29,7 @@ struct FeedContext {
     Phase phase = Phase::faults;
     std::uint64_t calls = 0;
     FeedCounts counts{};
+    std::vector<AcknowledgedWrite> acknowledged{};
 };
 
 inline Duration random_pause(SeededRandom& random, Duration most) {

@@ -19,9 +19,34 @@ OwnedOrder FeedCopy::next_call() const {
     return order;
 }
 
-std::string FeedCopy::take(const OwnedAnswer& answer, FeedCounts& counts) {
-    if (answer.kind == OwnedAnswer::Kind::reply) return take_page(answer, counts);
-    return answer.kind == OwnedAnswer::Kind::failure ? take_failure(answer) : std::string();
+std::string FeedCopy::take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts) {
+    if (answer.kind == OwnedAnswer::Kind::failure) return take_failure(answer);
+    if (answer.kind != OwnedAnswer::Kind::reply) return {};
+    const bool is_first = !place_;
+    const std::string problem = take_page(answer, counts);
+    return problem.empty() ? check_caught_up(answer, call, is_first) : problem;
+}
+
+/// A write that is in flight may be recorded by one replica before a snapshot begins or that log is lost, and by the
+/// others only later. The feed then depends on those others, and the comparison at the end of the run checks it.
+std::string FeedCopy::check_caught_up(const OwnedAnswer& page, const Call& call, bool is_first) {
+    const port::Followed& followed = page.followed;
+    if (is_first || followed.snapshot_begins) place_->complete_from = call.ended;
+    if (!followed.is_caught_up && followed.lag.us == 0 && !place_->snapshot) return "a page that is behind has no lag";
+    if (followed.is_caught_up && subscription_.level == Level::quorum) {
+        for (const AcknowledgedWrite& write : call.writes) {
+            const bool is_due = place_->complete_from < write.sent && write.acknowledged < call.began;
+            if (is_due && write.table == subscription_.table && !given_.contains(write.key) && is_in_share(write.key))
+                return kit::text("a page is caught up without the acknowledged write of key '",
+                                 View(write.key).substr(0, 40), "' at ", write.acknowledged.us, " us");
+        }
+    }
+    const auto position = feed::decode_position(page.position);
+    if (!position) return "a page has a damaged position";
+    std::uint64_t bridged = 0;
+    for (const feed::LogCursor& log : position->logs) bridged += log.is_bridged ? log.gap_end : 0;
+    if (std::exchange(place_->bridged, bridged) != bridged) place_->complete_from = call.ended;
+    return {};
 }
 
 std::string FeedCopy::take_page(const OwnedAnswer& page, FeedCounts& counts) {
@@ -46,6 +71,7 @@ std::string FeedCopy::take_page(const OwnedAnswer& page, FeedCounts& counts) {
         if (item.error) return "a page contains a key that could not be read";
         if (!in_page.insert(item.key).second) return kit::text("a page contains key '", item.key, "' twice");
         if (!is_in_share(item.key)) return kit::text("key '", item.key, "' was delivered to the wrong share");
+        given_.insert(item.key);
         KeyState state = state_of(item);
         const auto [held, is_new] = keys_.try_emplace(item.key);
         if (snapshot) snapshot->insert(item.key);
@@ -73,6 +99,7 @@ std::string FeedCopy::take_failure(const OwnedAnswer& answer) {
             is_justified = place_ && answer.table && answer.table->id > place_->table;
             place_.reset();
             keys_.clear();
+            given_.clear();
             break;
         case Code::not_found:
             is_justified = (is_current && !answer.table) || answer.has_epoch_changed;

@@ -4,8 +4,10 @@
 
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 
+#include "acknowledged_write.h"
 #include "feed_counts.h"
 #include "table_copy.h"
 
@@ -21,6 +23,13 @@ public:
         bool is_from_now = false;
     };
 
+    /// What is known about a call apart from its response.
+    struct Call {
+        Instant began, ended;
+        /// If the page is caught up, the keys of those that were acknowledged when the call began must have been given.
+        std::span<const AcknowledgedWrite> writes;
+    };
+
     /// `tokens` is any machine that has started, and only computes the tokens of keys.
     FeedCopy(Subscription subscription, const Machine& tokens)
         : subscription_(std::move(subscription)), tokens_(&tokens) {}
@@ -28,7 +37,7 @@ public:
     OwnedOrder next_call() const;
     /// Takes the response to next_call(). Returns how it breaks the contract, or an empty string. If the table was
     /// dropped and created again, the copy starts from nothing.
-    std::string take(const OwnedAnswer& answer, FeedCounts& counts);
+    std::string take(const OwnedAnswer& answer, const Call& call, FeedCounts& counts);
     /// Goes back to the position of an earlier copy of itself, but keeps the keys that it has received since.
     void rewind(const FeedCopy& earlier);
     /// Keeps the first half of its share, and returns a copy that follows the second half from the same position.
@@ -49,9 +58,13 @@ private:
         Epoch epoch;                                ///< The newest epoch in which a node has accepted one of its calls.
         bool has_all_keys = false;                  ///< It is false for `from_now` until a snapshot has ended.
         std::optional<std::set<Bytes>> snapshot{};  ///< The keys delivered since the snapshot in progress began.
+        Instant complete_from{
+            0};  ///< Writes that were sent earlier may have been in flight across a gap or a snapshot.
+        std::uint64_t bridged = 0;  ///< Changes whenever another gap is bridged.
     };
 
     std::string take_page(const OwnedAnswer& page, FeedCounts& counts);
+    std::string check_caught_up(const OwnedAnswer& page, const Call& call, bool is_first);
     std::string take_failure(const OwnedAnswer& answer);
     void narrow(std::int32_t share);
 
@@ -60,6 +73,7 @@ private:
     std::string group_by_;
     std::optional<Place> place_;
     TableCopy keys_;
+    std::set<Bytes> given_;  ///< All keys that were ever delivered.
 };
 
 }  // namespace ashlar::sim

@@ -81,6 +81,30 @@ void two_replicas_restart_and_then_crash(FeedStage& stage) {
     stage.restart({1, 2});
 }
 
+// Unreachable nodes
+
+void a_write_quorum_is_silent(FeedStage& stage) {
+    stage.put_at_quorum({0, 1});
+    stage.follow_without({0, 1}, everybody);
+}
+
+void one_writer_crashes_and_one_is_silent(FeedStage& stage) {
+    stage.put_at_quorum({0, 1});
+    stage.restart({0});
+    stage.follow_without({1}, everybody);
+}
+
+void two_of_five_are_down(FeedStage& stage) {
+    stage.change_ring(plan_of({"n3", "n4"}, {}));
+    stage.finish_move();
+    stage.write_while_down({0, 1});
+}
+
+void a_key_cannot_be_read_for_a_while(FeedStage& stage) {
+    stage.put({0, 1, 2});
+    stage.follow_without({}, {});
+}
+
 // Rebalancing
 
 void a_write_reaches_only_the_next_replicas(FeedStage& stage) {
@@ -153,6 +177,7 @@ struct FeedScript {
 };
 
 constexpr const char* missed_write = "it holds nothing for key";
+constexpr const char* caught_up_early = "a page is caught up without the acknowledged write";
 constexpr const char* outlived = "a wait outlives its revoked permission";
 
 #define SCRIPT(bug, play, ...)                                \
@@ -170,6 +195,10 @@ const FeedScript feed_scripts[] = {
     SCRIPT(ignore_unseen_members, three_nodes_come_and_go, missed_write, 1, 3),
     SCRIPT(judge_by_present_ring, two_replicas_part_and_then_crash, missed_write, 1, 1),
     SCRIPT(seal_outlives_start, two_replicas_restart_and_then_crash, missed_write, 1),
+    SCRIPT(ignore_unread_logs, a_write_quorum_is_silent, caught_up_early, 0),
+    SCRIPT(trust_log_with_gap, one_writer_crashes_and_one_is_silent, caught_up_early, 0),
+    SCRIPT(stop_at_unreadable_key, two_of_five_are_down, "a readable key is not delivered", 1, 2),
+    SCRIPT(forget_unreadable_key, a_key_cannot_be_read_for_a_while, missed_write, 0),
     SCRIPT(touch_unrecorded, a_value_is_touched, "it holds value", 0),
     SCRIPT(accept_dropped_position, the_table_is_recreated, "the position of a dropped table was accepted", 0),
     SCRIPT(ignore_mark, a_write_falls_between_read_and_wait, "the watcher was not woken", 0),

@@ -22,6 +22,7 @@ FeedStage::FeedStage(std::uint32_t newcomers, Sabotage sabotage, bool verbose)
 
 bool FeedStage::holds_back(std::size_t from, std::size_t to, const wire::Message& message) {
     if (holds_one_of<wire::ReadRequest>(message)) return !readers_.contains(to);
+    if (holds_one_of<wire::LogRequest>(message)) return silent_.contains(to);
     if (holds_one_of<wire::WriteNotice>(message)) return loses_notices_;
     if (holds_one_of<wire::PushState, wire::Decided>(message)) return ignorant_.contains(to);
     return holds_one_of<wire::WriteRequest>(message) && from != driver().place() && !written_.contains(to);
@@ -67,6 +68,48 @@ Duration FeedStage::put(const Places& reached, Sync sync) {
     return took;
 }
 
+void FeedStage::put_at_quorum(const Places& reached) {
+    wait(milliseconds(1));
+    const Instant sent = agenda_.now();
+    put(reached);
+    acknowledged_.push_back({table, key_, sent, agenda_.now()});
+}
+
+void FeedStage::follow_without(const Places& silent, const Places& readers) {
+    silent_ = silent;
+    readers_ = readers;
+    for (int calls = 0; calls < 4; ++calls) {
+        wait(milliseconds(200));
+        call(*follower_, driver().place());
+    }
+    silent_.clear();
+}
+
+void FeedStage::write_while_down(const Places& down) {
+    constexpr int keys = 40;
+    is_open_ = true;
+    follow(all());
+    for (const std::size_t place : down) at(place).crash(Loss::nothing);
+    wait(seconds(30));
+    std::vector<Bytes> readable;
+    for (int number = 0; number < keys; ++number) {
+        OwnedOrder order = order_of(port::Call::put);
+        order.item.key = order.item.value = other_keys_.emplace_back(kit::text("other ", number));
+        order.consistency = Consistency{Level::one, 0};
+        if (ask(driver(), order).kind != OwnedAnswer::Kind::reply) complain("a put fails while two nodes are down");
+        OwnedOrder get = order_of(port::Call::get);
+        get.item.key = order.item.key;
+        get.consistency = Consistency{Level::quorum, 0};
+        if (ask(driver(), get).kind == OwnedAnswer::Kind::reply) readable.push_back(get.item.key);
+    }
+    if (readable.empty() || readable.size() == keys) complain("the two nodes must share some partitions, but not all");
+    for (int calls = 0; calls < 4 * keys; ++calls)
+        if (call(*follower_, driver().place(), {}, 2).followed.is_caught_up) note_anomaly("it has caught up too early");
+    for (const Bytes& key : readable)
+        if (!follower_->keys().contains(key)) note_anomaly("a readable key is not delivered: " + key);
+    start_all();
+}
+
 void FeedStage::touch() {
     OwnedOrder order = order_of(port::Call::get);
     order.item.touch = seconds(86'400);
@@ -88,13 +131,15 @@ void FeedStage::follow(const Places& readers) {
     if (caught_up == 0 && outcome_.anomaly.empty()) complain("the follower does not catch up");
 }
 
-OwnedAnswer FeedStage::call(FeedCopy& follower, std::size_t place, Duration wait) {
+OwnedAnswer FeedStage::call(FeedCopy& follower, std::size_t place, Duration wait, std::uint32_t limit) {
     OwnedOrder order = follower.next_call();
     order.following.wait = wait;
+    order.limit = limit;
+    const Instant began = agenda_.now();
     const OwnedAnswer page = ask(at(place), order);
     trace_.note(agenda_.now(), "STAGE a follower is given ", page.items.size(), " keys",
                 page.followed.snapshot_begins ? " and a snapshot " : " ", page.failure.error.detail);
-    note_anomaly(follower.take(page, counts_));
+    note_anomaly(follower.take(page, {began, agenda_.now(), acknowledged_}, counts_));
     return page;
 }
 
@@ -183,7 +228,12 @@ FeedStage::Outcome FeedStage::end() {
     get.consistency = Consistency{Level::all, 0};
     const OwnedAnswer read = ask(driver(), get);
     if (read.kind != OwnedAnswer::Kind::reply) complain("the key is not read after the play");
-    note_anomaly(follower_->difference({{key_, state_of(read.item)}}, driver().wall()));
+    TableCopy expected{{key_, state_of(read.item)}};
+    for (const Bytes& key : other_keys_) {
+        get.item.key = key;
+        expected[key] = state_of(ask(driver(), get).item);
+    }
+    note_anomaly(follower_->difference(expected, driver().wall()));
     outcome_.trace_hash = trace_.hash();
     return outcome_;
 }

@@ -17,14 +17,20 @@ public:
     /// The first of these replicas coordinates a put, which reaches only them. The value lives for an hour.
     /// Returns how long the client has waited.
     Duration put(const Places& reached, Sync sync = Sync::always);
+    /// The same for the key's first put, which counts as acknowledged by a quorum.
+    void put_at_quorum(const Places& reached);
     /// Extends the value's TTL at all replicas.
     void touch();
     /// The follower catches up, and its reads of the key reach only `readers`.
     void follow(const Places& readers);
     /// Any follower makes one call at this machine, and processes the response.
-    OwnedAnswer call(FeedCopy& follower, std::size_t place, Duration wait = {});
+    OwnedAnswer call(FeedCopy& follower, std::size_t place, Duration wait = {}, std::uint32_t limit = 0);
     /// So many followers call this machine at once, and no other replica responds to their reads.
     void crowd_with_followers(std::size_t place, int calls);
+    /// The follower makes a few calls, during which the logs of `silent` do not respond and reads reach only `readers`.
+    void follow_without(const Places& silent, const Places& readers);
+    /// Two machines crash, and many keys are written. The follower must be given all that a quorum can still read.
+    void write_while_down(const Places& down);
     /// From now on, no replica's notice of a write arrives.
     void lose_notices() { loses_notices_ = true; }
 
@@ -60,9 +66,10 @@ private:
     std::optional<FeedCopy> follower_;
     FeedCounts counts_;
     Bytes mark_;
-    std::vector<Bytes> watched_;
+    std::vector<Bytes> watched_, other_keys_;
     std::uint64_t puts_ = 0;
-    Places readers_, written_, ignorant_;
+    Places readers_, written_, ignorant_, silent_;
+    std::vector<AcknowledgedWrite> acknowledged_;
     bool loses_notices_ = false;
 };
 

@@ -64,21 +64,28 @@ void Follower::call() {
         machine_->send(std::move(order), [](const OwnedAnswer&) {});
         return call_within(milliseconds(300));
     }
-    machine_->send(std::move(order),
-                   [this, began = context_.agenda.now()](const OwnedAnswer& answer) { take(answer, began); });
+    const bool waits = order.following.wait.us != 0;
+    machine_->send(std::move(order), [this, waits, began = context_.agenda.now()](const OwnedAnswer& answer) {
+        take(answer, began, waits);
+    });
 }
 
-void Follower::take(const OwnedAnswer& answer, Instant began) {
+void Follower::take(const OwnedAnswer& answer, Instant began, bool waits) {
     if (is_stopped_ || context_.phase == FeedContext::Phase::stopped) return;
     const Instant now = context_.agenda.now();
     const bool is_page = answer.kind == OwnedAnswer::Kind::reply;
     last_response_ = response_text(answer);
     context_.trace.note(now, describe(), " at ", machine_->name(), ": ", last_response_);
     std::string problem;
+    // A member that was silent when the follower began counts as a gap, so one crash then justifies a snapshot.
+    if (is_page && !copy_.has_position() && answer.followed.unreachable != 0) habits_.keeps_up = false;
     if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins)
         problem = "it has kept up, but is given a second snapshot";
     if (habits_.limit != 0 && answer.items.size() > habits_.limit) problem = "a page exceeds the limit";
-    if (problem.empty()) problem = copy_.take(answer, context_.counts);
+    // A call that waits may rely on a notice that is still on its way.
+    FeedCopy::Call call{began, now, {}};
+    if (!waits) call.writes = context_.acknowledged;
+    if (problem.empty()) problem = copy_.take(answer, call, context_.counts);
     if (!problem.empty()) return context_.complain(kit::text(describe(), ": ", problem));
 
     for (const OwnedAnswer::One& item : answer.items) {

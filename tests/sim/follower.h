@@ -42,7 +42,7 @@ public:
 private:
     bool happens(std::uint64_t rate);
     void choose_machine();
-    void take(const OwnedAnswer& answer, Instant began);
+    void take(const OwnedAnswer& answer, Instant began, bool waits);
     void misbehave();
     void try_bad_position();
     void call_within(Duration most);

@@ -65,6 +65,15 @@ bool Machine::bend_feed_call(const OwnedOrder& order, const Answered& answered) 
                 answered(page);
             });
         });
+    } else if (recipe_.sabotage == Sabotage::ignore_unread_logs && order.call == port::Call::changes) {
+        deliver(order, [answered, position = *order.position](OwnedAnswer answer) {
+            if (answer.failure.error.detail.starts_with("the feed cannot catch up")) {
+                answer.kind = OwnedAnswer::Kind::reply;
+                answer.position = position;
+                answer.followed.is_caught_up = true;
+            }
+            answered(answer);
+        });
     } else {
         return false;
     }
@@ -79,6 +88,8 @@ void Machine::bend_position(const OwnedOrder& order, Bytes& bytes) {
     bent_feed_.with_gap.clear();
     for (feed::LogCursor& log : position->logs) {
         if (log.has_gap()) bent_feed_.with_gap.insert(log.node);
+        if (bug == Sabotage::stop_at_unreadable_key && log.held != 0) log.next = std::exchange(log.held, 0);
+        if (bug == Sabotage::forget_unreadable_key) log.held = 0;
         if (bug == Sabotage::judge_by_present_ring && agreed().member(log.node) != nullptr)
             log.epoch = log.gap_since = agreed().epoch();
     }
@@ -99,6 +110,7 @@ void Machine::bend_feed(NodeId from, wire::Message& message) {
     if (bug == Sabotage::none) return;
     if (auto* log = std::get_if<wire::LogResponse>(&message)) {
         if (bug == Sabotage::heal_gap_unverified) log->is_gap_repaired = true;
+        if (bug == Sabotage::trust_log_with_gap) log->has_gap = false;
         const bool is_new_gap = log->has_gap && bent_feed_.with_gap.insert(from).second;
         if (bug == Sabotage::tolerate_two_gaps && is_new_gap && bent_feed_.with_gap.size() == 2) log->has_gap = false;
     } else if (auto* read = std::get_if<wire::ReadResponse>(&message)) {

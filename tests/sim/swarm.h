@@ -125,6 +125,10 @@ enum class Sabotage : std::uint8_t {
     accept_dropped_position,  ///< a position is valid for a later table of the same name
     ignore_mark,              ///< a wait notices only the writes that follow it, and not those since its mark
     wait_outlives_epoch,      ///< a wait goes on after a change of the cluster metadata
+    ignore_unread_logs,       ///< a page is caught up however many logs were unreachable
+    trust_log_with_gap,       ///< a log with a gap vouches for an unreachable one
+    stop_at_unreadable_key,   ///< a cursor does not pass a key that cannot be read
+    forget_unreadable_key,    ///< a cursor passes such a key, but is not held there
     // Of outdated disks (outdated_disk_test.cc).
     ignore_watermarks = 170,  ///< a node starts although one of its folders is older than the other
 };

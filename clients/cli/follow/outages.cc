@@ -1,20 +1,38 @@
 #include "follow/outages.h"
 
+#include <set>
+#include <utility>
+
 #include "common/signals.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::follow {
+namespace {
+
+constexpr std::size_t outage_reasons_most = 32;
+
+/// Messages that differ only in their numbers and addresses give the same reason.
+std::string without_digits(std::string text) {
+    std::erase_if(text, [](char sign) { return '0' <= sign && sign <= '9'; });
+    return text;
+}
+
+}  // namespace
 
 Result<client::PatientChannel> open_patient_channel(Session& session) {
     const auto hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
     if (!hello) return hello.failure();
     const auto is_cancelled = [&session] { return interrupted() != 0 || session.out.check_gone(); };
-    const auto report = [&session, is_out = false](const Fault* fault) mutable {
-        // A rate limit is no outage.
-        if (fault != nullptr && fault->refusal.__isset.retry_after_ms) return;
-        if (fault != nullptr && !is_out) session.out.remark("(retrying: " + escape(fault->what()) + ")");
-        if (fault == nullptr && is_out) session.out.remark("(the cluster responds again)");
-        is_out = fault != nullptr;
+    const auto report = [&session, reasons = std::set<std::string>()](const Fault* fault) mutable {
+        if (fault == nullptr) {
+            if (!std::exchange(reasons, {}).empty()) session.out.remark("(the cluster responds again)");
+            return;
+        }
+        // A rate limit is no outage, but a node's limit is.
+        const std::string_view what = fault->what();
+        if (fault->refusal.__isset.retry_after_ms && what.find("limits.") == std::string_view::npos) return;
+        if (reasons.size() < outage_reasons_most && reasons.insert(without_digits(fault->what())).second)
+            session.out.remark("(retrying: " + escape(fault->what()) + ")");
     };
     return client::PatientChannel(session.data.channel(), {is_cancelled, report});
 }

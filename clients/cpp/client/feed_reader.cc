@@ -1,6 +1,12 @@
 #include "client/feed_reader.h"
 
 namespace ashlar::client {
+namespace {
+
+/// A node that delivers changes but cannot read all logs is left after this time, because another may reach more.
+constexpr std::chrono::seconds lacking_patience{10};
+
+}  // namespace
 
 FeedReader::FeedReader(PatientChannel channel, const std::string& table, const ChangesOptions& from,
                        const thrift::RequestOptions& options)
@@ -32,7 +38,24 @@ std::optional<thrift::ChangesResponse> FeedReader::next(std::int32_t wait_ms) {
     is_stalled_ = page->changes.empty() && !page->caught_up && page->position == request_.position;
     request_.__set_position(page->position);
     request_.__isset.from_now = false;
+    judge_node(*page);
     return page;
+}
+
+void FeedReader::judge_node(const thrift::ChangesResponse& page) {
+    if (page.caught_up || page.unreachable == 0) {
+        lacking_since_.reset();
+        return channel_.set_problem(std::nullopt);
+    }
+    if (is_stalled_)
+        channel_.set_problem(Fault(Fault::Kind::failed, "the feed cannot catch up while the change logs of " +
+                                                            std::to_string(page.unreachable) +
+                                                            " of the nodes are unreachable"));
+    if (!lacking_since_) lacking_since_ = Clock::now();
+    const bool is_empty = page.changes.empty() && !page.snapshot_begins;
+    if (!is_empty && Clock::now() < *lacking_since_ + lacking_patience) return;
+    lacking_since_.reset();
+    channel_.move_on();
 }
 
 }  // namespace ashlar::client

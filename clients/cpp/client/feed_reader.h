@@ -1,4 +1,4 @@
-// Reads the pages of a change feed, one after another.
+// Reads the pages of a change feed, one after another, and leaves a node that cannot bring it up to date.
 #pragma once
 
 #include "ashlar/client.h"
@@ -17,9 +17,12 @@ public:
     std::optional<thrift::ChangesResponse> next(std::int32_t wait_ms);
 
 private:
+    void judge_node(const thrift::ChangesResponse& page);
+
     PatientChannel channel_;
     thrift::ChangesRequest request_;
     bool is_stalled_ = false;  ///< the last page brought nothing although the feed has not caught up
+    std::optional<Clock::time_point> lacking_since_;  ///< since when this node's pages have lacked the logs of others
 };
 
 }  // namespace ashlar::client

@@ -30,8 +30,14 @@ bool PatientChannel::run(const Channel::Attempt& attempt, std::int32_t wait_ms, 
         if (hooks_.is_cancelled()) return false;
         throw;
     }
-    if (hooks_.report) hooks_.report(nullptr);
+    if (hooks_.report && !problem_) hooks_.report(nullptr);
     return true;
+}
+
+void PatientChannel::set_problem(std::optional<Fault> problem) {
+    if (!problem && !problem_) return;
+    problem_ = std::move(problem);
+    if (hooks_.report) hooks_.report(problem_ ? &*problem_ : nullptr);
 }
 
 void PatientChannel::pause(std::int64_t ms) const {

@@ -33,6 +33,10 @@ public:
         if (!run(attempt, wait_ms, gives_up)) out.reset();
         return out;
     }
+    /// Makes the next call go to another node.
+    void move_on() { channel_.turn_to(channel_.at() + 1); }
+    /// Reports a problem that successful calls do not end, or with nothing, that it is over.
+    void set_problem(std::optional<Fault> problem);
     /// Sleeps, unless it is cancelled first.
     void pause(std::int64_t ms) const;
 
@@ -42,6 +46,7 @@ private:
     Channel channel_;
     Hooks hooks_;
     std::int64_t silence_ms_;
+    std::optional<Fault> problem_;
 };
 
 }  // namespace ashlar::client

@@ -32,7 +32,7 @@ module.exports = Object.freeze({
   STATUS_FAILED: 2,
   Achieved: Object.freeze({ epoch: 7, server_us: 9, wait_cause: 10, wait_node: 11, wait_us: 12 }),
   ChangesRequest: Object.freeze({ table: 1, position: 2, limit: 3, share: 4, shares: 5, wait_ms: 6, from_now: 7, options: 8 }),
-  ChangesResponse: Object.freeze({ changes: 2, position: 3, snapshot_begins: 4, snapshot_ends: 5, caught_up: 6 }),
+  ChangesResponse: Object.freeze({ changes: 2, position: 3, snapshot_begins: 4, snapshot_ends: 5, caught_up: 6, unreachable: 8 }),
   Consistency: Object.freeze({ level: 1, replicas: 2 }),
   CreateTableRequest: Object.freeze({ name: 1, replicas: 2, resolver: 4, ttl_s: 6, timeout_ms: 9 }),
   Fact: Object.freeze({ name: 1, text: 2 }),

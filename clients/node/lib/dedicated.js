@@ -20,6 +20,11 @@ class Dedicated {
   #longest = FIRST_PAUSE_MS
   #afterMs = 0
   /**
+   * The addresses that moveOn() has left.
+   * @type {Set<string>}
+   */
+  #left = new Set()
+  /**
    * The node that answered the last request. Requests stay with it, because a mark is valid only there.
    * @type {Node | undefined}
    */
@@ -71,6 +76,20 @@ class Dedicated {
     this.close()
     this.asked.add(node.address)
     this.#afterMs = afterMs
+  }
+
+  /**
+   * Leaves a node that responds but does not help. It is not asked again until all others have been left too.
+   * @param {boolean} local only the nodes of the client's data centre count
+   */
+  moveOn(local) {
+    const { ring } = this.#requests.caller
+    const address = this.node?.address
+    const count = (local ? ring.local(ring.all) : ring.all).length
+    if (address === undefined || count < 2) return
+    if (this.#left.has(address) || this.#left.size + 1 >= count) this.#left.clear()
+    this.asked = new Set(this.#left.add(address))
+    this.close()
   }
 
   /**

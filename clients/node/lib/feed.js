@@ -9,11 +9,18 @@ const { crypto } = require('./system.js')
 /** @type {unknown[]} */
 const FEED_LEVELS = ['quorum', 'local_quorum']
 const IDLE_MS = 50 // at least, from the start of a request that brings nothing to the start of the next
+const LACKING_MS = 10_000 // for which a follower stays with a node that delivers changes but cannot read all change logs
 
 /** @typedef {import('./dedicated.js').Dedicated} Dedicated */
 /** @typedef {import('./requests.js').Requests} Requests */
 /** @typedef {{ since?: Uint8Array, share?: readonly [number, number], fromNow?: boolean, follow?: boolean }} FeedOptions */
 /** @typedef {{ kind: string, key?: string, keyBytes?: Buffer, entry?: Entry, position: Buffer | undefined }} FeedEvent */
+
+/** @param {Requests} requests @param {Dedicated} dedicated */
+function levelOf(requests, dedicated) {
+  const inherited = requests.options.consistency
+  return dedicated.options.consistency ?? (FEED_LEVELS.includes(inherited) ? inherited : undefined)
+}
 
 /**
  * @param {Requests} requests
@@ -24,8 +31,7 @@ const IDLE_MS = 50 // at least, from the start of a request that brings nothing 
  * @param {Buffer} route any key: the walk from it visits the nodes of the client's data centre first
  */
 function ask(requests, dedicated, { share, fromNow }, position, waitMs, route) {
-  const inherited = requests.options.consistency
-  const consistency = dedicated.options.consistency ?? (FEED_LEVELS.includes(inherited) ? inherited : undefined)
+  const consistency = levelOf(requests, dedicated)
   return dedicated.call({
     call: 'changes',
     table: requests.name,
@@ -76,6 +82,7 @@ async function * follow(requests, dedicated, options) {
   }
   const follows = options.follow ?? true
   const route = crypto.randomBytes(8)
+  let leaveAt = Infinity
   for (let position = since && Buffer.from(since); ;) {
     const began = performance.now()
     // A request without a position does not wait, because its retry would skip the changes made in the meantime.
@@ -88,6 +95,14 @@ async function * follow(requests, dedicated, options) {
     const before = position
     position = Buffer.from(page[api.ChangesResponse.position])
     const events = eventsOf(requests, page, before, position)
+    // A node that cannot catch up without the change logs of others is left, because another node may reach them.
+    const isLacking = !page[api.ChangesResponse.caught_up] && page[api.ChangesResponse.unreachable] > 0
+    const isEmpty = !page[api.ChangesResponse.changes].length && !page[api.ChangesResponse.snapshot_begins]
+    leaveAt = isLacking ? Math.min(leaveAt, performance.now() + LACKING_MS) : Infinity
+    if (isLacking && (isEmpty || performance.now() >= leaveAt)) {
+      leaveAt = Infinity
+      dedicated.moveOn(levelOf(requests, dedicated) !== 'quorum')
+    }
     yield events
     if (!follows && page[api.ChangesResponse.caught_up]) return
     if (!events.length && performance.now() < began + IDLE_MS) await dedicated.pause(began + IDLE_MS - performance.now())

@@ -17,6 +17,7 @@ V = TypeVar("V")
 Kind = Literal["change", "snapshot_begin", "snapshot_end", "progress"]
 Share = Optional[Tuple[int, int]]
 SHARES_MAX = 65536
+LACKING_MAX = 10.0  # seconds for which a follower stays with a node that delivers changes but cannot read all change logs
 QUORUM, LOCAL_QUORUM = level("quorum"), level("local_quorum")
 
 
@@ -72,6 +73,7 @@ class Feed(Generic[V]):
         self.polls, self.backoff = LongPolls(calls, timeout, None, stays_local=self.level != QUORUM), Backoff()
         self.ready: Deque[Change[V]] = collections.deque()
         self.ended = False
+        self.lacking_since: Optional[float] = None
 
     def request(self) -> Try:
         # Without a position it does not wait, because the retry of a failed from_now call would begin later.
@@ -98,12 +100,26 @@ class Feed(Generic[V]):
         position = page.get(api.CHANGES_RESPONSE_POSITION) or self.position
         self.ready.extend(self.events(page, position))
         self.position, self.ended = position, not self.follow and bool(page.get(api.CHANGES_RESPONSE_CAUGHT_UP))
+        self.judge_node(page)
         if self.ready or self.ended or clock() - began > PAUSE_MAX:
             self.backoff.reset()
         else:  # The feed is stalled, as during rebalancing, and the node did not wait.
             yield self.backoff.pause()
 
     advance = changes  # The `around` hook is told the name of the function.
+
+    def judge_node(self, page: Fields) -> None:
+        """Leaves a node that cannot catch up without the change logs of others, because another node may reach them."""
+        if page.get(api.CHANGES_RESPONSE_CAUGHT_UP) or not page.get(api.CHANGES_RESPONSE_UNREACHABLE):
+            self.lacking_since = None
+            return
+        now = self.calls.core.clock()
+        if self.lacking_since is None:
+            self.lacking_since = now
+        is_empty = not page.get(api.CHANGES_RESPONSE_CHANGES) and not page.get(api.CHANGES_RESPONSE_SNAPSHOT_BEGINS)
+        if is_empty or now >= self.lacking_since + LACKING_MAX:
+            self.lacking_since = None
+            self.polls.move_on()
 
     def events(self, page: Fields, position: Optional[bytes]) -> List[Change[V]]:
         calls, before = self.calls, self.position

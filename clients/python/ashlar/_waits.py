@@ -49,6 +49,7 @@ class LongPolls:
         calls.limits(timeout, None)  # rejects a wrong timeout
         self.node, self.failures, self.retry_after, self.quiet_until = "", 0, 0.0, 0.0
         self.tried: Set[str] = set()
+        self.left: Set[str] = set()
 
     def attempt(self, request: Try) -> Steps[Optional[Fields]]:
         """Returns None after a failure that may pass; the caller then pauses for at least `retry_after`. Raises a permanent error."""
@@ -76,6 +77,11 @@ class LongPolls:
                 yield from core.renew(self.node, core.clock() + self.timeout, READ)
         return good
 
+    def move_on(self) -> None:
+        """Leaves a node that responds but does not help. It is not asked again until all others have been left too."""
+        self.left.add(self.node)
+        self.node = ""
+
     def warn(self, why: Unavailable) -> None:
         """The program hears of no error while it is retried, so the log does, once a minute."""
         if self.core.clock() >= self.quiet_until and not self.core.closed:
@@ -92,7 +98,10 @@ class LongPolls:
         if self.tried.issuperset(walk):
             self.tried.clear()
             core.look_again()
-        return next(one for one in walk if one not in self.tried)
+        untried = [one for one in walk if one not in self.tried]
+        if self.left.issuperset(untried):
+            self.left.clear()
+        return next(one for one in untried if one not in self.left)
 
     def exchange(self, request: Try) -> Steps[Fields]:
         core = self.core

@@ -1,8 +1,15 @@
 #include "feed/feed.h"
 
 #include "kit/text.h"
+#include "port/refused_waits.h"
 
 namespace ashlar::feed {
+namespace {
+
+/// Followers may exceed limits.waits by this part of it, but by at least this many, so that watches cannot stall them.
+constexpr std::size_t followers_part = 20, followers_least = 16;
+
+}  // namespace
 
 Feed::Feed(Parts parts, LogFiles* files, port::Works& works, Log& log, const WallTime& wall)
     : parts_(std::move(parts)),
@@ -11,6 +18,7 @@ Feed::Feed(Parts parts, LogFiles* files, port::Works& works, Log& log, const Wal
           [this](const port::Turn& turn, NodeId to, const wire::Message& message) { return send(turn, to, message); }),
       logs_(files, works, parts_.limits, log, parts_.meter, parts_.life),
       waiting_(parts_.meter.metric("ashlar_waiting_clients", "Calls of watchers and followers that are in progress.")),
+      refused_(port::refused_waits(parts_.meter)),
       messages_(parts_.meter.metric("ashlar_feed_messages_total",
                                     "Messages that were sent to other nodes for watches and change feeds, without the "
                                     "reads of keys.")) {
@@ -35,11 +43,15 @@ bool Feed::send(const port::Turn& turn, NodeId to, const wire::Message& message)
 void Feed::serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
     if (request.following->wait.us < 0)
         return refuse_call(turn, request.ticket, fail(Code::invalid_request, "wait_ms must not be negative"));
-    if (const std::size_t calls = watches_.waiting() + followers_.waiting(); calls >= parts_.limits.waits)
+    const std::size_t calls = watches_.waiting() + followers_.waiting(), most = parts_.limits.waits;
+    const std::size_t reserve = std::max(most / followers_part, followers_least);
+    if (calls >= (request.call == port::Call::changes ? most + reserve : most)) {
+        refused_.add();
         return refuse_call(turn, request.ticket,
                            fail(Code::overloaded, kit::text(calls,
                                                             " watchers and followers are already waiting, which is "
                                                             "the limit (limits.waits)")));
+    }
     const Duration wait = std::min(request.following->wait, wire::subscription_time);
     is_stirring_ = true;
     if (request.call == port::Call::changes)

@@ -23,7 +23,7 @@ public:
 
     /// Must be asked before a call that may wait is admitted. A node that lags behind may not know the follower's
     /// table or permissions yet, and a permanent error would end the follower.
-    bool defers(const port::Turn& turn, const port::Request& request) const { return followers_.defers(turn, request); }
+    bool defers(const port::Turn& turn, const port::Request& request) { return followers_.defers(turn, request); }
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) override;
     void written(std::span<const Write> batch) override;
     void hear(const port::Turn& turn, NodeId from, const wire::Message& message);
@@ -57,7 +57,7 @@ private:
     Watches watches_{parts_, send_};
     Followers followers_{parts_, send_, is_stirring_};
     bool is_closed_ = false;
-    Meter::Counter &waiting_, &messages_;
+    Meter::Counter &waiting_, &refused_, &messages_;
 };
 
 }  // namespace ashlar::feed

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "feed/admission.h"
+#include "feed/coverage.h"
 #include "feed/gap_rules.h"
 #include "kit/text.h"
+#include "tables/spoken_protocol.h"
 
 namespace ashlar::feed {
 namespace {
@@ -19,13 +22,17 @@ constexpr Duration attempt_pause = seconds(1);
 constexpr Duration not_ready_pause = milliseconds(50), not_ready_most = seconds(1);
 /// A call that may not wait still pauses this long if it could do nothing, so that its client does not spin.
 constexpr Duration stalled_pause = milliseconds(100);
+/// A follower that has not caught up is never told a lag that it could round to 0.
+constexpr Duration lag_least = milliseconds(1);
 
-bool is_local_level(Level level) {
-    return level == Level::local_one || level == Level::local_quorum;
+std::uint32_t count_unreachable(const std::vector<FetchedLog>& logs) {
+    return static_cast<std::uint32_t>(std::ssize(logs) - std::ranges::count_if(logs, &FetchedLog::is_fetched));
 }
 
-bool is_fetched(const FetchedLog& log) {
-    return log.state == FetchedLog::State::fetched;
+Error too_few_to_catch_up(std::uint32_t unreachable, std::size_t members) {
+    return fail(Code::unavailable,
+                kit::text("the feed cannot catch up, because this node cannot read the change logs of ", unreachable,
+                          " of ", members, " nodes; `ashlar status` shows them"));
 }
 
 Error too_few_logs() {
@@ -65,59 +72,27 @@ Followers::Followers(const Parts& parts, const Send& send, bool& is_stirring)
       snapshots_(parts.meter.metric("ashlar_feed_resyncs_total",
                                     "Snapshots that were begun because a follower may have missed changes.")) {}
 
-bool Followers::defers(const port::Turn& turn, const port::Request& request) const {
+bool Followers::defers(const port::Turn& turn, const port::Request& request) {
     if (request.call != port::Call::changes || !request.following->position) return false;
     const auto position = decode_position(*request.following->position);
     if (!position || position->cluster != parts_.agreed().origin || position->epoch <= parts_.agreed().epoch())
         return false;
-    refuse_call(turn, request.ticket,
-                fail(Code::unavailable, kit::text("the position is from epoch ", position->epoch.value,
-                                                  ", which this node has not reached yet; try again in a second")));
+    refuse_call(turn, request.ticket, later_epochs_.judge(turn, *position));
     return true;
 }
 
-Result<Position> Followers::admit_position(const tables::ServedTable& table, const port::Request& request) const {
-    const std::string& name = table.table->name;
-    const Level level = request.consistency.level;
-    if (level != Level::table_default && level != Level::quorum && level != Level::local_quorum)
-        return fail(Code::invalid_request, "a change feed is read at consistency level quorum or local_quorum");
-    const auto tokens = tokens_of_share(request.following->share, request.following->shares);
-    if (!tokens) return tokens.error();
-    const std::string& datacentre = parts_.catalogue.seat().datacentre;
-    if (!request.following->position) {
-        Position out;
-        out.cluster = parts_.agreed().origin;
-        out.table = table.table->id;
-        out.tokens = *tokens;
-        out.is_local = is_local_level(level == Level::table_default ? table.table->read.level : level);
-        if (out.is_local) out.datacentre = datacentre;
-        return out;
-    }
-    auto position = decode_position(*request.following->position);
-    if (!position) return position;
-    const auto foreign = [](const std::string& what) {
-        return fail(Code::conflict, kit::text("the position belongs to ", what,
-                                              "; to begin again with a snapshot, follow without a position"));
-    };
-    if (position->cluster != parts_.agreed().origin) return foreign("another cluster");
-    if (position->table != table.table->id)
-        return foreign(kit::text("another table, or to an earlier table '", name, "' that was dropped"));
-    if (tokens->first < position->tokens.first || position->tokens.last < tokens->last)
-        return foreign(kit::text("a share that does not include share ", request.following->share, " of ",
-                                 request.following->shares));
-    if (level != Level::table_default && level != position->level())
-        return foreign(position->is_local ? "consistency level local_quorum" : "consistency level quorum");
-    if (position->is_local && position->datacentre != datacentre)
-        return foreign(
-            kit::text("data centre ", View(position->datacentre).substr(0, 64), ", and this node is in ", datacentre));
-    narrow(*position, *tokens);
-    return position;
+/// Whether all nodes at which the position may be used understand held and bridged cursors.
+bool Followers::may_extend(const Position& position) const {
+    return std::ranges::all_of(position.logs, [this](const LogCursor& log) {
+        return tables::spoken_protocol(log.node, parts_.members, parts_.changes.state().addresses) >=
+               protocol_of_held_cursors;
+    });
 }
 
 void Followers::serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait) {
     const Instant now = turn.now.steady;
     const std::string& name = table.table->name;
-    auto position = admit_position(table, request);
+    auto position = admit_position(parts_, table, request);
     if (position && table.table->changes.us == 0)
         position = fail(Code::unsupported,
                         kit::text("table '", name, "' has no change feed. To switch it on: ashlar table alter ", name,
@@ -168,7 +143,7 @@ void Followers::advance(const port::Turn& turn, Call& call) {
         case Stage::listing:
             call.stage = Stage::reading;
             call.page.emplace(call.fetch, std::exchange(call.listing, std::nullopt), call.position.snapshot_first,
-                              PageBuilder::Bounds{call.limit, parts_.limits.page_bytes});
+                              PageBuilder::Bounds{call.limit, parts_.limits.page_bytes, may_extend(call.position)});
             [[fallthrough]];
         case Stage::reading:
             return read_keys(turn, call, *table);
@@ -181,6 +156,7 @@ void Followers::begin_attempt(const port::Turn& turn, Call& call, tables::Served
     if (!unreplicated) return refuse(turn, call, unreplicated.error());
     position.was_unreplicated = position.was_unreplicated || *unreplicated;
     follow_members(position, parts_.agreed());
+    expiry_clock_.compare(turn.now.steady, position, parts_);
     const auto is_repaired = [](const LogCursor& log) { return log.state == LogCursor::State::repaired; };
     const auto is_down = [this](const LogCursor& log) { return parts_.health.state(log.node) == PeerState::down; };
     call.may_heal = (position.lost_logs != 0 || position.was_unreplicated != *unreplicated ||
@@ -209,12 +185,7 @@ void Followers::judge_logs(const port::Turn& turn, Call& call, tables::ServedTab
         position.logs.clear();
         return look_at(now + not_ready_pause, call);
     }
-    for (std::size_t place = 0; place < logs.size(); ++place) {
-        LogCursor& cursor = position.logs[place];
-        if (!is_fetched(logs[place])) continue;
-        if (logs[place].has_gap || (cursor.has_gap() && cursor.next == 0)) note_gap(cursor, logs[place].end);
-        if (cursor.state == LogCursor::State::joined) cursor.state = LogCursor::State::complete;
-    }
+    note_gaps(position, *call.fetch);
     position.needs_snapshot =
         position.needs_snapshot || is_first || may_have_missed_changes(position, parts_.agreed(), *table.placement);
     if (position.needs_snapshot && begin_snapshot(call, table)) {
@@ -222,7 +193,7 @@ void Followers::judge_logs(const port::Turn& turn, Call& call, tables::ServedTab
         port::Followed followed;
         followed.snapshot_begins = position.snapshot.has_value();
         followed.is_caught_up = !followed.snapshot_begins;
-        followed.unreachable = static_cast<std::uint32_t>(std::ssize(logs) - std::ranges::count_if(logs, is_fetched));
+        followed.unreachable = count_unreachable(logs);
         return answer(turn, call, followed);
     }
     if (is_first) return refuse(turn, call, too_few_logs());
@@ -237,7 +208,7 @@ bool Followers::begin_snapshot(Call& call, tables::ServedTable& table) {
     for (std::size_t place = 0; place < next.logs.size(); ++place) {
         const FetchedLog& log = call.fetch->logs[place];
         LogCursor& cursor = next.logs[place];
-        if (is_fetched(log)) {
+        if (log.is_fetched()) {
             cursor = {cursor.node, LogCursor::State::complete, log.end, log.epoch};
             began = std::max(began, log.epoch);
         } else if (cursor.next != 0) {
@@ -298,11 +269,18 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
     Position& position = call.position;
     const std::vector<FetchedLog>& logs = call.fetch->logs;
     const PageBuilder::Page page = call.page->finish(position);
-    if (const auto& failure = call.page->failure() ? call.page->failure() : call.listing_failure;
+    const std::uint32_t unreachable = count_unreachable(logs);
+    const bool is_cut_off = 2 * std::size_t{unreachable} >= logs.size();
+    // While nodes are down, it is no news that held keys stay unreadable, and the call waits for changes of the others.
+    const bool expects_failure = page.is_held && unreachable != 0 && !is_cut_off && call.waits;
+    if (const auto& failure = call.page->failure() && !expects_failure ? call.page->failure() : call.listing_failure;
         failure && !page.has_moved)
         return refuse(turn, call, as_retryable(*failure));
+    const bool is_covered = covers_all_writes(logs, position, parts_.agreed(), table, parts_.catalogue.topology());
 
-    const auto is_of_this_epoch = [&](const FetchedLog& log) { return is_fetched(log) && log.epoch <= position.epoch; };
+    const auto is_of_this_epoch = [&](const FetchedLog& log) {
+        return log.is_fetched() && log.epoch <= position.epoch;
+    };
     const bool heals = call.may_heal && page.is_at_end && position.epoch == parts_.agreed().epoch() &&
                        std::ranges::all_of(logs, is_of_this_epoch);
     if (heals) {
@@ -310,19 +288,19 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
         position.was_unreplicated = !unreplicated || *unreplicated;
         position.lost_logs = 0;
     }
-    for (std::size_t place = 0; place < logs.size(); ++place) {
-        LogCursor& cursor = position.logs[place];
-        if (heals && cursor.state == LogCursor::State::repaired) cursor.state = LogCursor::State::complete;
-        if (logs[place].is_gap_repaired && cursor.state == LogCursor::State::gap)
-            cursor.state = LogCursor::State::repaired;
-    }
+    note_repairs(position, *call.fetch, heals);
 
     port::Followed followed;
     followed.snapshot_ends = page.snapshot_ends;
-    followed.is_caught_up = page.is_at_end && !position.snapshot && !position.needs_snapshot;
+    followed.is_caught_up = page.is_at_end && is_covered && !position.snapshot && !position.needs_snapshot;
     followed.lag = page.oldest ? now - *page.oldest : Duration{0};
-    followed.unreachable = static_cast<std::uint32_t>(std::ssize(logs) - std::ranges::count_if(logs, is_fetched));
+    if (!is_covered) followed.lag = std::max(followed.lag, lag_of_missing_logs(now, call));
+    if (!followed.is_caught_up && !position.snapshot) followed.lag = std::max(followed.lag, lag_least);
+    followed.unreachable = unreachable;
     position.is_behind = !followed.is_caught_up;
+    if (followed.is_caught_up && std::ranges::any_of(position.logs, &LogCursor::has_gap) && may_extend(position))
+        for (std::size_t place = 0; place < logs.size(); ++place)
+            if (logs[place].is_fetched()) position.logs[place].is_bridged = position.logs[place].has_gap();
     // A position with new members is returned at once, so that the follower stores it before any of them can leave.
     if (page.has_moved || position.epoch != call.given_epoch || position.epoch != parts_.agreed().epoch()) {
         parts_.guard.charge(position.table, page.changes.size());
@@ -330,9 +308,21 @@ void Followers::finish_page(const port::Turn& turn, Call& call, tables::ServedTa
         return answer(turn, call, followed, page.changes);
     }
     if (position.needs_snapshot && !call.waits) return refuse(turn, call, too_few_logs());
+    // Clients take an error to another node, which may reach more members than this one.
+    if (!is_covered && unreachable != 0 && (is_cut_off || !call.waits))
+        return refuse(turn, call, too_few_to_catch_up(unreachable, logs.size()));
     if (!followed.is_caught_up) call.wait_until = std::max(call.wait_until, call.began + stalled_pause);
     if (call.wait_until <= now) return answer(turn, call, followed);
     wait(now, call, followed);
+}
+
+/// Nodes keep no state for followers, so this is only the time for which this node has been unable to read a log.
+Duration Followers::lag_of_missing_logs(Instant now, const Call& call) const {
+    Instant since = now;
+    for (std::size_t place = 0; place < call.fetch->logs.size(); ++place)
+        if (!call.fetch->logs[place].is_fetched())
+            since = std::min(since, logs_.unread_since(call.position.logs[place].node));
+    return now - since;
 }
 
 void Followers::wait(Instant now, Call& call, const port::Followed& reply) {
@@ -471,6 +461,7 @@ void Followers::close(const port::Turn& turn) {
 
 void Followers::pump(const port::Turn& turn) {
     const Instant now = turn.now.steady;
+    expiry_clock_.observe(turn.now);
     std::erase_if(gathering_, [now](const auto& one) { return one.second <= now; });
     const auto move_on = [&](std::uint32_t id) {
         Call& call = calls_.at(id);

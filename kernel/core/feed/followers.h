@@ -10,6 +10,8 @@
 #include <optional>
 #include <set>
 
+#include "feed/expiry_clock.h"
+#include "feed/later_epochs.h"
 #include "feed/log_client.h"
 #include "feed/page_builder.h"
 
@@ -20,9 +22,9 @@ public:
     /// `is_stirring` is set when a call becomes due because its reads have ended.
     Followers(const Parts& parts, const Send& send, bool& is_stirring);
 
-    /// Fails the request with a retryable error and returns true if its position is from an epoch that this node has
-    /// not reached. Only other requests may be passed to serve().
-    bool defers(const port::Turn& turn, const port::Request& request) const;
+    /// Fails the request and returns true if its position is from an epoch that this node has not reached. Only other
+    /// requests may be passed to serve().
+    bool defers(const port::Turn& turn, const port::Request& request);
     void serve(const port::Turn& turn, tables::ServedTable& table, const port::Request& request, Duration wait);
     void hear(Instant now, NodeId from, const wire::LogResponse& response) { logs_.hear(now, from, response); }
     void hear(Instant now, NodeId from, const wire::WriteNotice& notice);
@@ -65,7 +67,7 @@ private:
         LogClient::Share share() const { return {position.table, position.tokens}; }
     };
 
-    Result<Position> admit_position(const tables::ServedTable& table, const port::Request& request) const;
+    bool may_extend(const Position& position) const;
     void advance(const port::Turn& turn, Call& call);
     void begin_attempt(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void judge_logs(const port::Turn& turn, Call& call, tables::ServedTable& table);
@@ -73,6 +75,7 @@ private:
     void list_keys(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void read_keys(const port::Turn& turn, Call& call, tables::ServedTable& table);
     void finish_page(const port::Turn& turn, Call& call, tables::ServedTable& table);
+    Duration lag_of_missing_logs(Instant now, const Call& call) const;
     void wait(Instant now, Call& call, const port::Followed& reply);
     void answer(const port::Turn& turn, Call& call, port::Followed followed,
                 std::span<const port::ReplyItem> changes = {});
@@ -82,6 +85,7 @@ private:
     void look_at(Instant when, Call& call);
     Call* finish_read(port::Ticket ticket);
 
+    WallTime expiry_time(const Now& now) const override { return expiry_clock_.read(now); }
     void found(port::Ticket ticket, const port::ReplyItem& item) override;
     void listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
                 std::optional<tables::ScanPlace> next) override;
@@ -90,6 +94,8 @@ private:
     const Parts& parts_;
     bool& is_stirring_;
     LogClient logs_;
+    LaterEpochs later_epochs_{parts_, logs_};
+    ExpiryClock expiry_clock_;
     std::map<std::uint32_t, Call> calls_;
     std::set<std::pair<Instant, std::uint32_t>> timers_;
     std::set<std::pair<LogClient::Share, std::uint32_t>> by_share_;

@@ -1,14 +1,25 @@
 #include "feed/gap_rules.h"
 
 #include <algorithm>
-#include <set>
+
+#include "feed/coverage.h"
 
 namespace ashlar::feed {
+namespace {
+
+/// Whether the log has dropped the record at which its cursor is held.
+bool has_lost_held(const Fetch& fetch, std::size_t place) {
+    return !fetch.held.empty() && fetch.held[place].has_gap;
+}
+
+}  // namespace
 
 void note_gap(LogCursor& log, std::uint64_t end) {
     if (!log.has_gap()) log.gap_since = log.epoch;
     log.state = LogCursor::State::gap;
     log.next = log.gap_end = end;
+    log.held = 0;
+    log.is_bridged = false;
 }
 
 void follow_members(Position& position, const ledger::Agreed& state) {
@@ -41,41 +52,41 @@ void follow_members(Position& position, const ledger::Agreed& state) {
 }
 
 Result<bool> is_unreplicated(ring::Placement& placement, const ring::Topology& topology, Level level) {
-    std::vector<Token> samples{0};
-    std::set<std::tuple<std::uint32_t, std::uint32_t, port::MoveStage>> kinds;
-    for (const port::RingSpan& span : topology.move().spans)
-        if (kinds.emplace(span.layout, span.towards, span.stage).second) samples.push_back(span.first);
-    bool found = false;
-    for (const Token token : samples) {
-        const auto needs = placement.write_needs(Consistency{level, 0}, token);
-        if (!needs) return needs.error();
-        found = found || std::ranges::any_of((*needs)->groups, [](const Need& need) { return need.count < 2; });
+    const auto quorum = smallest_quorum(placement, topology, level);
+    if (!quorum) return quorum.error();
+    return *quorum < 2;
+}
+
+void note_gaps(Position& position, const Fetch& fetch) {
+    for (std::size_t place = 0; place < fetch.logs.size(); ++place) {
+        const FetchedLog& log = fetch.logs[place];
+        LogCursor& cursor = position.logs[place];
+        if (!log.is_fetched()) continue;
+        if (log.has_gap || has_lost_held(fetch, place) || (cursor.has_gap() && cursor.next == 0))
+            note_gap(cursor, log.end);
+        if (cursor.state == LogCursor::State::joined) cursor.state = LogCursor::State::complete;
     }
-    return found;
+}
+
+void note_repairs(Position& position, const Fetch& fetch, bool heals) {
+    for (std::size_t place = 0; place < fetch.logs.size(); ++place) {
+        LogCursor& cursor = position.logs[place];
+        if (heals && cursor.state == LogCursor::State::repaired) {
+            cursor.state = LogCursor::State::complete;
+            cursor.is_bridged = false;
+        }
+        // The report concerns the gap that the request named, and not one that this attempt has found.
+        if (fetch.logs[place].is_gap_repaired && cursor.state == LogCursor::State::gap && !has_lost_held(fetch, place))
+            cursor.state = LogCursor::State::repaired;
+    }
 }
 
 bool may_have_missed_changes(const Position& position, const ledger::Agreed& state, ring::Placement& placement) {
-    std::vector<NodeId> with_gap;
-    bool has_ring_changed = state.move.any() || position.lost_logs != 0;
-    for (const LogCursor& log : position.logs) {
-        if (!log.has_gap()) continue;
-        with_gap.push_back(log.node);
-        has_ring_changed = has_ring_changed || log.gap_since < state.ring_epoch();
-    }
-    const std::size_t gaps = with_gap.size() + position.lost_logs;
-    if (gaps < 2) return gaps == 1 && position.was_unreplicated;
-    // The rings in between are not known, so any two members may have shared a partition.
-    if (has_ring_changed || position.was_unreplicated) return true;
-    const auto has_gap = [&with_gap](NodeId node) { return std::ranges::binary_search(with_gap, node); };
-    const Ring& ring = placement.ring();
-    for (const NodeId node : with_gap) {
-        for (const std::uint32_t partition : placement.partitions_of(node)) {
-            const TokenRange tokens = ring.range_of(partition);
-            if (tokens.last < position.tokens.first || position.tokens.last < tokens.first) continue;
-            if (std::ranges::count_if(placement.owners(tokens.first), has_gap) > 1) return true;
-        }
-    }
-    return false;
+    MissingLogs gaps;
+    for (const LogCursor& log : position.logs)
+        if (log.has_gap()) gaps.add(log.node, log.gap_since);
+    if (position.was_unreplicated) return !gaps.members.empty() || position.lost_logs != 0;
+    return may_share_partition(gaps, 2, position, state, placement);
 }
 
 }  // namespace ashlar::feed

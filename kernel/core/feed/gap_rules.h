@@ -7,6 +7,7 @@
 // to their ends.
 #pragma once
 
+#include "feed/log_client.h"
 #include "feed/position.h"
 #include "ledger/agreed.h"
 #include "ring/placement.h"
@@ -20,6 +21,10 @@ void follow_members(Position& position, const ledger::Agreed& state);
 void note_gap(LogCursor& log, std::uint64_t end);
 /// Whether a quorum at this level is a single replica in any ring that is in use. Fails if the level cannot be served.
 Result<bool> is_unreplicated(ring::Placement& placement, const ring::Topology& topology, Level level);
+/// Ends the gaps that were repaired, if `heals`, and notes those that `fetch` reports as repaired.
+void note_repairs(Position& position, const Fetch& fetch, bool heals);
+/// Notes the gaps that `fetch` has revealed.
+void note_gaps(Position& position, const Fetch& fetch);
 bool may_have_missed_changes(const Position& position, const ledger::Agreed& state, ring::Placement& placement);
 
 }  // namespace ashlar::feed

@@ -10,6 +10,7 @@ constexpr Duration silent_member_pause = seconds(1);
 constexpr Duration lagging_member_pause = milliseconds(200);
 /// With many members, each is asked for its part of this many pages, but for at least `records_asked_least` records.
 constexpr std::size_t pages_asked = 8, records_asked_least = 64;
+constexpr std::uint32_t held_records_asked = 128;
 constexpr std::size_t promises_most = 200'000;
 
 wire::LogRequest request_for(const Position& position, const LogCursor& cursor) {
@@ -55,33 +56,48 @@ std::shared_ptr<Fetch> LogClient::fetch(const port::Turn& turn, const Position& 
         else if (!options.trusts_notices || !answer_from_promise(now, share, cursor, out->logs[place]))
             asked.push_back(place);
     }
-    out->awaited = asked.size();
-    if (asked.empty()) on_complete();
+    std::vector<std::size_t> held;
+    for (std::size_t place = 0; place < position.logs.size(); ++place)
+        if (position.logs[place].held != 0 && out->logs[place].state != FetchedLog::State::unreachable)
+            held.push_back(place);
+    if (!held.empty()) out->held.resize(position.logs.size());
+    out->awaited = asked.size() + held.size();
+    if (out->awaited == 0) on_complete();
     for (const std::size_t place : asked) {
-        const NodeId node = position.logs[place].node;
-        wire::LogRequest request = request_for(position, position.logs[place]);
-        request.ref.value = parts_.life + ++requests_;
+        const LogCursor& cursor = position.logs[place];
+        wire::LogRequest request = request_for(position, cursor);
         request.subscribes = options.subscribes;
         request.limit = static_cast<std::uint32_t>(std::min<std::size_t>(
             options.limit, std::max(records_asked_least, pages_asked * options.limit / asked.size())));
-        const Pending pending{out, place, node, share, request.cursor, now, on_complete};
-        if (const auto silent = silent_.find(node); silent != silent_.end()) {
-            finish(pending, FetchedLog::State::unreachable);
-            if (now < silent->second) continue;
-            silent->second = now + silent_member_pause;
-            (void)send_(turn, node, request);
-            continue;
-        }
-        pending_.emplace(request.ref.value, pending);
-        if (send_(turn, node, request)) continue;
-        pending_.erase(request.ref.value);
-        finish(pending, FetchedLog::State::unreachable);
+        ask(turn, request, {out, &out->logs[place], cursor.node, share, request.cursor, now, on_complete});
+    }
+    // These records are fetched in vain for as long as their first key cannot be read, so few are asked for.
+    for (const std::size_t place : held) {
+        const LogCursor& cursor = position.logs[place];
+        wire::LogRequest request = request_for(position, {cursor.node, LogCursor::State::complete, cursor.held});
+        request.limit = std::min(options.limit, held_records_asked);
+        ask(turn, request, {out, &out->held[place], cursor.node, share, cursor.held, now, on_complete, cursor.next});
     }
     return out;
 }
 
+void LogClient::ask(const port::Turn& turn, wire::LogRequest request, const Pending& pending) {
+    request.ref.value = parts_.life + ++requests_;
+    if (const auto silent = silent_.find(pending.node); silent != silent_.end()) {
+        finish(pending, FetchedLog::State::unreachable);
+        if (turn.now.steady < silent->second) return;
+        silent->second = turn.now.steady + silent_member_pause;
+        (void)send_(turn, pending.node, request);
+        return;
+    }
+    pending_.emplace(request.ref.value, pending);
+    if (send_(turn, pending.node, request)) return;
+    pending_.erase(request.ref.value);
+    finish(pending, FetchedLog::State::unreachable);
+}
+
 void LogClient::finish(const Pending& pending, FetchedLog::State state) {
-    pending.fetch->logs[pending.place].state = state;
+    pending.log->state = state;
     if (--pending.fetch->awaited == 0) pending.on_complete();
 }
 
@@ -90,7 +106,7 @@ void LogClient::give_up(Instant now, Fetch& fetch) {
         const Pending& pending = one.second;
         if (pending.fetch.get() != &fetch) return false;
         silent_[pending.node] = now;
-        fetch.logs[pending.place].state = FetchedLog::State::unreachable;
+        pending.log->state = FetchedLog::State::unreachable;
         return true;
     });
     fetch.awaited = 0;
@@ -116,12 +132,13 @@ void LogClient::hear(Instant now, NodeId from, const wire::LogResponse& response
     const auto found = pending_.find(response.ref.value);
     if (found == pending_.end() || found->second.node != from) return;
     const Pending pending = std::move(pending_.extract(found).mapped());
+    FetchedLog& log = *pending.log;
+    log.epoch = response.epoch;
     if (!response.fault.none()) {
         const bool is_lagging = response.fault.error().code == Code::not_found;
         return finish(pending, is_lagging ? FetchedLog::State::not_ready : FetchedLog::State::unreachable);
     }
-    FetchedLog& log = pending.fetch->logs[pending.place];
-    log.epoch = response.epoch;
+    read_at_[from] = now;
     log.has_gap = response.has_gap;
     log.is_gap_repaired = response.is_gap_repaired;
     log.next = response.next;
@@ -130,10 +147,15 @@ void LogClient::hear(Instant now, NodeId from, const wire::LogResponse& response
     log.records.reserve(response.records.size());
     for (const wire::LogRecord& record : response.records)
         log.records.push_back({record.number, Instant{now.us - record.age.us}, Bytes(record.key)});
-    if (response.is_subscribed)
+    if (pending.until != 0) {
+        std::erase_if(log.records, [&](const FetchedLog::Record& record) { return record.number >= pending.until; });
+        log.next = std::min(log.next, pending.until);
+        log.end = pending.until;
+    } else if (response.is_subscribed) {
         keep_promise(pending, log);
-    else if (log.has_gap || !log.records.empty())
+    } else if (log.has_gap || !log.records.empty()) {
         quiet_.erase({from, pending.share});
+    }
     finish(pending, FetchedLog::State::fetched);
 }
 
@@ -158,7 +180,14 @@ void LogClient::lost(NodeId node) {
     });
 }
 
+Instant LogClient::unread_since(NodeId node) const {
+    const auto found = read_at_.find(node);
+    return found == read_at_.end() ? began_ : found->second;
+}
+
 void LogClient::drop_expired(Instant now) {
+    began_ = std::min(began_, now);
+    std::erase_if(read_at_, [this](const auto& one) { return parts_.agreed().member(one.first) == nullptr; });
     std::erase_if(quiet_, [now](const auto& one) { return one.second.until <= now; });
     std::erase_if(silent_, [now](const auto& one) { return one.second + wire::subscription_time <= now; });
 }

@@ -32,11 +32,16 @@ struct FetchedLog {
     std::vector<Record> records;
     /// Until this time, a notice reports the next record, if no notice has arrived in the meantime.
     Instant quiet_until{0};
+
+    bool is_fetched() const { return state == State::fetched; }
 };
 
 /// The logs of all members of a position, in its order.
 struct Fetch {
     std::vector<FetchedLog> logs;
+    /// For a cursor that is held, the records from there on, as if the log ended at the cursor's `next`. This is empty
+    /// if no cursor is held.
+    std::vector<FetchedLog> held;
     std::size_t awaited = 0;
 };
 
@@ -64,6 +69,8 @@ public:
     bool has_promise(NodeId node) const;
     void forget_promises() { quiet_.clear(); }
     void drop_expired(Instant now);
+    /// Since when the log of a member has not been read here.
+    Instant unread_since(NodeId node) const;
 
 private:
     /// A member has no record of the share between two cursors, and will send a notice of the next one.
@@ -74,13 +81,15 @@ private:
     };
     struct Pending {
         std::shared_ptr<Fetch> fetch;
-        std::size_t place = 0;
+        FetchedLog* log = nullptr;  ///< Points into `fetch`.
         NodeId node;
         Share share;
         std::uint64_t cursor = 0;
         Instant sent;
         std::function<void()> on_complete;
+        std::uint64_t until = 0;  ///< For the records of a held cursor, where they end.
     };
+    void ask(const port::Turn& turn, wire::LogRequest request, const Pending& pending);
     bool answer_from_promise(Instant now, const Share& share, const LogCursor& cursor, FetchedLog& log) const;
     void keep_promise(const Pending& pending, FetchedLog& log);
     static void finish(const Pending& pending, FetchedLog::State state);
@@ -89,7 +98,9 @@ private:
     const Send& send_;
     std::map<std::pair<NodeId, Share>, Quiet> quiet_;
     std::map<std::uint64_t, Pending> pending_;
-    std::map<NodeId, Instant> silent_;  ///< Members that are not waited for, and when each is next asked.
+    std::map<NodeId, Instant> silent_;   ///< Members that are not waited for, and when each is next asked.
+    std::map<NodeId, Instant> read_at_;  ///< When each member's log was last read.
+    Instant began_ = port::never;        ///< This stands in for the logs that were never read.
     std::uint64_t requests_ = 0;
 };
 

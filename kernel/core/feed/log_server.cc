@@ -15,6 +15,7 @@ void LogServer::refuse(const port::Turn& turn, NodeId from, wire::Ref ref, const
     wire::LogResponse response;
     response.ref = ref;
     response.fault = wire::Fault::of(error);
+    response.epoch = parts_.agreed().epoch();
     (void)send_(turn, from, response);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <queue>
+#include <utility>
 
 namespace ashlar::feed {
 namespace {
@@ -15,11 +16,10 @@ constexpr std::size_t change_overhead = 32, changed_version_overhead = 96;
 
 PageBuilder::PageBuilder(std::shared_ptr<const Fetch> fetch, std::optional<Listing> listing, bool snapshot_first,
                          Bounds bounds)
-    : fetch_(std::move(fetch)),
-      listing_(std::move(listing)),
-      is_snapshots_turn_(snapshot_first),
-      bounds_(bounds),
-      logs_(fetch_->logs.size()) {}
+    : fetch_(std::move(fetch)), listing_(std::move(listing)), is_snapshots_turn_(snapshot_first), bounds_(bounds) {
+    for (const FetchedLog& log : fetch_->logs) lanes_.push_back({&log, bounds.may_hold});
+    for (const FetchedLog& log : fetch_->held) lanes_.push_back({&log});
+}
 
 PageBuilder::Key* PageBuilder::find(View key) {
     const auto found = numbers_.find(key);
@@ -27,11 +27,11 @@ PageBuilder::Key* PageBuilder::find(View key) {
 }
 
 template <class Items>
-bool PageBuilder::is_open(const Items& items, Progress& progress) {
+bool PageBuilder::is_open(const Items& items, Progress& progress, bool passes) {
     for (; progress.read < items.size(); ++progress.read) {
         const Key* key = find(items[progress.read].key);
         if (key == nullptr) break;
-        if (key->state != Key::State::read) return false;
+        if (key->state != Key::State::read && !(passes && key->state == Key::State::passed)) return false;
     }
     progress.chosen = progress.read;
     return true;
@@ -43,28 +43,42 @@ void PageBuilder::add(View key, std::vector<std::size_t>& numbers) {
     keys_.push_back({key});
 }
 
+/// The keys at which cursors are held are read on their own, so that the keys behind them are not read in vain.
+std::vector<std::size_t> PageBuilder::choose_held_keys(std::size_t most) {
+    std::vector<std::size_t> numbers;
+    for (const FetchedLog& log : fetch_->held)
+        if (!log.records.empty() && numbers.size() < most) add(log.records.front().key, numbers);
+    return numbers;
+}
+
 std::vector<std::size_t> PageBuilder::choose(std::size_t most) {
     std::vector<std::size_t> numbers;
     if (bytes_ >= bounds_.bytes) return numbers;
     const std::size_t fitting = read_ == 0 ? first_keys_most : (bounds_.bytes - bytes_) / (bytes_ / read_) + 1;
     most = std::min({most, fitting, bounds_.keys - read_});
+    if (read_ == 0) certain_ = keys_.size();
+    if (!std::exchange(has_tried_held_, true)) numbers = choose_held_keys(most);
+    if (!numbers.empty()) return numbers;
 
     // Once the fetched records of a longer log are used up, newer ones of other logs wait for the next page. The
     // replicas' records of one write then tend to fall into the same page, which delivers the key only once.
     bool takes_records = true;
-    const auto is_used_up = [this](std::size_t place) {
-        const FetchedLog& log = fetch_->logs[place];
-        return !log.records.empty() && logs_[place].chosen == log.records.size() && log.next != log.end;
-    };
     using Head = std::pair<Instant, std::size_t>;
     std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
     const auto offer = [&](std::size_t place) {
-        const auto& records = fetch_->logs[place].records;
-        if (logs_[place].chosen < records.size()) heads.emplace(records[logs_[place].chosen].at, place);
-        if (is_used_up(place)) takes_records = false;
+        const FetchedLog& log = *lanes_[place].log;
+        const std::size_t chosen = lanes_[place].progress.chosen;
+        if (chosen < log.records.size())
+            heads.emplace(log.records[chosen].at, place);
+        else if (!log.records.empty() && log.next != log.end)
+            takes_records = false;
     };
-    for (std::size_t place = 0; place < logs_.size(); ++place)
-        if (is_open(fetch_->logs[place].records, logs_[place])) offer(place);
+    for (std::size_t place = 0; place < lanes_.size(); ++place) {
+        Lane& lane = lanes_[place];
+        const bool is_held = place >= fetch_->logs.size();
+        if (is_open(lane.log->records, lane.progress, lane.passes) && (!is_held || lane.progress.read != 0))
+            offer(place);
+    }
     const std::size_t listed = listing_ && is_open(listing_->keys, listed_) ? listing_->keys.size() : 0;
 
     for (; numbers.size() < most; is_snapshots_turn_ = !is_snapshots_turn_) {
@@ -74,7 +88,7 @@ std::vector<std::size_t> PageBuilder::choose(std::size_t most) {
         } else if (has_record) {
             const std::size_t place = heads.top().second;
             heads.pop();
-            add(fetch_->logs[place].records[logs_[place].chosen++].key, numbers);
+            add(lanes_[place].log->records[lanes_[place].progress.chosen++].key, numbers);
             offer(place);
         } else {
             break;
@@ -85,8 +99,7 @@ std::vector<std::size_t> PageBuilder::choose(std::size_t most) {
 
 void PageBuilder::found(std::size_t number, const port::ReplyItem& item) {
     Key& key = keys_[number];
-    // The first key is always kept, because it is the one that is certain to advance a cursor.
-    if (bytes_ >= bounds_.bytes && number != 0) {
+    if (bytes_ >= bounds_.bytes && number != certain_) {
         key.state = Key::State::unread;
         return;
     }
@@ -105,7 +118,8 @@ void PageBuilder::found(std::size_t number, const port::ReplyItem& item) {
 }
 
 void PageBuilder::failed(std::size_t number, const Error& error) {
-    keys_[number].state = Key::State::unread;
+    // An overloaded node would fail the following keys as well.
+    keys_[number].state = error.code == Code::overloaded ? Key::State::unread : Key::State::passed;
     if (!failure_) failure_ = error;
 }
 
@@ -125,26 +139,45 @@ void PageBuilder::finish_snapshot(Position& position, Page& page) {
     position.snapshot_first = position.snapshot && !position.snapshot_first;
 }
 
+/// Delivers the keys that the lane has read, and returns the cursor behind them.
+std::uint64_t PageBuilder::finish_lane(Lane& lane, Page& page) {
+    const FetchedLog& log = *lane.log;
+    (void)is_open(log.records, lane.progress, lane.passes);
+    const std::size_t read = lane.progress.read;
+    for (std::size_t i = 0; i < read; ++i)
+        if (Key& key = *find(log.records[i].key); key.state == Key::State::read) key.is_delivered = true;
+    const bool is_whole = read == log.records.size();
+    page.has_moved = page.has_moved || read != 0 || (is_whole && log.next != log.end);
+    if (is_whole && log.next == log.end) return log.end;
+    const Instant at = is_whole ? log.next_at : log.records[read].at;
+    page.oldest = std::min(page.oldest.value_or(at), at);
+    return is_whole ? log.next : log.records[read].number;
+}
+
+void PageBuilder::finish_log(std::size_t place, LogCursor& cursor, Page& page) {
+    if (cursor.held != 0 && !fetch_->held.empty() && fetch_->held[place].is_fetched()) {
+        cursor.held = finish_lane(lanes_[fetch_->logs.size() + place], page);
+        if (cursor.held >= cursor.next) cursor.held = 0;
+    }
+    const FetchedLog& log = fetch_->logs[place];
+    cursor.next = finish_lane(lanes_[place], page);
+    for (std::size_t i = 0; i < lanes_[place].progress.read && cursor.held == 0; ++i) {
+        const FetchedLog::Record& record = log.records[i];
+        if (find(record.key)->state != Key::State::passed) continue;
+        cursor.held = record.number;
+        page.oldest = std::min(page.oldest.value_or(record.at), record.at);
+    }
+    page.is_held = page.is_held || cursor.held != 0;
+    if (cursor.held == 0 && cursor.next == log.end)
+        cursor.epoch = log.epoch;
+    else
+        page.is_at_end = false;
+}
+
 PageBuilder::Page PageBuilder::finish(Position& position) {
     Page page;
-    for (std::size_t place = 0; place < logs_.size(); ++place) {
-        const FetchedLog& log = fetch_->logs[place];
-        if (log.state != FetchedLog::State::fetched) continue;
-        (void)is_open(log.records, logs_[place]);
-        const std::size_t read = logs_[place].read;
-        for (std::size_t i = 0; i < read; ++i) find(log.records[i].key)->is_delivered = true;
-        const bool is_whole = read == log.records.size();
-        LogCursor& cursor = position.logs[place];
-        cursor.next = is_whole ? log.next : log.records[read].number;
-        page.has_moved = page.has_moved || read != 0 || (is_whole && log.next != log.end);
-        if (is_whole && log.next == log.end) {
-            cursor.epoch = log.epoch;
-            continue;
-        }
-        page.is_at_end = false;
-        const Instant at = is_whole ? log.next_at : log.records[read].at;
-        page.oldest = std::min(page.oldest.value_or(at), at);
-    }
+    for (std::size_t place = 0; place < fetch_->logs.size(); ++place)
+        if (fetch_->logs[place].is_fetched()) finish_log(place, position.logs[place], page);
     if (listing_) finish_snapshot(position, page);
     for (const Key& key : keys_)
         if (key.is_delivered) page.changes.push_back({key.key, key.versions, key.context, {}});

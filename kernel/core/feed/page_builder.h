@@ -2,7 +2,9 @@
 // out how far the cursors may advance. This is a plain value: followers.h does the reads.
 //
 // A cursor passes a record only if the page delivers its key, and the key is always read after the record was fetched.
-// A key that cannot be read thus holds back the logs that name it, and no others.
+// The exception is a key that cannot be read, which must not hold up the keys behind it. The cursor passes its record
+// too, but is then *held* there: each page tries that key again, and once it succeeds, the records in between are read
+// a second time.
 #pragma once
 
 #include <deque>
@@ -25,12 +27,14 @@ public:
     struct Bounds {
         std::size_t keys = 0;
         std::size_t bytes = 0;
+        bool may_hold = false;  ///< Otherwise a cursor stops at a key that cannot be read.
     };
     struct Page {
         std::vector<port::ReplyItem> changes;  ///< These point into the builder.
         bool snapshot_ends = false;
         bool has_moved = false;              ///< A cursor has passed a record, or the snapshot has advanced.
         bool is_at_end = true;               ///< All logs that were fetched have been read to their ends.
+        bool is_held = false;                ///< The cursor of a log that was fetched is held.
         std::optional<Instant> oldest = {};  ///< The time of the oldest record that remains.
     };
 
@@ -51,7 +55,7 @@ public:
 
 private:
     struct Key {
-        enum class State : std::uint8_t { awaited, read, unread };
+        enum class State : std::uint8_t { awaited, read, unread, passed };
         View key;
         State state = State::awaited;
         bool is_delivered = false;
@@ -63,10 +67,19 @@ private:
     struct Progress {
         std::size_t chosen = 0, read = 0;
     };
+    /// The records after a cursor's `next`, or those from where it is held.
+    struct Lane {
+        const FetchedLog* log = nullptr;
+        bool passes = false;  ///< A key that cannot be read does not stop it.
+        Progress progress = {};
+    };
     Key* find(View key);
     /// Advances `progress.read`, and returns false if a key that could not be read stands in its way.
     template <class Items>
-    bool is_open(const Items& items, Progress& progress);
+    bool is_open(const Items& items, Progress& progress, bool passes = false);
+    std::vector<std::size_t> choose_held_keys(std::size_t most);
+    std::uint64_t finish_lane(Lane& lane, Page& page);
+    void finish_log(std::size_t place, LogCursor& cursor, Page& page);
     void add(View key, std::vector<std::size_t>& numbers);
     void finish_snapshot(Position& position, Page& page);
 
@@ -74,7 +87,9 @@ private:
     std::optional<Listing> listing_;
     bool is_snapshots_turn_;
     Bounds bounds_;
-    std::vector<Progress> logs_;
+    std::vector<Lane> lanes_;  ///< One for each of Fetch::logs, followed by one for each of Fetch::held.
+    bool has_tried_held_ = false;
+    std::size_t certain_ = 0;  ///< This key is certain to advance a cursor, so it is kept even if the page is full.
     Progress listed_;
     std::deque<Key> keys_;
     std::map<View, std::size_t> numbers_;

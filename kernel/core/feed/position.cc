@@ -10,20 +10,25 @@
 namespace ashlar::feed {
 namespace {
 
-constexpr std::uint64_t position_format = 1100;
+constexpr std::uint64_t first_position_format = 1100, position_format = 1200;
 constexpr std::int32_t shares_most = 65'536;
 constexpr std::size_t cursor_bytes_least = 18;
 constexpr bool Position::*position_flags[] = {&Position::is_local, &Position::was_unreplicated,
                                               &Position::needs_snapshot, &Position::is_behind,
                                               &Position::snapshot_first};
 
-LogCursor take_cursor(kit::Reader& in) {
+LogCursor take_cursor(kit::Reader& in, bool is_extended) {
     LogCursor log{NodeId{in.u64()}};
     const std::uint8_t state = in.u8();
     if (state > static_cast<std::uint8_t>(LogCursor::State::repaired)) in.spoil();
     log.state = in.ok() ? static_cast<LogCursor::State>(state) : LogCursor::State::complete;
     log.next = in.u64();
     log.epoch.value = in.varint();
+    if (is_extended) {
+        log.held = in.varint();
+        log.is_bridged = in.u8() != 0;
+        if (log.held != 0 && log.next <= log.held) in.spoil();
+    }
     if (!log.has_gap()) return log;
     log.gap_end = in.u64();
     log.gap_since.value = in.varint();
@@ -35,7 +40,9 @@ LogCursor take_cursor(kit::Reader& in) {
 Bytes encode_position(const Position& position) {
     Bytes bytes;
     kit::Writer out(bytes);
-    out.varint(position_format);
+    const bool is_extended =
+        std::ranges::any_of(position.logs, [](const LogCursor& log) { return log.held != 0 || log.is_bridged; });
+    out.varint(is_extended ? position_format : first_position_format);
     out.u64(position.cluster);
     out.u32(position.table.value);
     out.u64(position.tokens.first);
@@ -52,6 +59,10 @@ Bytes encode_position(const Position& position) {
         out.u8(static_cast<std::uint8_t>(log.state));
         out.u64(log.next);
         out.varint(log.epoch.value);
+        if (is_extended) {
+            out.varint(log.held);
+            out.u8(log.is_bridged ? 1 : 0);
+        }
         if (!log.has_gap()) continue;
         out.u64(log.gap_end);
         out.varint(log.gap_since.value);
@@ -86,11 +97,12 @@ Result<Position> decode_position(View bytes) {
     out.epoch.value = in.varint();
     out.lost_logs = static_cast<std::uint32_t>(std::min<std::uint64_t>(in.varint(), UINT16_MAX));
     for (std::uint64_t logs = in.count(cursor_bytes_least); logs > 0 && in.ok(); --logs) {
-        out.logs.push_back(take_cursor(in));
+        out.logs.push_back(take_cursor(in, format == position_format));
         if (out.logs.size() > 1 && out.logs.end()[-2].node >= out.logs.back().node) in.spoil();
     }
     if (flags == 1) out.snapshot = Snapshot{{in.u64(), Bytes(in.blob())}, Epoch{in.varint()}};
-    if (!in.done() || format != position_format || flags > 1 || out.tokens.last < out.tokens.first) return damaged;
+    const bool is_known = format == first_position_format || format == position_format;
+    if (!in.done() || !is_known || flags > 1 || out.tokens.last < out.tokens.first) return damaged;
     return out;
 }
 

@@ -24,9 +24,13 @@ struct LogCursor {
     NodeId node;
     State state = State::complete;
     std::uint64_t next = 0;     ///< The next record to read. It is 0 while the member has never responded.
-    Epoch epoch = {};           ///< The member's epoch when `next` was last the end of its log.
+    Epoch epoch = {};           ///< The member's epoch when its log was last read to the end.
     std::uint64_t gap_end = 0;  ///< Where reading resumed after the gap.
     Epoch gap_since = {};       ///< The missed records are from this epoch or later.
+    /// The first record before `next` whose key could not be read, or 0. The log is read again from there.
+    std::uint64_t held = 0;
+    /// The follower has caught up since the gap, so the other logs have named the acknowledged writes in it.
+    bool is_bridged = false;
     bool has_gap() const { return state >= State::gap; }
     bool operator==(const LogCursor&) const = default;
 };
@@ -57,6 +61,10 @@ struct Position {
     bool operator==(const Position&) const = default;
 };
 
+/// Nodes with an older protocol reject a position in which a cursor is held or bridged.
+inline constexpr std::uint8_t protocol_of_held_cursors = 15;
+
+/// Uses the oldest format that can express the position.
 Bytes encode_position(const Position& position);
 /// Fails with invalid_request if the bytes are not a position.
 Result<Position> decode_position(View bytes);

@@ -20,6 +20,8 @@ struct ScanPlace {
 /// another read from within these methods.
 class FeedListener {
 public:
+    /// The time by which a read decides whether a value has expired.
+    virtual WallTime expiry_time(const Now& now) const = 0;
     virtual void found(port::Ticket ticket, const port::ReplyItem& item) = 0;
     /// `next` is where the listing continues, unless it has reached the end of the table.
     virtual void listed(port::Ticket ticket, std::span<const ScanPlace> keys, std::optional<ScanPlace> next) = 0;

@@ -1,4 +1,5 @@
 // The call `changes` on the nodes of a cluster: what it delivers, when it begins a snapshot, and what it costs.
+#include "feed/position.h"
 #include "feed_cluster.h"
 #include "kit/text.h"
 
@@ -119,7 +120,7 @@ TEST_F(Following, RecordsOlderThanTheSettingAreDropped) {
     catch_up();
     cluster_.write("a", "1");
     cluster_.run(seconds(15));
-    EXPECT_EQ(cluster_.at(1).host->meter().value("ashlar_change_log_bytes"), 0);
+    EXPECT_EQ(cluster_.at(1).host->meter().value("change_log_bytes"), 0);
     catch_up();
     EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
     EXPECT_EQ(snapshots_, 2u);
@@ -142,6 +143,129 @@ TEST_F(Following, SwitchingTheFeedOffEndsAWaitAndFailsTheNextCall) {
     EXPECT_TRUE(cluster_.at(2).take(ticket));
     EXPECT_EQ(page().failure.value().error.code, Code::unsupported);
     EXPECT_LT(ledger::protocol_of(cluster_.at(1).ledger->state().agreed), wire::protocol_of_feeds);
+}
+
+TEST_F(Following, ANodeThatIsCutOffDoesNotClaimToHaveCaughtUp) {
+    catch_up();
+    cluster_.isolate(1);
+    cluster_.write("a", "1", 2);
+    const Error error = page(1).failure.value().error;
+    EXPECT_EQ(error.code, Code::unavailable);
+    EXPECT_NE(error.detail.find("change logs of 2 of 3 nodes"), std::string::npos) << error.detail;
+    catch_up(2);
+    EXPECT_EQ(copy_, (Copy{{"a", "1"}}));
+}
+
+TEST_F(Following, AGapThatTheOtherLogsHaveBridgedAllowsAnotherNodeToBeDown) {
+    catch_up();
+    cluster_.hold_back_comparisons();
+    const Bytes before = position_;
+    crash(2);
+    catch_up();
+    cluster_.lose({3});
+    catch_up();
+    position_ = before;
+    EXPECT_EQ(page().failure.value().error.code, Code::unavailable) << "nodes 2 and 3 may have acknowledged a write";
+}
+
+TEST_F(Following, InATableThatIsWrittenAtLevelOneEveryLogIsNeeded) {
+    ASSERT_TRUE(cluster_.alter({{"write", "one"}}).ok());
+    catch_up();
+    cluster_.lose({3});
+    EXPECT_EQ(page().failure.value().error.code, Code::unavailable);
+}
+
+TEST_F(Following, AFastClockDoesNotHideALiveValue) {
+    port::Request request = TestNode::put_request("before", "1");
+    request.item.ttl = seconds(3'600);
+    request.item.has_ttl = true;
+    ASSERT_TRUE(cluster_.call(2, request).ok());
+    cluster_.at(1).now.wall = cluster_.at(1).now.wall + seconds(7'200);
+    catch_up(1);
+    request.item.key = "during";
+    ASSERT_TRUE(cluster_.call(2, request).ok());
+    catch_up(1);
+    EXPECT_EQ(copy_, (Copy{{"before", "1"}, {"during", "1"}}));
+}
+
+TEST_F(Following, ALaterEpochIsAConflictOnlyOnceEveryNodeHasDeniedIt) {
+    catch_up();
+    feed::Position position = *feed::decode_position(position_);
+    ++position.epoch.value;
+    position_ = feed::encode_position(position);
+    const auto error_after_retries = [this] {
+        for (int i = 0; i < 10; ++i) page(), cluster_.run(seconds(1));
+        return page().failure.value().error;
+    };
+    cluster_.lose({3});
+    const Error doubt = error_after_retries();
+    EXPECT_EQ(doubt.code, Code::unavailable);
+    EXPECT_NE(doubt.detail.find("1 of the nodes cannot be asked"), std::string::npos) << doubt.detail;
+    cluster_.bring_back(3);
+    EXPECT_EQ(error_after_retries().code, Code::conflict);
+    position.is_behind = !position.is_behind;
+    position_ = feed::encode_position(position);
+    EXPECT_EQ(page().failure.value().error.code, Code::unavailable) << "the evidence is older than this position";
+}
+
+TEST_F(Following, ANodeThatLagsBehindNeverReportsAConflict) {
+    cluster_.hold_back("push_state");
+    cluster_.hold_back("decided");
+    ASSERT_TRUE(cluster_.alter({{"slow-ms", "20"}}).ok());
+    catch_up(1);
+    ASSERT_LT(cluster_.at(3).ledger->state().agreed.epoch(), cluster_.at(1).ledger->state().agreed.epoch());
+    for (int i = 0; i < 10; ++i) {
+        const Answer answer = page(3);
+        EXPECT_TRUE(answer.ok() || answer.failure.value().error.code == Code::unavailable) << answer.value();
+        cluster_.run(seconds(1));
+    }
+}
+
+class FollowingFiveNodes : public Following {
+protected:
+    FollowingFiveNodes() : Following({.nodes = 5, .by_claims = true}) {}
+};
+
+TEST_F(FollowingFiveNodes, ReadableKeysAreDeliveredWhileTwoAreDownAndTheOthersAfterwards) {
+    constexpr std::size_t keys = 60;
+    catch_up();
+    for (std::size_t i = 0; i < keys; ++i) cluster_.write(kit::text(i), "1");
+    cluster_.lose({4, 5});
+    Copy readable;
+    for (std::size_t i = 0; i < keys; ++i) {
+        const Bytes key = kit::text(i);
+        port::Request get = TestNode::order_of(port::Call::get, key);
+        get.strict = true;
+        if (cluster_.call(1, get).ok()) readable[key] = "1";
+    }
+    ASSERT_GT(readable.size(), 0u);
+    ASSERT_LT(readable.size(), keys);
+    apply(page());
+    EXPECT_EQ(copy_, readable);
+
+    const Answer idle = cluster_.finish(1, cluster_.begin(1, position_, seconds(3))).value();
+    apply(idle);
+    EXPECT_EQ(delivered_, readable.size()) << "no key is repeated while the others stay unreadable";
+    EXPECT_FALSE(idle.followed.is_caught_up);
+    EXPECT_GE(idle.followed.lag, seconds(1));
+    cluster_.bring_back(4);
+    catch_up();
+    EXPECT_EQ(copy_.size(), keys);
+    EXPECT_EQ(snapshots_, 1u);
+}
+
+class FollowingTwoDataCentres : public Following {
+protected:
+    FollowingTwoDataCentres() : Following({.datacentres = 2}) {}
+};
+
+TEST_F(FollowingTwoDataCentres, ALocalQuorumThatIsUnreachableMayHaveTakenWrites) {
+    ASSERT_TRUE(cluster_.alter({{"read", "quorum"}, {"write", "local_quorum"}}).ok());
+    catch_up();
+    cluster_.lose({6});
+    catch_up();
+    cluster_.lose({5});
+    EXPECT_EQ(page().failure.value().error.code, Code::unavailable);
 }
 
 class FollowingSmallLogs : public Following {
@@ -169,7 +293,7 @@ TEST_F(FollowingSmallLogs, RecordsAreReadBackFromTheirFiles) {
 
 TEST_F(FollowingSmallLogs, AnOverflowBeginsASnapshot) {
     write_keys(300);
-    EXPECT_LE(cluster_.at(1).host->meter().value("ashlar_change_log_bytes"), feed_bytes);
+    EXPECT_LE(cluster_.at(1).host->meter().value("change_log_bytes"), feed_bytes);
     catch_up();
     EXPECT_EQ(copy_.size(), 300u);
     EXPECT_EQ(snapshots_, 2u);

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "feed/gap_rules.h"
+#include "kit/bytes.h"
 
 namespace ashlar::feed {
 namespace {
@@ -24,6 +25,20 @@ Position some_position() {
 TEST(Position, IsDecodedAsItWasEncoded) {
     EXPECT_EQ(*decode_position(encode_position(some_position())), some_position());
     EXPECT_EQ(*decode_position(encode_position({})), Position{});
+}
+
+TEST(Position, UsesTheNewerFormatOnlyForHeldAndBridgedCursors) {
+    const auto format_of = [](const Position& position) { return kit::Reader(encode_position(position)).varint(); };
+    Position held = some_position(), bridged = some_position();
+    held.logs[0].held = 70;
+    bridged.logs[1].is_bridged = true;
+    EXPECT_EQ(format_of(some_position()), 1100u);
+    for (const Position& position : {held, bridged}) {
+        EXPECT_EQ(format_of(position), 1200u);
+        EXPECT_EQ(*decode_position(encode_position(position)), position);
+    }
+    held.logs[0].held = held.logs[0].next;
+    EXPECT_FALSE(decode_position(encode_position(held)));
 }
 
 TEST(Position, AnyDamageIsAnError) {

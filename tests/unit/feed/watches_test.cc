@@ -52,10 +52,21 @@ TEST(Watching, ManyWatchersOfAKeyShareOneSubscriptionUpToTheLimit) {
     for (int i = 0; i < 50; ++i) tickets.push_back(cluster.begin(4, mark, seconds(20), "key"));
     const Answer rejected = cluster.finish(4, cluster.begin(4, mark, seconds(20), "key")).value();
     EXPECT_EQ(rejected.failure.value().error.code, Code::overloaded);
+    EXPECT_EQ(cluster.at(4).host->meter().value("waits_refused"), 1);
     EXPECT_EQ(cluster.said("watch_request"), 3u);
     cluster.write("key", "1", 4);
     cluster.run(milliseconds(50));
     for (const port::Ticket ticket : tickets) EXPECT_TRUE(cluster.at(4).take(ticket));
+}
+
+TEST(Watching, WatchersAtTheLimitLeaveRoomForFollowers) {
+    ClusterOptions options;
+    options.limits.waits = 1;
+    FeedCluster cluster(options);
+    ASSERT_TRUE(cluster.alter({{"changes", "1h"}}).ok());
+    const port::Ticket watch = cluster.begin(1, mark_at(cluster, 1), seconds(20), "key");
+    EXPECT_TRUE(cluster.finish(1, cluster.begin(1, {}, {})).value().ok());
+    EXPECT_FALSE(cluster.at(1).take(watch));
 }
 
 }  // namespace

@@ -33,8 +33,8 @@ void ReadPhase::begin(const port::Turn& turn, Operation& op) {
     // A replica that takes no writes stays behind, so each read of it would cause another write-back. The other
     // replicas record that as a change, which the follower would read again without end.
     if (op.feed != nullptr)
-        std::ranges::stable_partition(
-            op.candidates, [this](const tables::Target& one) { return context_.health.takes_writes(one.node); });
+        std::stable_partition(op.candidates.begin(), op.candidates.end(),
+                              [this](const tables::Target& one) { return context_.health.takes_writes(one.node); });
     op.trouble = {};
     advance(turn, op);
 }
@@ -82,7 +82,8 @@ void ReadPhase::complete(const port::Turn& turn, Operation& op, View entry, bool
     op.epoch_wait.until = port::never;
     const Reading* reading = entry.empty() ? nullptr : &reading_;
     if (reading != nullptr) {
-        auto opened = table.resolver.resolver->read(entry, turn.now.wall, reading_);
+        const WallTime now = op.feed != nullptr ? op.feed->expiry_time(turn.now) : turn.now.wall;
+        auto opened = table.resolver.resolver->read(entry, now, reading_);
         if (!opened) return lifecycle_.refuse(turn, op.id, opened.error());
         if (reading_.values > 1) op.quorum.mark_merged();
         versions_.observe_stamps(turn, op, table, reading_);

@@ -70,7 +70,7 @@ Result<void> Touch::prepare_write_back(const port::Turn& turn, Operation& op, Vi
     op.write_needs = std::move(*needs);
     op.sync = Sync::always;
     op.reading.count_returned_at = port::never;
-    op.touched_at = turn.now.wall;
+    op.touched_at = op.feed->expiry_time(turn.now);
     return {};
 }
 

@@ -1,0 +1,13 @@
+// Checks the arguments of the call `changes`.
+#pragma once
+
+#include "feed/parts.h"
+#include "feed/position.h"
+
+namespace ashlar::feed {
+
+/// Returns the position at which the call begins: the one that it gives, narrowed to its share, or a new one. Fails
+/// with conflict if the position belongs to another feed.
+Result<Position> admit_position(const Parts& parts, const tables::ServedTable& table, const port::Request& request);
+
+}  // namespace ashlar::feed

@@ -1,0 +1,41 @@
+// Decides whether the change logs that were read can vouch for those that were not. These are pure functions.
+//
+// Every replica that has acknowledged a write has recorded it. A follower has therefore been given the keys of all
+// acknowledged writes if, in each partition of its share, the members whose logs it lacks are too few to acknowledge a
+// write by themselves.
+#pragma once
+
+#include <algorithm>
+#include <span>
+
+#include "feed/log_client.h"
+
+namespace ashlar::feed {
+
+/// The members whose records a follower may lack.
+struct MissingLogs {
+    std::vector<NodeId> members;     ///< Sorted.
+    Epoch since{~std::uint64_t{0}};  ///< The missing records are from this epoch or later.
+
+    /// Members must be added in ascending order.
+    void add(NodeId node, Epoch from) {
+        members.push_back(node);
+        since = std::min(since, from);
+    }
+};
+
+/// Returns the fewest replicas that form a quorum at this level in any ring that is in use. Fails if the level cannot
+/// be served.
+Result<std::uint32_t> smallest_quorum(ring::Placement& placement, const ring::Topology& topology, Level level);
+
+/// Whether at least `count` of these members, and of those that have left with unread records, may have been replicas
+/// of one partition in the position's share.
+bool may_share_partition(const MissingLogs& missing, std::size_t count, const Position& position,
+                         const ledger::Agreed& state, ring::Placement& placement);
+
+/// Whether the logs that were fetched for `position` include a replica of every quorum, and of every set of replicas
+/// that satisfies the table's write level.
+bool covers_all_writes(std::span<const FetchedLog> logs, const Position& position, const ledger::Agreed& state,
+                       tables::ServedTable& table, const ring::Topology& topology);
+
+}  // namespace ashlar::feed

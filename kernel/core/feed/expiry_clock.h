@@ -1,0 +1,29 @@
+// The time by which a feed decides whether a value has expired. Loop only.
+//
+// A value that is delivered as absent is not delivered again, so a fast clock would make a follower lose it for good. A
+// value that is delivered too long does no harm, because the follower applies its expiry time. The feed therefore goes
+// by the slowest clock that it knows: those of the other members, and this node's own before a recent jump.
+#pragma once
+
+#include "feed/parts.h"
+#include "feed/position.h"
+
+namespace ashlar::feed {
+
+class ExpiryClock {
+public:
+    /// Must be called regularly, also while nobody follows.
+    void observe(const Now& now);
+    /// Notes the clocks of the position's members, as gossip has last reported them.
+    void compare(Instant now, const Position& position, const Parts& parts);
+    WallTime read(const Now& now) const;
+
+private:
+    // Each clock is kept as its lead over this node's monotonic clock, which no jump affects.
+    static constexpr Duration unknown{INT64_MAX};
+    Duration own_ = unknown, own_before_ = unknown;  ///< The lowest of the present window, and of the one before it.
+    Instant window_ends_{0};
+    Duration members_ = unknown;
+};
+
+}  // namespace ashlar::feed

@@ -1,0 +1,37 @@
+// Handles positions from an epoch that this node has not reached. Loop only.
+//
+// Usually the node merely lags behind, and the follower must try again. But if all nodes were restored from earlier
+// copies, that epoch never comes. The evidence for this is that every member, asked some time after the position was
+// first seen here, reports an earlier epoch. A majority would not do, because it may have yet to learn of a decision.
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "feed/log_client.h"
+
+namespace ashlar::feed {
+
+class LaterEpochs {
+public:
+    LaterEpochs(const Parts& parts, LogClient& logs) : parts_(parts), logs_(logs) {}
+
+    /// Returns the error for a call with such a position, which is a conflict if the cluster has lost its epoch.
+    Error judge(const port::Turn& turn, const Position& position);
+
+private:
+    void begin_survey(const port::Turn& turn, const Position& position);
+    void end_survey(Instant now);
+
+    const Parts& parts_;
+    LogClient& logs_;
+    std::map<std::uint64_t, Instant> first_seen_;  ///< By the hash of the position.
+    std::shared_ptr<Fetch> survey_;
+    Instant survey_began_{0};
+    Epoch surveyed_in_;
+    Instant confirmed_at_{0};  ///< At this time, no member had an epoch after `confirmed_`.
+    Epoch confirmed_;
+    std::size_t silent_ = 0;  ///< The number of members whose epoch the last survey did not learn.
+};
+
+}  // namespace ashlar::feed
