@@ -5,6 +5,7 @@ server_folders = [include_directories('..'), kernel_folders]
 operator_modules_library = static_library('ashlar-operator-modules',
   'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'inspect/admin_jobs.cc',
   'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'inspect/stop_check.cc', 'inspect/stop_risks.cc',
+  'mirrors/lag_watch.cc', 'mirrors/record_writes.cc', 'mirrors/table_lag.cc',
   'modules/operator_modules.cc', 'planning/capacity_advice.cc', 'planning/capacity_history.cc',
   'planning/capacity_watch.cc', 'planning/claim_loads.cc', 'planning/copy_bytes.cc', 'planning/data_spread.cc', 'planning/doubling.cc',
   'planning/group_notes.cc',

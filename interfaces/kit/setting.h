@@ -32,6 +32,7 @@ enum class Use : std::uint8_t {
     any,
     fixed,    ///< only when the table is made
     local,    ///< it means nothing in another cluster, so no export has it
+    derived,  ///< The cluster maintains it. Users neither set nor see it.
     obsolete  ///< It has no effect, and is accepted and stored only for the sake of earlier releases.
 };
 
@@ -48,8 +49,8 @@ struct Setting {
 
     bool is_switch() const { return std::holds_alternative<bool Owner::*>(member); }
     bool is_list() const { return std::holds_alternative<Names Owner::*>(member); }
-    bool is_fixed() const { return use == Use::fixed || use == Use::obsolete; }
-    bool is_local() const { return use == Use::local || use == Use::obsolete; }
+    bool is_fixed() const { return use == Use::fixed || use == Use::obsolete || use == Use::derived; }
+    bool is_local() const { return use == Use::local || use == Use::obsolete || use == Use::derived; }
     /// Calls act(value) with what it is in `owner`.
     auto with(auto& owner, auto act) const {
         return std::visit([&](auto at) { return act(owner.*at); }, member);

@@ -26,6 +26,10 @@ struct TableSettings {
     bool deletion_protection = false;
     std::uint32_t slow_ms = 10;
     Duration changes{0};
+    bool mirror_target = false;
+    bool promoted = false;
+    std::uint32_t mirror_term = 0;
+    std::uint32_t mirror_lost_nodes = 0;
     bool operator==(const TableSettings&) const = default;
 };
 
@@ -60,7 +64,18 @@ inline constexpr Setting<TableSettings> table_settings[] = {
      "Latency in milliseconds above which `ashlar slow` lists a request; 0 lists none", 3'600'000},
     {"changes", &TableSettings::changes, 1100,
      "How long the change feed remembers which keys have changed, such as 24h; 0 switches the feed off"},
+    {"mirror-target", &TableSettings::mirror_target, 1200,
+     "Accept writes only from a mirror; set by the mirror and by `ashlar table demote`", 0, Use::local},
+    {"promoted", &TableSettings::promoted, 1200, "Refuse all mirrors; set by `ashlar table promote`", 0, Use::local},
+    {"mirror-term", &TableSettings::mirror_term, 1200, "The epoch in which the table was last promoted", INT32_MAX,
+     Use::derived},
+    {"mirror-lost-nodes", &TableSettings::mirror_lost_nodes, 1200,
+     "The number of nodes that were lost while the table was a mirror target", INT32_MAX, Use::derived},
 };
+
+/// The serial table in which mirrors keep their records. The key of a record is the name of the target, a slash and the
+/// share, as in "carts/3/8".
+inline constexpr View mirror_records_table = "ashlar-mirrors";
 
 static_assert(member_count<TableSettings>() == std::size(table_settings), "a member without a row");
 

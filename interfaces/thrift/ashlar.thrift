@@ -193,6 +193,21 @@ struct RequestOptions {
    * twice. Other tables ignore this field.
    */
   6: optional bool repeated
+  /**
+   * Marks a multi_get or a scan as that of a follower. It counts against the followers' share of the table's rate limit,
+   * and a multi_get also returns MirrorState. In a serial table, the context of a removed key then covers the removal,
+   * and cannot be used for a write. This and the following fields exist since API_VERSION 10.
+   */
+  7: optional bool follower
+  /**
+   * Marks a write as that of a mirror (docs/disaster_recovery.md), and repeats MirrorState.term of its target. It fails
+   * with ERROR_CONFLICT if the target has been promoted since.
+   */
+  8: optional i32 mirror_term
+  /** The end of the mirror's lease, in microseconds since 1970 UTC. A later write fails with ERROR_CONFLICT. */
+  9: optional i64 mirror_until_us
+  /** With a mirror's put_if of its record: first make the table that the record names a mirror target. */
+  10: optional bool mirror_protects
 }
 
 /** One version of a key's value. Several versions in a response are siblings: concurrent writes for the client to merge. */
@@ -383,10 +398,28 @@ struct MultiGetItem {
   8: optional bool retry_safe
   9: optional i32 retry_after_ms
 }
+/** What a mirror needs to know about its source or its target, according to the node that responds. */
+struct MirrorState {
+  1: i32 table_id
+  /** The node's clock, in microseconds since 1970 UTC. */
+  2: i64 clock_us
+  /** Only mirrors may write to the table. */
+  3: bool is_target
+  /** No mirror may write to the table. */
+  4: bool is_promoted
+  /** Changes whenever the table is promoted. */
+  5: i32 term
+  /** How many nodes were force-removed or replaced while the table was a mirror target. */
+  6: i32 lost_nodes
+  /** How often the cluster has recovered from a lost majority. */
+  7: i32 recoveries
+}
 struct MultiGetResponse {
   1: i32 status
   /** In the order of the request. */
   2: list<MultiGetItem> items
+  /** Set if the request has RequestOptions.follower. Such a request may have no keys. */
+  3: optional MirrorState mirror
 }
 
 /** One write of a multi_put. The fields have the same meaning as in PutRequest. */

@@ -4,6 +4,8 @@
 #include "server/backup/checkpoints.h"
 #include "server/inspect/key_explain.h"
 #include "server/inspect/stop_check.h"
+#include "server/mirrors/lag_watch.h"
+#include "server/mirrors/record_writes.h"
 #include "server/planning/ring_changes.h"
 #include "server/quota/usage_exchange.h"
 #include "server/slow_log/slow_log.h"
@@ -30,6 +32,8 @@ OperatorModules::OperatorModules(node::Node& node)
     attach<request::KeyExplain>(node, at.catalogue, *at.parts.partitioner, at.engine, at.works, at.members, at.health);
     attach<backup::Checkpoints>(node, at);
     attach<quota::UsageExchange>(node, at);
+    attach<mirrors::RecordWrites>(node, at);
+    mirror_lags = &attach<mirrors::LagWatch>(node, at);
     stop_check = &attach<StopCheck>(node, at);
     jobs = &attach<node::AdminJobs>(node, at.catalogue, at.engine, at.maintenance, at.anti_entropy, at.block_repair,
                                     at.missing, at.changes, at.guard);

@@ -7,6 +7,10 @@
 #include "server/planning/capacity_watch.h"
 #include "server/planning/ring_view.h"
 
+namespace ashlar::mirrors {
+class LagWatch;
+}
+
 namespace ashlar::server {
 
 class StopCheck;
@@ -18,6 +22,7 @@ struct OperatorModules {
     const node::AdminJobs* jobs = nullptr;
     const balance::CapacityWatch* capacity = nullptr;
     StopCheck* stop_check = nullptr;
+    const mirrors::LagWatch* mirror_lags = nullptr;
     balance::CachedRingView ring_view;
 };
 

@@ -35,6 +35,7 @@ public:
     }
     /// In seconds.
     MetricText& value(Duration time, View labels = {}, View suffix = {});
+    MetricText& infinity(View labels) { return add({}, labels, "+Inf"); }
     /// A share: `milli` thousandths.
     MetricText& ratio(std::uint32_t milli) { return value(Duration{std::int64_t{milli} * 1000}); }
 

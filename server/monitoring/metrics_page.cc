@@ -88,6 +88,18 @@ void write_quotas(const MetricsFacts& facts, MetricText& out) {
         out.value(*facts.usage->of(table->id), label_text({{"table", table->name}}));
 }
 
+void write_mirrors(const std::vector<mirrors::TableLag>& mirrors, MetricText& out) {
+    if (mirrors.empty()) return;
+    out.metric("ashlar_mirror_lag_seconds",
+               "Age of a mirror target's recovery point, or +Inf while the table is not a complete copy.");
+    for (const mirrors::TableLag& one : mirrors) {
+        const std::string label = label_text({{"table", one.table}});
+        one.lag ? out.value(*one.lag, label) : out.infinity(label);
+    }
+    out.metric("ashlar_mirror_stopped", "1 if a mirror has stopped because its source may have lost data, otherwise 0.");
+    for (const mirrors::TableLag& one : mirrors) out.value(one.is_stopped ? 1 : 0, label_text({{"table", one.table}}));
+}
+
 void write_tables(const MetricsFacts& facts, MetricText& out) {
     out.metric("ashlar_tables", "Number of tables. The first 100, sorted by name, have per-table metrics.")
         .value(facts.tables.size());
@@ -216,6 +228,7 @@ std::string metrics_page(const MetricsFacts& facts) {
     write_latency(facts.syncs, "", out);
     write_tables(facts, out);
     write_quotas(facts, out);
+    write_mirrors(facts.mirrors, out);
     write_replication(facts, out);
     write_security(status.security, out);
     write_counters(status.counters, out);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "host/api/request_metrics.h"
+#include "server/mirrors/table_lag.h"
 #include "server/monitoring/process_figures.h"
 #include "server/status/admin_info.h"
 
@@ -29,6 +30,7 @@ struct MetricsFacts {
     ProcessFigures process;
     Latency syncs;  ///< of the commit log
     const tables::TableUsage* usage = nullptr;
+    std::vector<mirrors::TableLag> mirrors = {};
 };
 
 std::string metrics_page(const MetricsFacts& facts);

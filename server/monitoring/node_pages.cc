@@ -2,6 +2,7 @@
 
 #include "kit/text.h"
 #include "node/services.h"
+#include "server/mirrors/lag_watch.h"
 #include "server/monitoring/fixed_pages.h"
 #include "server/monitoring/metrics_page.h"
 
@@ -91,7 +92,8 @@ HttpResponse NodePages::metrics() {
                              started_,
                              process_figures(descriptors_),
                              node_.syncs.so_far(),
-                             &info_.table_usage()};
+                             &info_.table_usage(),
+                             node_.modules->mirror_lags->lags(node_.clock.now())};
     return {200, metrics_page(facts), metrics_type};
 }
 

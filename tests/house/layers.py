@@ -33,7 +33,8 @@ LAYERS = {
     "server": 10,
 }
 # The directories of server/ that run inside the node's steps. They follow the rules of the core.
-DETERMINISTIC_IN_SERVER = ("server/planning/", "server/inspect/", "server/backup/", "server/quota/", "server/slow_log/", "server/modules/")
+DETERMINISTIC_IN_SERVER = ("server/planning/", "server/inspect/", "server/backup/", "server/quota/", "server/slow_log/", "server/mirrors/",
+                           "server/modules/")
 # Standard headers that give access to the world: clocks, threads, files, sockets, random numbers, and libm.
 WORLD = re.compile(
     r"<(chrono|thread|mutex|shared_mutex|condition_variable|future|random|fstream|filesystem|iostream|cstdio|stdio\.h|ctime|time\.h"

@@ -92,7 +92,7 @@ void add_table_changes(DifferenceLines& out, const ledger::Agreed& before, const
         const std::string action = (old == nullptr ? "create table " : "alter table ") + kit::quoted_name(table.name);
         if (old == nullptr) out.add(action);
         for (const auto& row : kit::table_settings)
-            if (row.use != kit::Use::obsolete)
+            if (row.use != kit::Use::obsolete && row.use != kit::Use::derived)
                 add_setting_change(out, action, row, old == nullptr ? defaults : *old, table, old != nullptr);
     }
 }

@@ -150,11 +150,16 @@ std::optional<port::Failure> Guard::judge(const Now& now, const port::Request& r
 /// long as anything is left, so that none is too large for the limit; those that follow it wait longer.
 std::optional<port::Failure> Guard::over_limit(Instant now, const port::Table& table, const port::Request& request) {
     if (table.requests_a_second == 0) return std::nullopt;
+    const bool is_batch_read = request.call == port::Call::multi_get;
+    const bool follows = request.mirroring.is_follower && (is_batch_read || request.call == port::Call::scan);
+    // A mirror must keep up with what all nodes of its source accept together.
+    if (table.mirror_target && request.mirroring.is_mirror) return std::nullopt;
+    if (follows && is_batch_read && request.items.empty()) return std::nullopt;
     const std::int64_t now_ns = now.us * 1000, each_ns = second_ns / table.requests_a_second;
     const auto count = std::max<std::int64_t>(std::ssize(request.items), 1);
     RateLimit& limit =
         limits_.try_emplace(table.id, RateLimit{table.requests_a_second, now_ns - second_ns}).first->second;
-    std::int64_t& used = port::may_wait(request.call) ? limit.followed_until_ns : limit.used_until_ns;
+    std::int64_t& used = port::may_wait(request.call) || follows ? limit.followed_until_ns : limit.used_until_ns;
     used = std::max(used, now_ns - second_ns);
     if (used + each_ns <= now_ns) {
         used += each_ns * count;

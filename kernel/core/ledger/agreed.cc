@@ -2,7 +2,8 @@
 // 300 where a table has a setting that those cannot say, or a later plan has overtaken partitions, 400 once a plan has
 // chosen the replicator, 500 once versions are named with an epoch, 700 while a table or the cluster has a later
 // setting, 800 while a table is grouped or serial, or a member has a machine, 1000 in a large cluster or after a
-// recovery, and 1100 while a table has a change feed. docs/internals/disk.md, section "Ledger", has the tables.
+// recovery, 1100 while a table has a change feed, and 1200 while a table is a mirror target or promoted.
+// docs/internals/disk.md, section "Ledger", has the tables.
 #include "ledger/agreed.h"
 
 #include <algorithm>
@@ -29,7 +30,7 @@ struct Format {
 };
 /// Each has all parts of those before it, from 300 on.
 constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},  {500, 7},
-                              {700, 10}, {800, 11}, {1000, 13}, {1100, 14}};
+                              {700, 10}, {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 
 /// A release with a new setting gets a format here, and a protocol, so that no older node is asked to read it.
@@ -124,6 +125,17 @@ bool owners_alike(const Agreed& a, const Agreed& b) {
         return later == b.tables.end() || later->id != table.id || later->replication == table.replication;
     };
     return rest_on_one_ring(a, b) && std::ranges::all_of(a.tables, keeps_replicas);
+}
+
+/// Counts the members that disappear without handing their data over, so that mirrors check their targets afterwards.
+void note_lost_nodes(const Agreed& before, Agreed& next) {
+    if (std::ranges::none_of(next.tables, &port::Table::mirror_target)) return;
+    const auto is_replaced = [&next](const Member& member) { return next.member(member.node) == nullptr; };
+    const auto is_newly_dead = [&before](NodeId node) { return !std::ranges::binary_search(before.move.dead, node); };
+    const auto lost =
+        std::ranges::count_if(before.ring.members, is_replaced) + std::ranges::count_if(next.move.dead, is_newly_dead);
+    for (port::Table& table : next.tables)
+        if (table.mirror_target) table.mirror_lost_nodes += static_cast<std::uint32_t>(lost);
 }
 
 void put_ring(kit::Writer& out, const Ring& ring) {
@@ -285,6 +297,7 @@ void follow(const Agreed& before, Epoch epoch, Agreed& next) {
     next.ring.epoch = epoch;
     forget_unused_machines(next);
     note_departures(before, next);
+    note_lost_nodes(before, next);
     if (!next.has_serial_table()) {
         next.owned_since = {};
         next.purged_before = {};

@@ -150,7 +150,9 @@ Services Node::services() {
             c.forest,
             c.range_hashes,
             c.hints,
-            c.coordinator.slow_requests()};
+            c.coordinator.slow_requests(),
+            c.coordinator,
+            c.setting_changes};
 }
 
 const Ring& Node::ring() const {

@@ -7,7 +7,8 @@
 #include "repair/bad_block_repair.h"
 #include "repair/engine_maintenance.h"
 #include "repair/scheduler/anti_entropy.h"
-#include "request/coordinator/slow_requests.h"
+#include "request/admin/setting_changes.h"
+#include "request/coordinator/coordinator.h"
 
 namespace ashlar::node {
 
@@ -31,6 +32,8 @@ struct Services {
     repair::RangeHashes& range_hashes;
     const handoff::Hints& hints;
     request::SlowRequests& slow_requests;
+    request::Coordinator& coordinator;
+    request::SettingChanges& setting_changes;
 };
 
 }  // namespace ashlar::node

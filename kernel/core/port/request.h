@@ -95,6 +95,26 @@ struct Followed {
     std::optional<std::uint32_t> snapshot_milli;
 };
 
+/// The options that only mirrors use. RequestOptions in ashlar.thrift describes them.
+struct Mirroring {
+    WallTime until{0};
+    std::uint32_t term = 0;
+    bool is_mirror = false;
+    bool is_follower = false;
+    bool protects = false;
+};
+
+/// MirrorState in ashlar.thrift describes these.
+struct MirrorState {
+    TableId table;
+    WallTime clock;
+    bool is_target = false;
+    bool is_promoted = false;
+    std::uint32_t term = 0;
+    std::uint32_t lost_nodes = 0;
+    std::uint32_t recoveries = 0;
+};
+
 struct Request {
     Call call = Call::get;
     Ticket ticket;
@@ -123,6 +143,7 @@ struct Request {
     wire::TraceId trace = {};
     bool is_sampled = false;  ///< The client records this trace, so the reply has a Timing even if it is fast.
     const Following* following = nullptr;  ///< Set for the calls that may_wait().
+    Mirroring mirroring = {};
 };
 
 /// Where a request's time went, for the client's trace.
@@ -188,6 +209,7 @@ struct Reply {
     bool has_page = false;
     wire::IncrementResult increment = {};  ///< increment, and settle of one
     const Followed* followed = nullptr;    ///< Set for the calls that may_wait().
+    const MirrorState* mirror = nullptr;   ///< Set for a follower's multi_get.
 };
 
 /// Whether tables with this conflict resolver are serial, so that a leader orders the writes of each key.

@@ -1,9 +1,9 @@
 kernel_sources += files(
-  'admin/refused_requests.cc', 'admin/rights_check.cc',
+  'admin/mirror_role.cc', 'admin/refused_requests.cc', 'admin/rights_check.cc',
   'admin/rights_survey.cc', 'admin/setting_changes.cc', 'admin/table_changes.cc',
   'coordinator/admission.cc', 'coordinator/coordinator.cc', 'coordinator/datacentre_relay.cc',
   'coordinator/forward_messages.cc', 'coordinator/forwarded_writes.cc', 'coordinator/forwarder.cc',
-  'coordinator/latency_tracker.cc', 'coordinator/operations.cc', 'coordinator/quorum.cc', 'coordinator/quorum_read.cc',
+  'coordinator/latency_tracker.cc', 'coordinator/mirror_rules.cc', 'coordinator/operations.cc', 'coordinator/quorum.cc', 'coordinator/quorum_read.cc',
   'coordinator/quorum_write.cc', 'coordinator/read_phase.cc', 'coordinator/replies.cc', 'coordinator/request_errors.cc',
   'coordinator/retries.cc', 'coordinator/scan_coordinator.cc', 'coordinator/scan_segment.cc',
   'coordinator/serial_router.cc', 'coordinator/supervisor.cc', 'coordinator/touch.cc', 'coordinator/version_maker.cc',

@@ -115,6 +115,15 @@ void fill(const port::Reply& reply, thrift::MultiGetResponse& out) {
         fill_item(reply.items[i], out.items[i]);
         out.items[i].values = values_of(reply.items[i].values);
     }
+    if (reply.mirror == nullptr) return;
+    out.__isset.mirror = true;
+    out.mirror.table_id = small(reply.mirror->table.value);
+    out.mirror.clock_us = reply.mirror->clock.us;
+    out.mirror.is_target = reply.mirror->is_target;
+    out.mirror.is_promoted = reply.mirror->is_promoted;
+    out.mirror.term = small(reply.mirror->term);
+    out.mirror.lost_nodes = small(reply.mirror->lost_nodes);
+    out.mirror.recoveries = small(reply.mirror->recoveries);
 }
 void fill(const port::Reply& reply, thrift::MultiPutResponse& out) {
     out.items.resize(reply.items.size());

@@ -21,6 +21,8 @@ void take_options(const thrift::RequestOptions& given, RequestOptions& options) 
     if (given.__isset.request_id) options.request_id = given.request_id;
     if (given.__isset.traceparent) options.traceparent = given.traceparent;
     options.repeated = given.__isset.repeated && given.repeated;
+    options.mirroring = {WallTime{given.mirror_until_us}, static_cast<std::uint32_t>(given.mirror_term),
+                         given.__isset.mirror_term, given.follower, given.mirror_protects};
 }
 
 /// The fields that put and the items of multi_put have in common.

@@ -26,6 +26,21 @@ void read_consistency(HotReader& in, RequestOptions& options) {
     }
 }
 
+[[gnu::noinline]] void read_mirror_option(HotReader& in, const HotReader::Field& f, port::Mirroring& mirroring) {
+    if (f.is(7, boolean)) {
+        mirroring.is_follower = in.boolean();
+    } else if (f.is(8, i32)) {
+        mirroring.term = static_cast<std::uint32_t>(in.i32());
+        mirroring.is_mirror = true;
+    } else if (f.is(9, i64)) {
+        mirroring.until.us = in.i64();
+    } else if (f.is(10, boolean)) {
+        mirroring.protects = in.boolean();
+    } else {
+        in.skip(f.type, 3);
+    }
+}
+
 void read_options(HotReader& in, RequestOptions& options) {
     for (auto f = in.field(); f.type != stop; f = in.field()) {
         if (f.is(1, structure))
@@ -41,7 +56,7 @@ void read_options(HotReader& in, RequestOptions& options) {
         else if (f.is(6, boolean))
             options.repeated = in.boolean();
         else
-            in.skip(f.type, 3);
+            read_mirror_option(in, f, options.mirroring);
     }
 }
 

@@ -54,6 +54,7 @@ Result<void> apply_options(const RequestOptions& options, const DeadlineRules& r
     if (sync < 0 || sync > 3) return bad("options.sync", sync, "the SYNC_* constants range from 0 to 3");
     node_request.sync = static_cast<Sync>(sync);
     node_request.repeated = options.repeated;
+    node_request.mirroring = options.mirroring;
     if (!options.traceparent.empty()) apply_traceparent(options.traceparent, node_request);
     if (options.request_id) {
         if (options.request_id->size() != node_request.request.bytes.size())

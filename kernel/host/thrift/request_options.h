@@ -26,6 +26,7 @@ struct RequestOptions {
     bool strict = false;  ///< the earlier name of the next one, which could only say yes
     std::optional<bool> owners_only;
     View traceparent;
+    port::Mirroring mirroring;
 };
 
 Result<void> apply_options(const RequestOptions& options, const DeadlineRules& rules, Instant now,

@@ -39,9 +39,17 @@ public:
                 clear(step.path);
                 return {};
             case Verb::tell:
-                return {};  // answered before anything is applied
+            case Verb::replace:
+                return {};  // handled before any step is applied
         }
         return {};
+    }
+
+    /// A step of a replacement looks at nothing that is held, so there may be any number of them.
+    void build(const Step& step) {
+        const Kind kind = step.verb == Verb::increment ? Kind::counter : step.verb == Verb::add ? Kind::element : Kind::reg;
+        const Fact fact{step.path, kind, step.data, step.amount};
+        made_.insert_or_assign(fact.place(), fact);
     }
 
     Extra made(Facet facet) {
@@ -124,17 +132,25 @@ bool is_tombstone(const Item& item, WallTime now) {
 Result<void> apply(const Operation& operation, const Change& change, const kit::CausalContext& seen, State& state) {
     if (change.expires.us > 0)
         return fail(Code::invalid_request, "a CRDT operation cannot have a TTL: set the TTL to 0");
+    if (operation.replaces) {
+        std::erase_if(state.items, [&seen](const Item& item) { return seen.contains(item.version.dot); });
+        state.context.merge(seen);
+    }
     for (const Item& item : state.items) {
         // What the client's read did not see was written at the same time, as if through another node.
-        const bool unseen = !seen.empty() && !seen.contains(item.version.dot);
+        const bool unseen = operation.replaces || (!seen.empty() && !seen.contains(item.version.dot));
         if (item.extra.facet != operation.facet && !unseen && !is_tombstone(item, change.wall))
             return fail(Code::invalid_request,
                         kit::text("the key holds ", kind_of(item.extra.facet), ", but the operation is for ",
                                   kind_of(operation.facet), ": remove the key first, or use another key"));
     }
     Doing doing(change, seen, state);
-    for (const Step& step : operation.steps)
-        if (auto done = doing.take(step); !done) return done;
+    for (const Step& step : operation.steps) {
+        if (operation.replaces)
+            doing.build(step);
+        else if (auto done = doing.take(step); !done)
+            return done;
+    }
     // A tombstone that was seen has done its work.
     std::erase_if(state.items, [&](const Item& item) {
         return item.typed() ? item.extra.facts.empty() : is_tombstone(item, change.wall);

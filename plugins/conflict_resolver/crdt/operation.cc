@@ -44,6 +44,7 @@ Step take_step(kit::Reader& in) {
             return step;
         case Verb::clear:
         case Verb::tell:
+        case Verb::replace:
             return step;
     }
     in.spoil();
@@ -69,10 +70,18 @@ Result<Operation> parse_operation(View value) {
                                  "100 steps, each with a path of at most 8 UTF-8 names, a verb and an argument");
     kit::Reader in(value.substr(mark.size()));
     const std::uint64_t steps = in.count(step_least);
-    if (in.bad() || steps == 0 || steps > steps_most) return malformed;
+    if (in.bad() || steps == 0) return malformed;
     Operation out;
-    for (std::uint64_t i = 0; i < steps && in.ok(); ++i) out.steps.push_back(take_step(in));
-    if (!in.done()) return malformed;
+    const Step first = take_step(in);
+    out.replaces = first.verb == Verb::replace && first.path.size() == 1 && steps > 1;
+    if (!out.replaces && steps > steps_most) return malformed;
+    if (!out.replaces) out.steps.push_back(first);
+    for (std::uint64_t i = 1; i < steps && in.ok(); ++i) out.steps.push_back(take_step(in));
+    const auto is_misplaced = [&out](const Step& step) {
+        const bool builds = step.verb == Verb::increment || step.verb == Verb::add || step.verb == Verb::assign;
+        return out.replaces ? !builds : step.verb == Verb::replace;
+    };
+    if (!in.done() || std::ranges::any_of(out.steps, is_misplaced)) return malformed;
     const bool asks = std::ranges::any_of(out.steps, [](const Step& s) { return s.verb == Verb::tell; });
     if (asks && (out.steps.size() > 1 || out.steps.front().path.size() > 1)) return malformed;
     if (asks) return out;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/setting_text.h"
+#include "request/admin/mirror_role.h"
 #include "request/admin/rights_check.h"
 
 namespace ashlar::request {
@@ -20,7 +21,9 @@ Result<void> apply_to_cluster(const port::AlterCluster& call, ledger::Agreed& st
                 return fail(Code::invalid_request,
                             kit::text(setting, " cannot be changed in the same call as cluster settings"));
         }
+        const kit::TableSettings before = *table;
         if (auto applied = kit::apply_texts(kit::table_settings, texts, *table); !applied) return applied;
+        if (auto settled = settle_mirror_role(before, state.epoch(), *table); !settled) return settled;
     }
     return kit::apply_texts(kit::cluster_settings, call.settings, state.settings);
 }
@@ -74,6 +77,17 @@ void SettingChanges::change_rights(const port::Turn& turn, const port::AdminRequ
             });
         });
     });
+}
+
+void SettingChanges::change_for_client(const port::Turn& turn, const port::AdminRequest& request, Edit edit,
+                                       ledger::Changes::Then then) {
+    ledger::Changes::Then confirm = [this, deadline = request.deadline, then = std::move(then)](
+                                        const port::Turn& agreed, const Result<void>& outcome) {
+        if (!outcome || survey_.is_full()) return then(agreed, outcome);
+        survey_.ask(agreed, false, deadline, [then](const port::Turn& last, const Survey&) { then(last, {}); });
+    };
+    guard_.audit().follow(turn, request, edit, confirm);
+    propose_(turn, std::move(edit), request.deadline, std::move(confirm));
 }
 
 void SettingChanges::alter_cluster(const port::Turn& turn, const port::AdminRequest& request,

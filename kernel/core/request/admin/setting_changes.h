@@ -24,6 +24,10 @@ public:
     void change(const port::Turn& turn, const port::AdminRequest& request, Edit edit, Done done);
     /// The same in three steps.
     void change_rights(const port::Turn& turn, const port::AdminRequest& request, bool anyway, Edit edit, Done done);
+    /// Makes a change that a client's request has caused, so `request` has no ticket. `then` receives the error, or is
+    /// called once the members have confirmed the change.
+    void change_for_client(const port::Turn& turn, const port::AdminRequest& request, Edit edit,
+                           ledger::Changes::Then then);
     void alter_cluster(const port::Turn& turn, const port::AdminRequest& request, const port::AlterCluster& call);
     void tell_unnamed(const port::Turn& turn, const port::AdminRequest& request);
 

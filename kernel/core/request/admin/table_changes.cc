@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kit/setting_text.h"
+#include "request/admin/mirror_role.h"
 #include "request/admin/table_rename.h"
 #include "ring/table_rules.h"
 
@@ -24,6 +25,7 @@ Result<void> add_table(ledger::Agreed& state, port::Table& table) {
         return fail(Code::invalid_request, kit::text("the cluster already has ", state.tables.size(),
                                                      " tables, and the limit is ", ring::tables_max));
     }
+    if (auto settled = settle_mirror_role({}, state.epoch(), table); !settled) return settled;
     table.id = TableId{++state.last_table};
     // Already here, so that members who could not read that are named.
     if (table.is_serial() && !state.has_serial_table()) state.owned_since = Epoch{state.epoch().value + 1};
@@ -189,6 +191,7 @@ Result<void> TableChanges::apply(const port::AlterTable& call, ledger::Agreed& s
         return fail(Code::not_found, kit::text("there is no table '", View(call.name).substr(0, 64), "'"));
     altered = *table;
     if (auto applied = kit::apply_texts(kit::table_settings, call.settings, altered); !applied) return applied;
+    if (auto settled = settle_mirror_role(*table, state.epoch(), altered); !settled) return settled;
     fill_unsaid(altered, *table);
     if (auto good = ring::check_table(altered); !good) return good;
     // A CRDT table that an earlier release created with a TTL can still be altered in other ways.

@@ -3,6 +3,7 @@
 #include "ashlar/plugin.h"
 #include "kit/context.h"
 #include "kit/text.h"
+#include "request/coordinator/mirror_rules.h"
 #include "request/coordinator/serial_router.h"
 
 namespace ashlar::request {
@@ -174,7 +175,8 @@ Result<bool> doubts_counters(const AdmissionContext& gate, View causal) {
 Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, tables::ServedTable& table,
                         const port::Request& request, const port::Item& item, Operation& op) {
     // A feed must be able to read a key that another node, with a higher limit, has accepted.
-    if (auto fits = admit_sizes(gate.limits, item); !fits && op.feed == nullptr) return fits;
+    if (auto fits = admit_sizes(gate.limits, item); !fits && op.feed == nullptr)
+        if (!is_whole_crdt(*table.table, request, item)) return fits;
     if (item.operation && !is_applied(table, item.value) && table.resolver.has_operations())
         return fail(Code::invalid_request,
                     "the value is not a valid CRDT operation (docs/client_author.md describes the encoding)");
@@ -209,6 +211,9 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
             return fail(Code::invalid_request,
                         kit::text("table '", table.table->name, "' is read-only. To allow writes: ashlar table alter ",
                                   table.table->name, " --no-read-only"));
+        if (concerns_mirrors(table, request))
+            if (auto allowed = admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key); !allowed)
+                return allowed;
         if (item.lacks_value && op.call != port::Call::remove)
             return fail(Code::invalid_request,
                         "the request has no value: set the field `value`, using zero bytes for an empty value (some "
@@ -250,6 +255,7 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
         op.touch = item.touch;
         op.sync = request.sync == Sync::table_default ? gate.limits.sync : request.sync;
     }
+    op.serial.shows_removal = request.mirroring.is_follower && request.call == port::Call::multi_get;
     if (op.doubted || op.reads_first()) {
         auto needs = table.placement->needs(op.read_level, op.token);
         if (!needs) return needs.error();

@@ -1,6 +1,7 @@
 // A multi_get or multi_put under way: answers by position, sent when the last is in.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "request/scan/owned_answer.h"
@@ -10,6 +11,7 @@ namespace ashlar::request {
 struct Batch {
     port::Call call = port::Call::multi_get;
     port::Ticket ticket;
+    std::optional<port::MirrorState> mirror;  ///< as of the beginning of a follower's multi_get
     std::vector<OwnedAnswer> answers;
     std::size_t left = 0;   ///< answers that are still out
     std::size_t bytes = 0;  ///< gathered so far

@@ -91,6 +91,8 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
             return turn.effects.refuse(request.ticket, *refusal);
     if (port::may_wait(request.call))
         return kit::existing(waiting_calls_, "a node has a feed").serve(turn, **table, request);
+    if ((*table)->is_serial() && request.table == kit::mirror_records_table && record_writes_ != nullptr)
+        if (record_writes_->defers(turn, request)) return;
     if (request.call == port::Call::increment && common_protocol_.get() < wire::protocol_of_increments)
         return replies_.refuse(turn, request.ticket, increments_not_spoken(common_protocol_.get()));
     bool batch = request.call == port::Call::multi_get || request.call == port::Call::multi_put;
@@ -113,7 +115,7 @@ void Coordinator::request(const port::Turn& turn, const port::Request& request) 
 }
 
 void Coordinator::begin_batch(const port::Turn& turn, tables::ServedTable& table, const port::Request& request) {
-    const base::SlotId batch = replies_.begin_batch(request);
+    const base::SlotId batch = replies_.begin_batch(turn, *table.table, request);
     std::set<View> named;  // The batch's request ID can identify only one write per key.
     for (std::uint32_t i = 0; i < request.items.size(); ++i) {
         Operation& op = ops_.take(table.table->id);

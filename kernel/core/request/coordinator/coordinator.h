@@ -17,6 +17,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "request/coordinator/mirror_rules.h"
 #include "request/coordinator/supervisor.h"
 
 namespace ashlar::request {
@@ -28,6 +29,7 @@ public:
                 SerialLeader& leader, SilentNodes& silent, Meter& meter, std::uint64_t life);
 
     void connect(tables::WaitingCalls& calls) { waiting_calls_ = &calls; }
+    void connect(MirrorRecordWrites& writes) { record_writes_ = &writes; }
     /// Must be called once, before the first request.
     void begin(const port::Turn& turn);
     /// Rejects requests until the given time, because this node was paused and their clients may have given up.
@@ -87,6 +89,7 @@ private:
     member::Members& members_;
     Meter::Counter& requests_;
     tables::WaitingCalls* waiting_calls_ = nullptr;
+    MirrorRecordWrites* record_writes_ = nullptr;
     LocalReplica replica_;
     Operations ops_;
     RecentRequests recent_;

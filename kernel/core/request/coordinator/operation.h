@@ -158,7 +158,8 @@ struct StageParts {
         base::SlotId segment;
     } scanning;
     struct {
-        bool repeated = false;  ///< An earlier attempt may have been applied.
+        bool repeated = false;       ///< An earlier attempt may have been applied.
+        bool shows_removal = false;  ///< The context of a removed key differs from that of a key without a history.
         wire::Increment increment = {};
     } serial;
     /// A pause after a replica reported another epoch, or the wait for a serial table's leader.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kit/text.h"
+#include "request/coordinator/mirror_rules.h"
 #include "request/versions/client_context.h"
 
 namespace ashlar::request {
@@ -156,11 +157,13 @@ void Replies::refuse(const port::Turn& turn, port::Ticket ticket, const Error& e
     turn.effects.refuse(ticket, failure);
 }
 
-base::SlotId Replies::begin_batch(const port::Request& request) {
+base::SlotId Replies::begin_batch(const port::Turn& turn, const port::Table& table, const port::Request& request) {
     const base::SlotId id = batches_.take();
     Batch& batch = batches_.at(id);
     batch.call = request.call;
     batch.ticket = request.ticket;
+    batch.mirror.reset();
+    if (request.mirroring.is_follower) batch.mirror = mirror_state(context_.guard.agreed(), table, turn.now.wall);
     batch.answers.resize(request.items.size());
     for (std::size_t i = 0; i < request.items.size(); ++i) batch.answers[i].key.assign(request.items[i].key);
     // The extra count keeps the batch from ending before its last item has begun.
@@ -216,6 +219,7 @@ void Replies::send_batch(const port::Turn& turn, base::SlotId id) {
     port::Reply reply;
     reply.call = batch.call;
     reply.items = items;
+    if (batch.mirror) reply.mirror = &*batch.mirror;
     turn.effects.reply(batch.ticket, reply);
     batches_.give_back(id);
 }

@@ -36,7 +36,7 @@ public:
     void refuse(const port::Turn& turn, port::Ticket ticket, const Error& error, const port::Timing* timing = nullptr);
 
     // A batch is answered once all_begun() has been called and every item has its result.
-    base::SlotId begin_batch(const port::Request& request);
+    base::SlotId begin_batch(const port::Turn& turn, const port::Table& table, const port::Request& request);
     /// Rejects an item that was not admitted.
     void refuse_item(base::SlotId batch, std::uint32_t place, const Error& error);
     void all_begun(const port::Turn& turn, base::SlotId batch, const port::Request& request);

@@ -22,14 +22,14 @@ wire::SerialRequest::Kind serial_kind(port::Call call) {
 }
 
 /// Encodes the context as the stored entry does, so that a scan returns the same one.
-void write_causal(const wire::SerialResponse& response, Bytes& out) {
+void write_causal(std::uint64_t written_by, WallTime time, Bytes& out) {
     out.clear();
-    if (response.time.us == 0) return;
+    if (time.us == 0) return;
     kit::Writer writer(out);
     writer.varint(1);
-    writer.u64(response.writer);
+    writer.u64(written_by);
     for (const unsigned number : {0u, 0u, 0u, 1u}) writer.varint(number);  // incarnation, slice, base; one dot
-    writer.varint(static_cast<std::uint64_t>(response.time.us));
+    writer.varint(static_cast<std::uint64_t>(time.us));
 }
 
 }  // namespace
@@ -212,7 +212,8 @@ void SerialRouter::reply(const port::Turn& turn, Operation& op, const wire::Seri
                      ? "the key has changed since this context was read, so nothing was written: read the key again"
                      : "this write has been settled as not applied: send it again with a new request_id"));
     }
-    write_causal(response, causal_);
+    const bool shows_removal = op.serial.shows_removal && !response.found && response.writer != 0;
+    write_causal(response.writer, shows_removal ? WallTime{2} : response.time, causal_);
     wrap_context(ContextOf{op.table, kit::serial_head.tag, op.key}, Given{causal_}, context_bytes_);
     const port::ReplyVersion version{
         response.value, response.time, response.expires,

@@ -42,7 +42,8 @@ bool Touch::prepare(const port::Turn& turn, Operation& op, View entry, const Rea
     const bool is_unsure = !is_held_by_all(op) && expires_before(reading, WallTime{INT64_MAX});
     if (!is_due && !is_unsure) return false;
     auto needs = table.placement->write_needs(table.table->write, op.token);
-    if (!needs || table.table->read_only || protocol_.get() < protocol_of_touches) {
+    const bool is_frozen = table.table->read_only || table.table->mirror_target;
+    if (!needs || is_frozen || protocol_.get() < protocol_of_touches) {
         if (is_due) missed_.add();
         return false;
     }

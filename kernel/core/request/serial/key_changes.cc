@@ -72,7 +72,12 @@ wire::SerialResponse KeyChanges::apply(const wire::SerialRequest& asked) {
     using Kind = wire::SerialRequest::Kind;
     using Outcome = wire::SerialResponse::Outcome;
     using Noted = kit::SerialRecord::Outcome;
-    if (asked.kind == Kind::get) return shown(Outcome::done, !asked.without_value);
+    if (asked.kind == Kind::get) {
+        wire::SerialResponse out = shown(Outcome::done, !asked.without_value);
+        // A mirror tells a removed key from a lost one by its last writer. The writer 1 stands for none.
+        if (entry_.writer > 1) out.writer = entry_.writer;
+        return out;
+    }
     if (auto earlier = recall(asked)) return *earlier;
     if (asked.kind == Kind::settle || !holds(asked)) {
         if (asked.repeated) note(asked, Noted::refused);

@@ -1,0 +1,40 @@
+// Decides who may write to a mirror's target and to its record (docs/disaster_recovery.md).
+//
+// A mirror target accepts only mirrors, and a promoted table accepts everyone else. A mirror of version 0.11.0 does not
+// mark its writes, but it must keep rewriting its record, so it is refused there. Loop only.
+#pragma once
+
+#include "ledger/agreed.h"
+#include "port/turn.h"
+#include "tables/catalogue.h"
+
+namespace ashlar::request {
+
+/// Whether a write has to pass admit_mirror_write().
+inline bool concerns_mirrors(const tables::ServedTable& table, const port::Request& request) {
+    return table.table->mirror_target || request.mirroring.is_mirror ||
+           (table.is_serial() && table.table->name == kit::mirror_records_table);
+}
+Result<void> admit_mirror_write(tables::Catalogue& catalogue, WallTime now, const port::Table& table,
+                                const port::Request& request, View key);
+
+/// Whether the item is a mirror's CRDT operation. It replaces a whole value at once, so it may exceed
+/// limits.entry_bytes.
+bool is_whole_crdt(const port::Table& table, const port::Request& request, const port::Item& item);
+
+/// Returns the table that the key of a mirror's record names, or nullptr.
+const port::Table* target_of_record(tables::Catalogue& catalogue, View key);
+
+port::MirrorState mirror_state(const ledger::Agreed& state, const port::Table& table, WallTime now);
+
+/// Sees each request for the table of the mirrors' records once its permissions have been checked.
+class MirrorRecordWrites {
+public:
+    /// Returns true if it has taken the request over, because a target's settings must change first.
+    virtual bool defers(const port::Turn& turn, const port::Request& request) = 0;
+
+protected:
+    ~MirrorRecordWrites() = default;
+};
+
+}  // namespace ashlar::request

@@ -1,0 +1,60 @@
+// Reads the records of the mirrors into this cluster, so that their lag is a metric even when a mirror is dead.
+//
+// Only the first few members that are not down do this, because listing the records involves every node. A record that
+// cannot be read keeps its last state, so its lag grows. Loop only.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "node/module.h"
+#include "node/services.h"
+#include "server/mirrors/table_lag.h"
+
+namespace ashlar::mirrors {
+
+class LagWatch final : public node::Module, private tables::FeedListener {
+public:
+    explicit LagWatch(const node::Services& node);
+
+    /// Returns the tables that are mirror targets or have a mirror's record, or none if other nodes report them.
+    std::vector<TableLag> lags(const Now& now) const;
+
+    void pump(const port::Turn& turn) override;
+    Instant due() const override;
+
+private:
+    struct Record {
+        Bytes context;
+        ShareProgress progress;
+    };
+
+    bool is_reporter() const;
+    void read_next(const port::Turn& turn, tables::ServedTable& table);
+    void end_round();
+    WallTime expiry_time(const Now& now) const override { return now.wall; }
+    void found(port::Ticket ticket, const port::ReplyItem& item) override;
+    void listed(port::Ticket ticket, std::span<const tables::ScanPlace> keys,
+                std::optional<tables::ScanPlace> next) override;
+    void failed(port::Ticket ticket, const Error& error) override;
+
+    tables::Catalogue& catalogue_;
+    const access::Guard& guard_;
+    const member::Members& members_;
+    tables::FeedReads& reads_;
+    Epoch followed_;
+    bool has_mirrors_ = false;
+    Instant pumped_{0};
+    Instant next_round_{0};
+    std::map<Bytes, Record, std::less<>> records_;
+    bool has_read_ = false;  ///< A round has ended, so a missing record is not merely unread.
+
+    // A round lists the keys and reads them, one request at a time.
+    bool is_in_round_ = false, is_waiting_ = false;
+    std::optional<tables::ScanPlace> unlisted_;
+    std::set<Bytes> unread_;
+    Bytes reading_;
+};
+
+}  // namespace ashlar::mirrors
