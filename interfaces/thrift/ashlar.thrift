@@ -677,7 +677,8 @@ struct WaitResponse {
  * repeated with the same position at any node. Since API_VERSION 9.
  *
  * It fails with ERROR_UNSUPPORTED if the table has no feed, with ERROR_INVALID_REQUEST if the position is damaged, and
- * with ERROR_CONFLICT if the position belongs to another cluster, table, share, consistency level or data centre.
+ * with ERROR_CONFLICT if the position belongs to another cluster, table, share, consistency level or data centre, or
+ * to an epoch that the cluster has lost because all nodes were restored from earlier copies.
  */
 struct ChangesRequest {
   1: string table
@@ -719,13 +720,21 @@ struct ChangesResponse {
    */
   5: bool snapshot_ends
   /**
-   * No snapshot is in progress, and all changes that the reachable nodes have recorded were delivered. If `wait_ms` was
-   * 0, these include every write that such a node had stored when the call began.
+   * No snapshot is in progress, and the change logs that were read to their ends include a replica of every write
+   * quorum. If `wait_ms` was 0, the key of every write that a quorum had acknowledged when the call began has been
+   * delivered.
    */
   6: bool caught_up
-  /** The age in microseconds of the oldest recorded change that has not been delivered, or 0 if there is none. */
+  /**
+   * The age in microseconds of the oldest recorded change that has not been delivered. If too few change logs could be
+   * read, it is at least the time since this node last read them, and the true lag may be greater. Outside of snapshots
+   * it is 0 only if `caught_up` is set.
+   */
   7: i64 lag_us
-  /** The number of nodes whose changes could not be read for this page. */
+  /**
+   * The number of nodes whose changes could not be read for this page. If it is not 0 and pages do not catch up, try
+   * another node.
+   */
   8: i32 unreachable
   /** While a snapshot is in progress: how many thousandths of the share's tokens it has covered. */
   9: optional i32 snapshot_milli
