@@ -41,6 +41,7 @@ UNUSED = {
     "PutItem.written_us": "as in PutRequest",
     "PutItem.expires_us": "put_many has one time to live for all",
     "RequestOptions.repeated": "sent with a repeat: the case repeat-is-answered-as-the-first-try",
+    **{"RequestOptions." + name: "sent only by `ashlar table mirror`" for name in ("follower", "mirror_term", "mirror_until_us", "mirror_protects")},
     "PutIfRequest.only_serial": "sent to serial tables alone: the case create-has-one-winner",
     **{"SettleRequest." + name: "sent after a lost answer: the case unknown-outcome-is-settled" for name in ("table", "key", "request_id", "options")},
     "IncrementRequest.only_existing": "sent by the Python library's cache backends alone: tests/process/cases_caches.py",
