@@ -65,9 +65,16 @@ public:
         start_all();
         put(2, "milk");
         stop_victim();
+        const NodeId before = victim().node_id();
         victim().roll_back_folder("engine");
+        // The put must come before anti-entropy has repaired the engine, unless the node is being rebuilt.
+        stop_anti_entropy();
         start_all();
+        is_open_ = victim().node_id() != before;
+        // A put claims to know the node's earlier versions only if it finds the key in memory.
+        call(2, port::Call::get, key_, {}, Level::one);
         put(2, "sugar");
+        is_open_ = true;
         wait(patience);
     }
 
@@ -80,14 +87,15 @@ public:
 private:
     bool holds_back(std::size_t, std::size_t, const wire::Message&) override { return false; }
 
-    /// Waits for all replicas, and retries while one of them is being replaced.
-    OwnedAnswer call(std::size_t via, port::Call kind, const Bytes& key, const Bytes& value = {}) {
+    /// Retries while a replica is being replaced.
+    OwnedAnswer call(std::size_t via, port::Call kind, const Bytes& key, const Bytes& value = {},
+                     Level level = Level::all) {
         OwnedOrder order;
         order.call = kind;
         order.table = "carts";
         order.item.key = key;
         order.item.value = value;
-        order.consistency = Consistency{Level::all, 0};
+        order.consistency = Consistency{level, 0};
         for (int tries = 0; tries < 60; ++tries, wait(seconds(1))) {
             const auto answer = std::make_shared<std::optional<OwnedAnswer>>();
             at(via).send(order, [answer](const OwnedAnswer& given) { *answer = given; });
