@@ -96,7 +96,8 @@ void write_mirrors(const std::vector<mirrors::TableLag>& mirrors, MetricText& ou
         const std::string label = label_text({{"table", one.table}});
         one.lag ? out.value(*one.lag, label) : out.infinity(label);
     }
-    out.metric("ashlar_mirror_stopped", "1 if a mirror has stopped because its source may have lost data, otherwise 0.");
+    out.metric("ashlar_mirror_stopped",
+               "1 if a mirror has stopped because its source may have lost data, otherwise 0.");
     for (const mirrors::TableLag& one : mirrors) out.value(one.is_stopped ? 1 : 0, label_text({{"table", one.table}}));
 }
 

@@ -29,7 +29,7 @@ struct Format {
     std::uint8_t protocol;  ///< the first whose nodes read it
 };
 /// Each has all parts of those before it, from 300 on.
-constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},  {500, 7},
+constexpr Format formats[] = {{1, 1},    {200, 4},  {300, 5},   {400, 6},   {500, 7},
                               {700, 10}, {800, 11}, {1000, 13}, {1100, 14}, {1200, 15}};
 constexpr std::uint64_t format_newest = std::end(formats)[-1].number;
 

@@ -212,7 +212,8 @@ Result<void> admit_item(const AdmissionContext& gate, const port::Turn& turn, ta
                         kit::text("table '", table.table->name, "' is read-only. To allow writes: ashlar table alter ",
                                   table.table->name, " --no-read-only"));
         if (concerns_mirrors(table, request))
-            if (auto allowed = admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key); !allowed)
+            if (auto allowed = admit_mirror_write(gate.catalogue, turn.now.wall, *table.table, request, item.key);
+                !allowed)
                 return allowed;
         if (item.lacks_value && op.call != port::Call::remove)
             return fail(Code::invalid_request,

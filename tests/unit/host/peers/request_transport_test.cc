@@ -181,10 +181,14 @@ TEST(RequestTransport, OtherClustersAndPartsRefuseEachOtherInWords) {
     ASSERT_TRUE(a.say(other_cluster, 1));
     ASSERT_TRUE(a.say(other_parts, 1));
     ASSERT_TRUE(wait_for([&] { return a.lost_count(NodeId{2}) == 1 && a.lost_count(NodeId{3}) == 1; }));
-    EXPECT_TRUE(wait_for([&] { return a.log().says("belongs to cluster 'staging', but this node belongs to 'ashlar'"); }));
+    EXPECT_TRUE(
+        wait_for([&] { return a.log().says("belongs to cluster 'staging', but this node belongs to 'ashlar'"); }));
     // The other side logs the same, unless this side closed before its greeting was read.
-    EXPECT_TRUE(wait_for([&] { return a.log().says(
-        "uses different plugins: partitioner is equal_partitions 1.0.0 on this node and ordered 1.0.0 on the other"); }));
+    EXPECT_TRUE(wait_for([&] {
+        return a.log().says(
+            "uses different plugins: partitioner is equal_partitions 1.0.0 on this node and ordered 1.0.0 on the "
+            "other");
+    }));
     EXPECT_EQ(a.figure("peer_link_refused_cluster"), 1);
     EXPECT_EQ(a.figure("peer_link_refused_parts"), 1);
     EXPECT_EQ(other_cluster.heard_count() + other_parts.heard_count(), 0u);
