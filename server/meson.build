@@ -1,11 +1,15 @@
 # The daemon: the kernel, and everything that operators need around it. Headers are included as in "server/http/http_server.h".
 server_folders = [include_directories('..'), kernel_folders]
 
+# The lag of a mirror's target, which `ashlar table promote` computes too.
+mirror_lag_library = static_library('ashlar-mirror-lag', 'mirrors/table_lag.cc', dependencies: interfaces, include_directories: server_folders)
+mirror_lag = declare_dependency(link_with: mirror_lag_library, include_directories: server_folders)
+
 # The modules that attach to a node. They are as deterministic as the core, and the simulator runs them too.
 operator_modules_library = static_library('ashlar-operator-modules',
   'backup/checkpoint_works.cc', 'backup/checkpoints.cc', 'backup/entry_file.cc', 'backup/merged_replicas.cc', 'inspect/admin_jobs.cc',
   'inspect/key_explain.cc', 'inspect/key_lookup.cc', 'inspect/stop_check.cc', 'inspect/stop_risks.cc',
-  'mirrors/lag_watch.cc', 'mirrors/record_writes.cc', 'mirrors/table_lag.cc',
+  'mirrors/lag_watch.cc', 'mirrors/record_writes.cc',
   'modules/operator_modules.cc', 'planning/capacity_advice.cc', 'planning/capacity_history.cc',
   'planning/capacity_watch.cc', 'planning/claim_loads.cc', 'planning/copy_bytes.cc', 'planning/data_spread.cc', 'planning/doubling.cc',
   'planning/group_notes.cc',
@@ -15,7 +19,7 @@ operator_modules_library = static_library('ashlar-operator-modules',
   'quota/local_usage.cc', 'quota/usage_exchange.cc',
   'slow_log/slow_groups.cc', 'slow_log/slow_history.cc', 'slow_log/slow_log.cc', 'slow_log/slow_report.cc',
   dependencies: kernel, include_directories: server_folders)
-operator_modules = declare_dependency(link_with: operator_modules_library, dependencies: kernel, include_directories: server_folders)
+operator_modules = declare_dependency(link_with: operator_modules_library, dependencies: [kernel, mirror_lag], include_directories: server_folders)
 
 # The HTTP server, and the console's page and guard, which the playground of `ashlar` uses too.
 console_files = custom_target('console_files', output: 'console_files.cc', depfile: 'console_files.d',

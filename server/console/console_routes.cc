@@ -420,7 +420,13 @@ json::object tables_json(const ConsoleFacts& facts, const Query& query) {
         {"tombstones_waiting", [&](const Table& table) { return json::value(proof(table).waiting_tombstones); }},
         // Those without a column of their own.
         {"settings",
-         [](const Table& table) { return json::value_from(kit::texts_of(kit::table_settings, table, 100)); }},
+         [](const Table& table) {
+             auto texts = kit::texts_of(kit::table_settings, table, 100);
+             std::erase_if(texts, [](const auto& one) {
+                 return kit::setting_named(kit::table_settings, one.first)->use == kit::Use::derived;
+             });
+             return json::value_from(texts);
+         }},
     };
     const std::string find = lowered(find_text(query, "find"));
     std::vector<const Table*> fits;

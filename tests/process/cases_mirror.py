@@ -1,12 +1,14 @@
-"""`ashlar follow --into`: a one-way mirror between two clusters."""
+"""`ashlar follow --into`: a one-way mirror between two clusters. Failovers and lost data are in cases_disaster_recovery.py."""
 
 import json
 import signal
+import threading
 import unittest
 
 from cases_elastic import ChangingCluster
 from cases_feed import fill
 from cases_tls_nodes import keys
+from client import *  # noqa: F403
 from cluster import QUICK
 from followers import Background, Cable, Churn, cli_of, exported, ok
 from harness import Cli, Workspace, wait_until
@@ -78,9 +80,14 @@ class TwoClusters(unittest.TestCase):
         self.assertEqual(self.mirror("parts", "--share", "2/2")["removed"], 40 - first["removed"])
         self.assert_equal_tables("parts")
         self.assertEqual(self.mirror("parts", "--share", "3/4")["unchanged"], 0, "a split share needs no snapshot")
+        ok(self.target, "table", "alter", "parts", "--no-mirror-target")
+        ok(self.target, "remove", "2/kept", "-t", "parts")
+        self.assertEqual(self.mirror("parts", "--check")["written"], 1)
+        ok(self.target, "table", "alter", "parts", "--no-mirror-target")
         for line in ("put 1/kept wrong", "remove 2/kept", "put extra x"):
             ok(self.target, *line.split(), "-t", "parts")
-        checked = self.mirror("parts", "--check")
+        # These differences look like data that the source has lost.
+        checked = self.mirror("parts", "--accept-loss", self.refusal("parts", "--check").split("--accept-loss ")[1].split()[0])
         self.assertEqual((checked["written"], checked["removed"]), (2, 1))
         self.assert_equal_tables("parts")
 
@@ -122,6 +129,51 @@ class TwoClusters(unittest.TestCase):
         self.assertRegex(self.refusal("stuck"), "at the target: cannot write the key a: .* is read-only")
         ok(self.target, "table", "alter", "stuck", "--no-read-only")
         self.assertEqual(self.mirror("stuck")["written"], 1)
+
+    def test_the_quota_of_a_target_does_not_block_its_mirror(self):
+        self.create("roomy")
+        ok(self.target, "table", "create", "roomy", "--quota-bytes", "100")
+        fill(self.source, "roomy", ["old-%d" % number for number in range(50)])
+        self.mirror("roomy")
+        wait_until("a full table", lambda: self.target.json("table", "describe", "roomy")[1].get("used_bytes", 0) > 100)
+        fill(self.source, "roomy", ["new-%d" % number for number in range(50)])
+        self.assertEqual(self.mirror("roomy")["written"], 50)
+
+    def test_readers_never_see_a_part_of_a_set(self):
+        self.create("sets", "--resolver", "crdt")
+        ok(self.source, "import", "-", "-t", "sets", stdin=json.dumps({"key": "s", "kind": "set", "value": json.dumps(list(map(str, range(1000))))}).encode())
+        self.mirror("sets")
+        sizes, has_ended = set(), threading.Event()
+
+        def read():
+            with Store(self.west.client_port) as store:
+                while not has_ended.wait(0.002):
+                    sizes.add(sum(len(json.loads(one.value)) for one in store.get(GetRequest(table="sets", key=b"s")).values))
+        reader = threading.Thread(target=read)
+        reader.start()
+        self.addCleanup(reader.join)
+        self.addCleanup(has_ended.set)
+        for element in "abc":
+            ok(self.source, "update", "s", "--add", element, "-t", "sets")
+            self.mirror("sets")
+        wait_until("the last state", lambda: 1003 in sizes)
+        self.assertLessEqual(set(sizes), {1000, 1001, 1002, 1003})
+
+    def test_the_role_of_a_table_is_shown_but_not_exported(self):
+        self.create("role")
+        self.assertIn(b"is not a mirror target", self.source("table", "promote", "role").stderr)
+        self.mirror("role")
+        self.assertIn("mirror target", ok(self.target, "table", "describe", "role"))
+        self.assertNotIn("mirror", ok(self.target, "export", "-t", "role"))
+        self.assertIn("which has every write", ok(self.target, "table", "promote", "role"))
+        ok(self.target, "table", "promote", "role")
+        described = self.target.json("table", "describe", "role")[1]
+        self.assertEqual((described["promoted"], [name for name in described if "mirror" in name]), (True, ["mirror_target"]))
+        self.assertNotIn("promoted", ok(self.target, "export", "-t", "role"))
+        self.assertIn("ashlar table demote role", self.refusal("role", "--force"))
+        ok(self.target, "put", "new", "1", "-t", "role")
+        ok(self.target, "table", "demote", "role")
+        self.assertIn("no trace of 1", self.refusal("role", "--force"))
 
     def test_a_standby_takes_over_from_a_paused_mirror(self):
         self.create("standby")

@@ -1,10 +1,10 @@
-"""Watches and change feeds beside a node of 0.8.0, which has neither (cases_mixed.py)."""
+"""Watches and change feeds beside a node of 0.8.0, which has neither, and mirrors beside the last release (cases_mixed.py)."""
 
 from cases_feed import caught_up
-from cases_mirror import into
-from cases_mixed import NEW, OLD, load_tests  # noqa: F401
+from cases_mirror import QUICKLY, into, is_current
+from cases_mixed import NEW, OLD, Mixed, load_tests  # noqa: F401
 from cases_mixed_serial import Beside08
-from followers import Background, exported
+from followers import Background, exported, ok
 from harness import Cli, Workspace, wait_until
 
 
@@ -48,3 +48,48 @@ class Feeds(Beside08):
         self.ok(target, "table", "create", "t")
         self.ok(source, *words)
         self.assertEqual(exported(target, "t"), exported(source, "t"))
+
+
+class Mirrors(Mixed):
+    def setUp(self):
+        super().setUp()
+        if b"--into" not in Cli(build=self.old)("follow", "--help").stdout:
+            self.skipTest("this release has no mirrors")
+
+    def start(self, build):
+        workspace = self.enterContext(Workspace())
+        self.east, self.west = (workspace.daemon(name, cluster__name=name) for name in ("east", "west"))
+        for daemon in (self.east, self.west):
+            daemon.run_by(build)
+            daemon.start()
+        return Cli(self.east), Cli(self.west)
+
+    def test_an_older_mirror_works_until_a_promotion(self):
+        source, target = self.start(NEW)
+        older = Cli(self.east, build=self.old)
+        for table in ("promoted", "upgraded"):
+            ok(source, "table", "create", table, "--changes", "1h")
+            ok(source, "put", "a", "1", "-t", table)
+            ok(older, "follow", table, *into(self.west), "--until-caught-up")
+        self.assertIn("0 written, 0 removed, 0 unchanged", ok(source, "follow", "upgraded", *into(self.west), "--until-caught-up"))
+        self.assertIn(b"must be of version 0.12.0", older("follow", "upgraded", *into(self.west)).stderr)
+
+        words = ("follow", "promoted", *into(self.west), *QUICKLY, "--force")
+        mirror = Background(self, older, *words)
+        mirror.wait_report("the older mirror", is_current)
+        ok(target, "table", "promote", "promoted")
+        ok(target, "put", "b", "2", "-t", "promoted")
+        ok(source, "put", "a", "stale", "-t", "promoted")
+        self.assertNotEqual(mirror.ended()[0], 0)
+        self.assertIn(b"was promoted", older(*words).stderr)
+        self.assertEqual({key: line["value"] for key, line in exported(target, "promoted").items()}, {"a": "1", "b": "2"})
+
+    def test_a_mirror_works_between_older_clusters(self):
+        source, target = self.start(self.old)
+        for table, lines in {"crdt": ["update s --add a", "update s --add b"], "serial": ["put a 1", "remove a", "put a 2"]}.items():
+            ok(source, "table", "create", table, "--changes", "1h", "--resolver", table)
+            for line in lines:
+                ok(source, *line.split(), "-t", table)
+                ok(source, "follow", table, *into(self.west), "--until-caught-up")
+                self.assertEqual(exported(target, table), exported(source, table))
+        self.assertIn(b"ashlar remove serial/ --prefix", target("table", "promote", "serial").stderr)

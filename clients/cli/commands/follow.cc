@@ -1,11 +1,13 @@
-// follow: prints a table's change feed as JSON lines, or applies it to a mirror (docs/change_feed.md).
+// follow: prints a table's change feed as JSON lines, or applies it to a mirror (docs/change_feed.md and
+// docs/disaster_recovery.md).
 #include "arguments/duration.h"
 #include "arguments/verb.h"
 #include "client/feed_reader.h"
 #include "common/signals.h"
-#include "follow/mirror.h"
+#include "follow/options.h"
 #include "follow/outages.h"
 #include "follow/position_file.h"
+#include "mirror/command.h"
 #include "output/byte_text.h"
 #include "output/entry_line.h"
 #include "settings/calls.h"
@@ -88,8 +90,12 @@ private:
 };
 
 Exit run(const follow::Options& wanted, Session& session) {
+    if (wanted.compare) {
+        const auto is_equal = mirror::print_comparison(wanted, session);
+        return !is_equal ? session.fail(is_equal.failure()) : *is_equal ? Exit::ok : Exit::conflict;
+    }
     const bool is_mirror = !wanted.into.clients.endpoints.empty();
-    const auto done = is_mirror ? follow::mirror(wanted, session) : FeedPrinter(wanted, session).run();
+    const auto done = is_mirror ? mirror::mirror_table(wanted, session) : FeedPrinter(wanted, session).run();
     if (interrupted() != 0 && (done || is_mirror)) return interrupted_exit();
     return done ? Exit::ok : session.fail(done.failure());
 }
@@ -109,18 +115,19 @@ std::optional<Failure> finish_interval(const std::string& name, const std::strin
 }
 
 std::optional<Failure> finish_target(const TypedTarget& typed, const Common& common, follow::Options& out) {
+    const int tasks = out.check + out.compare + out.copy_back + !out.accept_loss.empty();
     if (typed.clients.empty()) {
         const std::string others = out.into_table + typed.admin + typed.tls_dir + typed.lease + typed.report_every;
-        if (others.empty() && !typed.is_plaintext && !out.check && !out.force) return std::nullopt;
+        if (others.empty() && !typed.is_plaintext && tasks == 0 && !out.force) return std::nullopt;
         return misused("the options of a mirror require --into HOST. See ashlar follow --help");
     }
     if (!out.position_file.empty() || out.from_now)
         return misused(
             "--into cannot be used with --position or --from-now: a mirror keeps its position at the target");
+    if (tasks > 1) return misused("give only one of --check, --compare, --copy-back and --accept-loss");
     if (auto bad = finish_interval("--lease", typed.lease, 1000, out.lease_ms)) return bad;
     if (auto bad = finish_interval("--report-every", typed.report_every, 100, out.report_every_ms)) return bad;
     if (out.into_table.empty()) out.into_table = out.table;
-    out.until_caught_up = out.until_caught_up || out.check;
 
     const auto clients = parse_endpoints(typed.clients, 7311);
     if (!clients) return misused(clients.error().detail);
@@ -156,6 +163,12 @@ void add_mirror_options(Verb& verb, follow::Options& asked) {
     verb.option("--into-plaintext", &typed.is_plaintext, "Connect to the target without TLS")
         .excludes("--into-tls-dir");
     verb.option("--check", &asked.check, "Compare all keys of the mirror, repair the differences, and exit");
+    verb.option("--compare", &asked.compare, "List the keys that differ between the two tables, and change nothing");
+    verb.option("--copy-back", &asked.copy_back,
+                "Copy the keys that the source has lost back from the target, and exit");
+    verb.option("--accept-loss", &asked.accept_loss,
+                "End the stop with this ID by making the target equal to the source, and exit")
+        .called("ID");
     verb.option("--force", &asked.force, "Start a mirror into a table that has keys, and replace or remove them");
     verb.option("--lease", &typed.lease, "Time after which a standby takes over from a silent mirror (default: 10s)")
         .called("TIME");

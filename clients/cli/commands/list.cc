@@ -12,7 +12,7 @@ AddVerbs add_get, add_put, add_exists, add_scan, add_import, add_export, add_key
     add_cluster, add_rights, add_cluster_autoscale, add_cluster_simulate, add_plugin, add_config, add_doctor,
     add_playground, add_backup_create, add_backup, add_backup_verify, add_backup_get, add_backup_prune,
     add_backup_restore, add_keys, add_keys_renew, add_keys_revoke, add_keys_status, add_bench, add_console, add_machine,
-    add_restarts, add_slow, add_watch, add_follow;
+    add_restarts, add_slow, add_watch, add_follow, add_table_role;
 
 namespace {
 
@@ -52,9 +52,9 @@ void add_data_examples(Verb& ashlar) {
                                       "ashlar import orders.jsonl.gz -t orders --key-field id"};
     ashlar.verb("export").examples = {"ashlar export -t users -o users.jsonl"};
     ashlar.verb("watch").examples = {"ashlar watch checkout -t flags", "ashlar watch ann/ --prefix -t orders --json"};
-    ashlar.verb("follow").examples = {"ashlar follow carts --position carts.position",
-                                      "ashlar follow carts --position carts-3.position --share 3/8",
-                                      "ashlar follow carts --into dr1,dr2,dr3"};
+    ashlar.verb("follow").examples = {
+        "ashlar follow carts --position carts.position", "ashlar follow carts --position carts-3.position --share 3/8",
+        "ashlar follow carts --into dr1,dr2,dr3", "ashlar follow carts --into dr1,dr2,dr3 --compare"};
 
     Verb& table = ashlar.verb("table");
     table.examples = {"ashlar table create sessions --ttl 30m", "ashlar table list"};
@@ -65,6 +65,8 @@ void add_data_examples(Verb& ashlar) {
                                     "ashlar table alter carts --restricted"};
     table.verb("rename").examples = {"ashlar table rename basket carts",
                                      "ashlar table rename carts-new carts --move-existing-to carts-old"};
+    table.verb("promote").examples = {"ashlar table promote carts -e dr1 --admin dr1"};
+    table.verb("demote").examples = {"ashlar table demote carts --admin db1"};
     table.verb("grant").examples = {"ashlar table grant carts web read,write"};
     table.verb("revoke").examples = {"ashlar table revoke carts web write"};
 
@@ -120,6 +122,7 @@ void add_verbs(Verb& ashlar) {
                           add_key,
                           add_status,
                           add_table,
+                          add_table_role,
                           add_job,
                           add_cluster,
                           add_rights,

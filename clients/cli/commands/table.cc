@@ -34,7 +34,9 @@ struct TableDrop {
 std::string other_settings(const thrift::TableDescription& table) {
     std::string out;
     for (auto [name, text] : kit::texts_of(kit::table_settings, settings_of(table), 100)) {
-        const bool is_switch = kit::setting_named(kit::table_settings, name)->is_switch();
+        const auto& row = *kit::setting_named(kit::table_settings, name);
+        if (row.use == kit::Use::derived) continue;
+        const bool is_switch = row.is_switch();
         std::string words = option_of_setting(name).substr(2);
         std::ranges::replace(words, '-', ' ');
         out += (out.empty() ? "" : ", ") + (!is_switch ? words + " " + text : text == "true" ? words : "no " + words);
@@ -45,7 +47,8 @@ std::string other_settings(const thrift::TableDescription& table) {
 json::object json_table(const thrift::TableDescription& table) {
     json::object out = {{"name", table.name}, {"id", table.id}};
     const kit::TableSettings settings = settings_of(table);
-    for (const auto& row : kit::table_settings) add_setting(out, row, settings);
+    for (const auto& row : kit::table_settings)
+        if (row.use != kit::Use::derived) add_setting(out, row, settings);
     if (table.per_datacentre.empty()) out.erase("per_datacentre");
     if (table.__isset.keys_here) out["keys_here"] = table.keys_here;
     if (table.__isset.bytes_here) out["bytes_here"] = table.bytes_here;
@@ -78,9 +81,10 @@ void print_usage(const std::vector<thrift::TableDescription>& tables, Session& s
             continue;
         }
         const auto used = static_cast<double>(table.used_bytes);
-        session.out.line(kit::text(escape(table.name), " uses ", byte_size(used), " of its quota of ", byte_size(quota),
-                                   " (", static_cast<std::uint64_t>(std::min(used * 100 / quota, 1e18)), "%)",
-                                   used >= quota ? ", so writes that add data are rejected" : ""));
+        session.out.line(kit::text(
+            escape(table.name), " uses ", byte_size(used), " of its quota of ", byte_size(quota), " (",
+            static_cast<std::uint64_t>(std::min(used * 100 / quota, 1e18)), "%)",
+            used >= quota && !settings_of(table).mirror_target ? ", so writes that add data are rejected" : ""));
     }
 }
 
@@ -253,7 +257,7 @@ void add_table(Verb& ashlar) {
         "OWNS is the share of the keys for which a node is the first replica; STORES counts all its replicas.\n"
         "To find the replicas of one key, run ashlar key explain KEY.";
 
-    Verb& table = ashlar.verb("table", "Create, list, alter, rename and drop tables");
+    Verb& table = ashlar.verb("table", "Create, list, alter, rename, promote and drop tables");
     table.verb("list", "List all tables and their settings").does<TableList>(run);
 
     Verb& describe = table.verb("describe", "Show the settings of one table, and how much of its quota it uses");

@@ -1,8 +1,10 @@
 #include "common/signals.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <csignal>
+#include <thread>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -106,6 +108,13 @@ bool out_of_time() {
 
 Exit interrupted_exit() {
     return static_cast<Exit>(128 + came);
+}
+
+void pause_unless_interrupted(std::int64_t ms) {
+    using Clock = std::chrono::steady_clock;
+    const auto end = Clock::now() + std::chrono::milliseconds(ms);
+    while (Clock::now() < end && interrupted() == 0)
+        std::this_thread::sleep_until(std::min(end, Clock::now() + std::chrono::milliseconds(100)));
 }
 
 bool wait_readable(int descriptor) {

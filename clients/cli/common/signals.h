@@ -27,6 +27,8 @@ int interrupt_count();
 bool out_of_time();
 /// Waits until a deferred signal arrives, a child process exits or the time is up. Returns true once interrupted.
 bool wait_for_interrupt(int ms);
+/// Sleeps, unless a watched signal arrives first.
+void pause_unless_interrupted(std::int64_t ms);
 /// Waits for input or the end of the file. Returns false if a watched signal arrives first.
 bool wait_readable(int descriptor);
 

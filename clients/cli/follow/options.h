@@ -18,6 +18,9 @@ struct Options {
     std::string into_table;
     bool check = false;
     bool force = false;
+    bool compare = false;
+    bool copy_back = false;
+    std::string accept_loss;  ///< the ID of a stop, or empty
     std::int64_t lease_ms = 10'000;
     std::int64_t report_every_ms = 10'000;
 };

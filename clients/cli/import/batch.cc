@@ -20,7 +20,7 @@ std::int64_t seconds_left(std::int64_t expires_us, std::int64_t now) {
 Life Habits::life_of(const Value& value) const {
     if (value.expires_us) {
         const std::int64_t now = now_us();
-        const bool nearly = !is_mirror && *value.expires_us - now < nearly_expired_us;
+        const bool nearly = *value.expires_us - now < nearly_expired_us;
         return {seconds_left(*value.expires_us, now), nearly ? std::nullopt : value.expires_us};
     }
     if (ttl_s) return {ttl_s, {}};

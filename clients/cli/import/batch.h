@@ -51,9 +51,6 @@ struct Habits {
     bool fills_gaps = false;
     /// A value keeps the time at which it was first written, although it replaces what is there.
     bool keeps_times = false;
-    /// For a mirror. Expiry times are sent unchanged however near they are, and an interrupted command gets a moment to
-    /// finish the records that it has begun to replace.
-    bool is_mirror = false;
 
     /// What a value is sent with.
     Life life_of(const Value& value) const;

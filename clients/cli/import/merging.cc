@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "connection/library.h"
+#include "kit/bytes.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::import {
@@ -17,16 +18,26 @@ constexpr std::size_t mark_bytes = 7;
 
 using Step = std::function<void(CrdtOperation&)>;
 
+/// The encoding is described in plugins/conflict_resolver/crdt/operation.h.
+std::string as_replacement(const CrdtOperation& operation) {
+    const std::string bytes = operation.bytes();
+    std::string out = bytes.substr(0, mark_bytes - 1);
+    kit::Writer(out).varint(operation.steps() + 1);
+    return out + std::string("\0\7", 2) + bytes.substr(bytes.size() - operation.size());
+}
+
 /// Puts as many steps into one operation as it may have.
 class Collected {
 public:
     explicit Collected(std::size_t bytes_most) : bytes_most_(bytes_most) {}
+    /// Collects all steps in one operation that begins with the verb `replace`.
+    Collected() : replaces_(true) {}
 
     void add(const std::vector<std::string>& names, const Step& step) {
         CrdtOperation alone;
         alone.at(names);
         step(alone);
-        if (at_.steps() == steps_most || mark_bytes + at_.size() + alone.size() > bytes_most_) close();
+        if (!replaces_ && (at_.steps() == steps_most || mark_bytes + at_.size() + alone.size() > bytes_most_)) close();
         at_.at(names);
         step(at_);
     }
@@ -37,11 +48,12 @@ public:
 
 private:
     void close() {
-        if (at_.steps() != 0) done_.push_back(at_.bytes());
+        if (at_.steps() != 0) done_.push_back(replaces_ ? as_replacement(at_) : at_.bytes());
         at_ = CrdtOperation();
     }
 
-    std::size_t bytes_most_;
+    std::size_t bytes_most_ = 0;
+    bool replaces_ = false;
     CrdtOperation at_;
     std::vector<std::string> done_;
 };
@@ -99,11 +111,7 @@ bool add_map(const json::value& value, const Names& at, Collected& out) {
     return true;
 }
 
-}  // namespace
-
-std::optional<std::vector<std::string>> operations_for(const std::string& kind, const std::string& text,
-                                                       std::size_t bytes_most) {
-    Collected out(bytes_most);
+std::optional<std::vector<std::string>> collect(const std::string& kind, const std::string& text, Collected out) {
     if (kind == "register") {
         out.add({}, [&](CrdtOperation& to) { to.assign(text); });
         return out.all();
@@ -115,6 +123,17 @@ std::optional<std::vector<std::string>> operations_for(const std::string& kind, 
     auto made = out.all();
     if (made.empty()) return std::nullopt;
     return made;
+}
+
+}  // namespace
+
+std::optional<std::vector<std::string>> operations_for(const std::string& kind, const std::string& text,
+                                                       std::size_t bytes_most) {
+    return collect(kind, text, Collected(bytes_most));
+}
+
+std::optional<std::vector<std::string>> replacement_for(const std::string& kind, const std::string& text) {
+    return collect(kind, text, Collected());
 }
 
 }  // namespace ashlar::cli::import

@@ -218,7 +218,7 @@ Result<Done> Restorer::store(Batch& batch) {
             if (course.at != At::end) open.push_back(&course);
         if (open.empty()) return Done{};
         // A large set takes many writes.
-        if (habits_.is_mirror ? out_of_time() : interrupted() != 0) return failed("interrupted");
+        if (interrupted() != 0) return failed("interrupted");
         auto replies = ask(batch, open);
         if (!replies) {
             if (!replies.failure().fails_over) return replies.failure();

@@ -1,0 +1,151 @@
+// table promote, table demote: fail over to a mirror's target, and make a table a copy again
+// (docs/disaster_recovery.md).
+#include "arguments/verb.h"
+#include "common/signals.h"
+#include "mirror/record.h"
+#include "mirror/remote_table.h"
+#include "output/byte_text.h"
+#include "output/json_output.h"
+#include "settings/table_facts.h"
+
+namespace ashlar::cli {
+namespace {
+
+struct TablePromotion {
+    std::string name;
+};
+struct TableDemotion {
+    std::string name;
+};
+
+/// What the client port says about the mirrors into a table.
+struct MirrorsSeen {
+    std::vector<mirror::Record> records;  ///< without the void ones
+    std::vector<std::string> keys;        ///< of all records
+    mirror::TableState state;
+};
+
+Result<MirrorsSeen> look_at_mirrors(Session& session, mirror::RemoteRecords& store, const std::string& name) {
+    // The records of another cluster would mislead, and removing them would promote its table.
+    if (const TableFacts facts = table_facts(session, name, ring_nodes(session)); !facts.told)
+        return failed("the client port (--endpoints) does not respond, or belongs to another cluster than --admin");
+    mirror::RemoteTable table(session, name, {});
+    auto known = table.greet();
+    if (known) known = table.identify();
+    const auto reading = known ? table.read({}) : known.failure();
+    const auto entries = reading ? store.read() : reading.failure();
+    const auto records = entries ? mirror::parse_records(*entries) : entries.failure();
+    if (!records) return records.failure();
+    MirrorsSeen out{{}, {}, reading->state};
+    for (const mirror::Record& record : *records) {
+        out.keys.push_back(record.key());
+        if (record.target == table.id && !record.is_void(out.state)) out.records.push_back(record);
+    }
+    return out;
+}
+
+Result<kit::TableSettings> current_settings(Session& session, const std::string& name) {
+    thrift::DescribeTablesRequest request;
+    request.__set_name(name);
+    const auto answer = session.admin.ask(Repeat::elsewhere, &thrift::AshlarAdminClient::describe_tables, request);
+    if (!answer) return answer.failure();
+    if (!answer->tables.empty()) return settings_of(answer->tables.front());
+    Failure missing = failed("table " + escape(name) + " does not exist: see ashlar table list");
+    missing.exit = Exit::not_found;
+    return missing;
+}
+
+/// A mirror of version 0.11.0 is refused only when it renews its lock, which it does after a fifth of its lease.
+void outwait_older_mirrors(Session& session, const std::vector<mirror::Record>& records) {
+    std::int64_t wait_ms = 0;
+    for (const mirror::Record& record : records)
+        if (record.generation == 0 && !record.holder.empty()) wait_ms = std::max(wait_ms, record.lease_ms / 5 + 1000);
+    if (wait_ms == 0) return;
+    session.out.remark("(waiting " + mirror::lag_text(wait_ms * 1000) + " for a mirror of version 0.11.0 to stop)");
+    pause_unless_interrupted(wait_ms);
+}
+
+Exit tell_role(Session& session, const thrift::CreateTableResponse& answer, boost::json::object document,
+               const std::string& text) {
+    if (!session.json) {
+        session.out.line(text);
+        return tell_confirmed(answer.confirmation, session);
+    }
+    add_confirmation(document, answer.confirmation);
+    session.document(document);
+    return Exit::ok;
+}
+
+Exit run(const TablePromotion& wanted, Session& session) {
+    const std::string name = escape(wanted.name);
+    // A user who may alter the table can promote it, even without the permissions to look at it first.
+    const auto before = current_settings(session, wanted.name);
+    if (!before && before.failure().error_code != client::api.ERROR_NOT_AUTHORIZED)
+        return session.fail(before.failure());
+    mirror::RemoteRecords store(session, wanted.name);
+    const auto seen = look_at_mirrors(session, store, wanted.name);
+    if (before && !before->mirror_target && !before->promoted && (!seen || seen->records.empty()))
+        return session.fail(mirror::needs_operator(
+            "table " + name + " at " + session.admin.where().text() +
+            " is not a mirror target. Run this command at the cluster that has the copy" +
+            (seen ? ""
+                  : ". If a mirror of version 0.11.0 writes to this table, its records are needed: " +
+                        seen.failure().sentence)));
+
+    auto answer = set_table(session, {wanted.name, {{"promoted", "true"}}});
+    if (!answer) {
+        Failure why = answer.failure();
+        if (why.error_code == client::api.ERROR_UNSUPPORTED)
+            why.sentence +=
+                ". To fail over before all nodes run version 0.12.0, stop and disable every mirror of the "
+                "table, and then run " +
+                mirror::forget_command(wanted.name);
+        return session.fail(why);
+    }
+    auto document = json_document();
+    document["promoted"] = wanted.name;
+    document["lag_ms"] = nullptr;
+    std::string text = "promoted " + name;
+    if (!seen) {
+        session.out.remark("(the recovery point is not known: " + seen.failure().sentence + ")");
+    } else if (const auto lag_us = mirror::lag_us_of(seen->records, seen->state)) {
+        document["lag_ms"] = (*lag_us + 999) / 1000;
+        text += ", which has every write that the source had acknowledged until " +
+                utc_time(seen->state.clock_us - *lag_us) + " (" + mirror::lag_text(*lag_us) + " ago)";
+    } else if (!before || !before->promoted) {
+        session.out.remark("warning: the table was not a complete copy, so keys of any age may be missing");
+    }
+    if (seen) {
+        outwait_older_mirrors(session, seen->records);
+        // The promotion has made the records void, so it does not matter if one of them stays.
+        for (const std::string& key : seen->keys)
+            if (!store.remove(key)) break;
+    }
+    return tell_role(session, *answer, std::move(document), text);
+}
+
+Exit run(const TableDemotion& wanted, Session& session) {
+    // A table that was made read-only for a failover would refuse its mirror too.
+    const auto answer =
+        set_table(session, {wanted.name, {{"mirror-target", "true"}, {"promoted", "false"}, {"read-only", "false"}}});
+    if (!answer) return session.fail(answer.failure());
+    auto document = json_document();
+    document["demoted"] = wanted.name;
+    return tell_role(session, *answer, std::move(document),
+                     "demoted " + escape(wanted.name) + ", which now accepts writes only from a mirror");
+}
+
+}  // namespace
+
+void add_table_role(Verb& ashlar) {
+    Verb& table = ashlar.verb("table");
+    Verb& promote = table.verb("promote", "Fail over to a mirror's target: accept clients' writes, refuse all mirrors");
+    promote.option("name", &promote.does<TablePromotion>(run).name, "Table name").required().offers(Offers::tables);
+    promote.footer = "Run this at the cluster that has the copy. The source and the mirror need not be reachable.";
+    Verb& demote = table.verb("demote", "Make a table a mirror target, which accepts writes only from a mirror");
+    demote.option("name", &demote.does<TableDemotion>(run).name, "Table name").required().offers(Offers::tables);
+    demote.footer = "This changes no data, and ashlar table promote undoes it.";
+    promote.timeout_ms = demote.timeout_ms = agreement_ms;
+}
+
+}  // namespace ashlar::cli

@@ -1,0 +1,117 @@
+#include "mirror/audit.h"
+
+#include "mirror/writer.h"
+#include "output/byte_text.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// A snapshot may remove this many keys, or a tenth of the target, without asking.
+constexpr std::int64_t few_removals = 10, small_share_divisor = 10;
+/// A write gets its time a moment before it is stored, so one that is this close to the recovery point may be new.
+constexpr std::int64_t write_in_flight_us = 250'000;
+constexpr std::size_t example_key_bytes = 60;
+
+Baseline baseline_of(Link& link, Lock& lock) {
+    const auto synced = lock.synced();
+    return {link.clock_at(Side::source, link.host.now()), link.skew_us(),
+            synced ? link.clock_at(Side::source, *synced) - write_in_flight_us
+                   : lock.record().progress.started_us - link.skew_us()};
+}
+
+using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
+
+/// Calls `take` for each key that the target has, and `end_page` after each page of them.
+Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
+    if (auto clocks = link.check_clocks(); !clocks) return clocks;
+    return link.each_page(Side::target, [&](const std::vector<std::string>& keys) -> Result<Done> {
+        link.set_phase(Status::Phase::auditing);
+        auto copies = link.read(Side::target, keys);
+        auto originals = copies ? link.read(Side::source, keys) : copies.failure();
+        if (!originals) return originals.failure();
+        if (auto clocks = link.check_clocks(); !clocks) return clocks;
+        const Baseline baseline = baseline_of(link, lock);
+        for (std::size_t i = 0; i < keys.size(); ++i) {
+            Entry &source = (*originals)[i], &target = (*copies)[i];
+            if (has_expiry(target)) lock.record().progress.has_expiries = true;
+            if (!target.values.empty()) take(source, target, difference_of(source, target, baseline));
+        }
+        return end_page();
+    });
+}
+
+}  // namespace
+
+void Findings::add(Difference difference, const std::string& key) {
+    Keys& alike = by_difference[difference];
+    if (alike.count++ == 0) alike.example = key;
+}
+
+std::int64_t Findings::count(Difference difference) const {
+    const auto found = by_difference.find(difference);
+    return found == by_difference.end() ? 0 : found->second.count;
+}
+
+bool Findings::show_loss() const {
+    return count(Difference::lost) + count(Difference::older) + count(Difference::shrunk) != 0;
+}
+
+bool Findings::has_many_removals() const {
+    return count(Difference::removed) > std::max(few_removals, keys / small_share_divisor);
+}
+
+std::string Findings::text(bool with_rewritten) const {
+    std::vector<std::string> parts;
+    const auto mention = [&](Difference difference, const char* what) {
+        const auto found = by_difference.find(difference);
+        if (found == by_difference.end()) return;
+        parts.push_back(what + grouped(found->second.count) + " (such as " +
+                        preview(found->second.example, example_key_bytes) + ")");
+    };
+    mention(Difference::lost, "has no trace of ");
+    mention(Difference::older, "has an older value for ");
+    mention(Difference::shrunk, "has a smaller or older CRDT for ");
+    mention(Difference::removed, "has removed ");
+    if (with_rewritten) mention(Difference::rewritten, "has a new value, which may build on lost data, for ");
+    return "Of " + grouped(keys) + (keys == 1 ? " key" : " keys") + " at the target, the source " +
+           in_sentence(parts, " and ");
+}
+
+Result<Findings> audit(Link& link, Lock& lock) {
+    Findings out;
+    const auto take = [&out](Entry&, Entry& target, Difference difference) {
+        ++out.keys;
+        if (difference != Difference::harmless) out.add(difference, target.key);
+    };
+    const auto done = each_difference(link, lock, take, [] { return Done{}; });
+    if (!done) return done.failure();
+    return out;
+}
+
+Result<std::int64_t> copy_back(Link& link, Lock& lock, bool restores_removed) {
+    std::int64_t copied = 0;
+    std::map<std::string, Entry> chosen;
+    const auto take = [&](Entry& source, Entry& target, Difference difference) {
+        const bool is_removed = difference == Difference::removed;
+        if (is_removed ? !restores_removed : difference != Difference::lost && difference != Difference::older) return;
+        target.context = context_to_replace(source, link.source.kind);
+        fit_to_table(target.values, link.source.kind, link.state(Side::source).clock_us);
+        if (!target.values.empty()) chosen[target.key] = target;
+    };
+    const auto write_chosen = [&]() -> Result<Done> {
+        while (!chosen.empty()) {
+            std::vector<Entry> batch;
+            while (!chosen.empty() && batch.size() < link.source.batch_max)
+                batch.push_back(std::move(chosen.extract(chosen.begin()).mapped()));
+            const auto outcomes = write_persistently(link, lock, Side::source, std::move(batch));
+            if (!outcomes) return outcomes.failure();
+            copied += std::ranges::count_if(*outcomes, [](const Result<Done>& one) { return static_cast<bool>(one); });
+        }
+        return Done{};
+    };
+    const auto done = each_difference(link, lock, take, write_chosen);
+    if (!done) return done.failure();
+    return copied;
+}
+
+}  // namespace ashlar::cli::mirror

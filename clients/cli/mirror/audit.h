@@ -1,0 +1,36 @@
+// Looks for signs that the source has lost data, before a snapshot makes the target equal to it, and copies such data
+// back. Both ask the source for each key of the target, which takes no memory.
+#pragma once
+
+#include <map>
+
+#include "mirror/difference.h"
+#include "mirror/lock.h"
+
+namespace ashlar::cli::mirror {
+
+struct Findings {
+    void add(Difference difference, const std::string& key);
+    std::int64_t count(Difference difference) const;
+    /// Whether some key has a state at the source that writes and removals do not explain.
+    bool show_loss() const;
+    bool has_many_removals() const;
+    /// Returns a sentence with the numbers and examples. `with_rewritten` includes the keys that were written again.
+    std::string text(bool with_rewritten) const;
+
+    struct Keys {
+        std::int64_t count = 0;
+        std::string example;
+    };
+    std::int64_t keys = 0;  ///< of the target
+    std::map<Difference, Keys> by_difference;
+};
+
+/// Changes neither table.
+Result<Findings> audit(Link& link, Lock& lock);
+
+/// Gives the source the target's values of the keys that are lost or older, and with `restores_removed` also of those
+/// that were removed. A concurrent write at the source is not replaced. Returns the number of keys.
+Result<std::int64_t> copy_back(Link& link, Lock& lock, bool restores_removed);
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,23 @@
+// Compares the source with the target. It takes no lock and writes nothing, so it can run beside the mirror.
+//
+// A key that differs may merely be on its way. It is read again once the mirror's recovery point has passed the first
+// read, and is reported only if it still differs and has not changed at the source.
+#pragma once
+
+#include "mirror/link.h"
+
+namespace ashlar::cli::mirror {
+
+enum class Mismatch : std::uint8_t { only_at_source, only_at_target, different };
+
+struct Comparison {
+    std::int64_t keys = 0;
+    std::array<std::int64_t, 3> mismatches = {};  ///< by Mismatch
+    std::int64_t changing = 0;  ///< keys that were written during the comparison, and that it could not judge
+};
+
+using TakeMismatch = std::function<void(const std::string& key, Mismatch mismatch)>;
+
+Result<Comparison> compare_tables(Link& link, const Share& share, const TakeMismatch& take);
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,90 @@
+#include "mirror/difference.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "mirror/link.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+bool is_lasting(const thrift::VersionValue& version, std::int64_t clock_us) {
+    return !version.__isset.expires_us || version.expires_us - clock_tolerance_us > clock_us;
+}
+
+std::int64_t latest_write_us(const Versions& values) {
+    return std::ranges::max_element(values, {}, &thrift::VersionValue::written_us)->written_us;
+}
+
+std::optional<std::int64_t> counter_in(const Versions& values) {
+    const auto counter = std::ranges::find(values, "counter", &thrift::VersionValue::kind);
+    if (counter == values.end()) return std::nullopt;
+    std::int64_t sum = 0;
+    std::from_chars(counter->value.data(), counter->value.data() + counter->value.size(), sum);
+    return sum;
+}
+
+}  // namespace
+
+std::string crdt_kind(const thrift::VersionValue& version) {
+    return version.kind == "plain" ? "" : version.kind;
+}
+
+bool is_simple(const Versions& values) {
+    return values.empty() || (values.size() == 1 && crdt_kind(values.front()).empty());
+}
+
+bool has_expiry(const Entry& entry) {
+    return std::ranges::any_of(entry.values, [](const auto& one) { return one.__isset.expires_us; });
+}
+
+bool has_history(const Entry& entry) {
+    // The format, the table, the resolver, the hash of the key, no actors and a checksum (client_context.h in the
+    // kernel).
+    constexpr std::size_t empty_context_bytes = 1 + 4 + 4 + 8 + 1 + 8;
+    return entry.context.size() > empty_context_bytes;
+}
+
+std::string context_to_replace(const Entry& found, client::TableKind kind) {
+    return kind == client::TableKind::serial && found.values.empty() && has_history(found) ? "" : found.context;
+}
+
+bool fit_to_table(Versions& values, client::TableKind kind, std::int64_t clock_us) {
+    std::erase_if(values, [clock_us](const auto& one) { return one.__isset.expires_us && one.expires_us <= clock_us; });
+    if (values.size() < 2 || kind == client::TableKind::keeps_siblings) return false;
+    values = {std::ranges::max(values, {}, &thrift::VersionValue::written_us)};
+    return true;
+}
+
+bool is_mirrored(const Versions& wanted, const Versions& found) {
+    const bool has_kinds = !found.empty() && found.front().__isset.kind;
+    return std::ranges::is_permutation(wanted, found, [has_kinds](const auto& a, const auto& b) {
+        return a.value == b.value && a.expires_us == b.expires_us && (!has_kinds || crdt_kind(a) == crdt_kind(b));
+    });
+}
+
+bool has_lasting_value(const Entry& entry, std::int64_t clock_us) {
+    return std::ranges::any_of(entry.values, [clock_us](const auto& one) { return is_lasting(one, clock_us); });
+}
+
+Difference difference_of(const Entry& source, const Entry& target, const Baseline& baseline) {
+    const auto is_at_stake = [&](const thrift::VersionValue& version) {
+        return is_lasting(version, baseline.source_clock_us) &&
+               std::ranges::find(source.values, version.value, &thrift::VersionValue::value) == source.values.end();
+    };
+    if (std::ranges::none_of(target.values, is_at_stake)) return Difference::harmless;
+    if (source.values.empty()) return has_history(source) ? Difference::removed : Difference::lost;
+
+    // The target's write time is that of the copy. If it is the earlier one, the target is merely outdated.
+    const std::int64_t written_us = latest_write_us(source.values);
+    if (written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values)) {
+        // Removing an element does not change the write time of a set or a map.
+        const auto is_collection = [](const auto& one) { return one.kind == "set" || one.kind == "map"; };
+        return std::ranges::any_of(source.values, is_collection) ? Difference::shrunk : Difference::older;
+    }
+    // An increment gives a lost counter a new write time.
+    const auto is = counter_in(source.values), was = counter_in(target.values);
+    return is && was && *was > 0 && *is < *was ? Difference::shrunk : Difference::rewritten;
+}
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,46 @@
+// Compares the state of a key at the source with that at the target, and tells what may explain a difference. Pure.
+#pragma once
+
+#include "mirror/ports.h"
+
+namespace ashlar::cli::mirror {
+
+/// Returns the kind of a CRDT, or nothing for a plain value.
+std::string crdt_kind(const thrift::VersionValue& version);
+/// Whether a key needs no more than one ordinary put or remove.
+bool is_simple(const Versions& values);
+bool has_expiry(const Entry& entry);
+/// Whether anything was ever written to a key, as far as the causal context of a read remembers.
+bool has_history(const Entry& entry);
+/// Returns the context for a write that replaces what was read. A serial table takes a context as a condition, and that
+/// of a removal is not valid as one, so the result is empty: the key must not exist.
+std::string context_to_replace(const Entry& found, client::TableKind kind);
+
+/// Drops the values that have expired by the table's clock, and the siblings that it cannot hold. Returns whether there
+/// were such siblings.
+bool fit_to_table(Versions& values, client::TableKind kind, std::int64_t clock_us);
+/// Compares what an export shows. A table without CRDTs reports no kinds, and holds a CRDT as its text.
+bool is_mirrored(const Versions& wanted, const Versions& found);
+
+/// What making the target equal to the source would destroy.
+enum class Difference : std::uint8_t {
+    harmless,   ///< nothing, or only values that are about to expire
+    rewritten,  ///< a value that a later write has replaced
+    removed,    ///< a value that the source has a tombstone for
+    lost,       ///< a value of which the source has no trace
+    older,      ///< a value that is newer than the one at the source
+    shrunk,     ///< a CRDT that has either gone back, or has had something taken away
+};
+
+struct Baseline {
+    std::int64_t source_clock_us = 0;
+    std::int64_t skew_us = 0;  ///< how far the target's clock is ahead
+    /// By the source's clock. An earlier write that is not at the target cannot be on its way there.
+    std::int64_t mirrored_until_us = 0;
+};
+
+/// Whether the target has a value that will not expire within the tolerance of the clocks.
+bool has_lasting_value(const Entry& entry, std::int64_t clock_us);
+Difference difference_of(const Entry& source, const Entry& target, const Baseline& baseline);
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,77 @@
+// The two tables of a mirror. It retries their requests, and keeps track of their states and clocks.
+#pragma once
+
+#include <array>
+#include <functional>
+
+#include "mirror/ports.h"
+
+namespace ashlar::cli::mirror {
+
+enum class Side : std::uint8_t { source, target };
+
+/// The clocks of the two clusters may differ by this much before values with a TTL are held back.
+inline constexpr std::int64_t clock_tolerance_us = 60'000'000;
+
+/// Whether a request that failed like this may succeed later without a change to the command.
+bool may_pass(const Failure& failure);
+/// Says in a failure which side it came from.
+Failure at_side(Side side, Failure why);
+/// A failure that running the same command again will not resolve.
+Failure needs_operator(std::string why);
+Failure promoted_target(const std::string& table);
+std::int64_t microseconds_between(Time earlier, Time later);
+/// Such as "42.7 s". It rounds up, so that a lag is never understated.
+std::string lag_text(std::int64_t lag_us);
+
+class Link : public Ports {
+public:
+    using Attempt = std::function<Result<Done>()>;
+    using TakeKeys = std::function<Result<Done>(const std::vector<std::string>&)>;
+
+    explicit Link(const Ports& ports) : Ports(ports) {}
+
+    Table& table(Side side) const { return side == Side::source ? source : target; }
+    /// Repeats `attempt` for as long as its failure may pass, and reports that failure meanwhile.
+    Result<Done> persist(Side side, const Attempt& attempt);
+    /// Returns one entry for each key, in the same order.
+    Result<std::vector<Entry>> read(Side side, std::span<const std::string> keys);
+    /// Passes the keys of the share to `take`, a page at a time.
+    Result<Done> each_page(Side side, const TakeKeys& take);
+    Result<Done> refresh(Side side);
+
+    /// As of the last read or refresh.
+    const TableState& state(Side side) const { return states_[static_cast<std::size_t>(side)]; }
+    /// Returns the earliest time that a side's clock may show at this moment. It is not known when, during a call, the
+    /// node looked at its clock.
+    std::int64_t clock_at(Side side, Time time) const;
+    std::int64_t latest_clock_at(Side side, Time time) const;
+    /// How far the target's clock is ahead of the source's.
+    std::int64_t skew_us() const;
+    /// Fails, in a way that may pass, if the clocks have differed too much at any time since trust_clocks().
+    Result<Done> check_clocks() const;
+    /// Forgets a difference that has ended.
+    void trust_clocks();
+    /// The number of requests to the target that have failed.
+    std::int64_t target_failures() const { return target_failures_; }
+
+    void publish() { host.report(status); }
+    void set_phase(Status::Phase phase);
+
+    Status status;
+    /// Called between the steps of long work, so that the lock is renewed.
+    Attempt keep_alive = [] { return Done{}; };
+    /// Once this is set, reads of the target fail if it has been promoted since that term.
+    std::optional<std::int32_t> term;
+
+private:
+    Result<Done> read_batch(Side side, std::span<const std::string> keys, std::vector<Entry>& out);
+
+    std::array<TableState, 2> states_;
+    std::array<std::optional<std::int64_t>, 2> offsets_us_;  ///< of each side's clock from the steady clock
+    std::array<std::int64_t, 2> call_us_ = {};               ///< how long the call took that measured each offset
+    std::int64_t doubted_skew_us_ = 0;
+    std::int64_t target_failures_ = 0;
+};
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,257 @@
+#include "mirror/lock.h"
+
+#include <algorithm>
+
+#include "kit/hash.h"
+#include "kit/table_settings.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+constexpr std::int64_t standby_poll_ms = 500;
+constexpr int release_attempts = 4;
+
+bool is_superseded(const Record& record, const std::vector<Record>& records) {
+    return std::ranges::any_of(records, [&record](const Record& other) {
+        return other.generation > record.generation && other.share.contains(record.share);
+    });
+}
+
+/// A time from a clock that is fast would understate the lag once that clock has been corrected.
+Side clock_of_records(const Link& link) {
+    return link.skew_us() > clock_tolerance_us ? Side::source : Side::target;
+}
+
+}  // namespace
+
+Lock::Lock(Link& link, Record own) : link_(link), wanted_(own), own_(std::move(own)) {}
+
+/// Returns the records, of which the void ones keep only what is needed to replace them.
+Result<std::vector<Record>> Lock::read_link() {
+    auto records = read_records(link_);
+    if (!records) return records;
+    // A table is promoted before its records are removed, so its state is read after them.
+    if (auto fresh = link_.refresh(Side::target); !fresh) return fresh.failure();
+    const TableState& target = link_.state(Side::target);
+    if (auto same = check_same_link(*records, wanted_, target); !same) return same.failure();
+    const auto stored = std::ranges::find(*records, wanted_.key(), &Record::key);
+    const bool is_gone = stored == records->end() && (was_lost_ || (has_seen_records_ && records->empty()));
+    if (is_gone && !target.is_target)
+        return needs_operator("the record of this mirror was removed from table " +
+                              std::string(kit::mirror_records_table) + " at the target");
+    has_seen_records_ = has_seen_records_ || !records->empty();
+    if (stored != records->end() && std::pair(stored->generation, stored->sequence) < acknowledged_ &&
+        stored->generation != 0)
+        has_gone_back_ = true;
+    own_.context = stored != records->end() ? stored->context : "";
+    std::erase_if(*records, [&target](const Record& one) { return one.is_void(target); });
+    return records;
+}
+
+Result<Done> Lock::acquire(const Admit& admit) {
+    is_held_ = false;
+    while (!link_.host.is_interrupted()) {
+        auto records = read_link();
+        if (!records) return records.failure();
+        Record next = inherit(*records);
+        load_synced(next);
+        if (auto admitted = admit(next); !admitted) return admitted;
+        const auto stored = std::ranges::find(*records, wanted_.key(), &Record::key);
+        const bool is_claimed = stored != records->end() && stored->holder == wanted_.holder;
+        const auto rival = std::ranges::find_if(*records, [this](const Record& one) {
+            return !one.holder.empty() && one.holder != wanted_.holder && one.share.overlaps(wanted_.share);
+        });
+        Result<Done> done = Done{};
+        if (rival == records->end() && is_claimed) return adopt(*stored, *records);
+        if (rival == records->end()) {
+            done = store_persistently(next);
+        } else if (is_claimed) {
+            // Two overlapping shares were claimed at the same time. Both step back, for a random time.
+            stored->holder.clear();
+            done = store_persistently(*stored);
+            link_.host.pause(static_cast<std::int64_t>(kit::hash64(link_.host.new_request_id()) % standby_poll_ms));
+        } else {
+            done = outwait(*rival);
+        }
+        if (!done) return done;
+    }
+    return failed("interrupted");
+}
+
+Record Lock::inherit(const std::vector<Record>& records) const {
+    const Share& share = wanted_.share;
+    const auto stored = std::ranges::find(records, wanted_.key(), &Record::key);
+    Record out = wanted_;
+    out.context = own_.context;
+    const Record* latest = nullptr;
+    bool was_complete = false, has_expiries = false;
+    for (const Record& one : records) {
+        out.generation = std::max(out.generation, one.generation);
+        out.is_forced = out.is_forced || one.is_forced;
+        has_expiries = has_expiries || one.progress.has_expiries;
+        if (!one.share.overlaps(share)) continue;
+        was_complete = was_complete || one.progress.synced_us != 0;
+        const bool is_news = stored == records.end() || one.generation >= stored->generation;
+        if (!one.stop.empty() && is_news && !is_superseded(one, records)) {
+            out.stop = one.stop;
+            out.stop_id = one.stop_id;
+            out.stopped_for_removals = one.stopped_for_removals;
+        }
+        const auto age_of = [](const Record& record) {
+            return std::pair(record.generation, record.progress.synced_us);
+        };
+        if (one.share.contains(share) && (latest == nullptr || age_of(one) > age_of(*latest))) latest = &one;
+    }
+    ++out.generation;
+    const TableState& target = link_.state(Side::target);
+    if (latest != nullptr) out.progress = latest->progress;
+    if (latest == nullptr) out.progress.lost_nodes = target.lost_nodes;
+    if (latest == nullptr || latest->generation == 0) {
+        out.progress.started_us = target.clock_us;
+        out.progress.may_replace = out.is_forced && !was_complete;
+    }
+    out.progress.has_expiries = has_expiries;
+    // Shares that are merged begin a snapshot, whose audit must know about every recovery that one of them has missed.
+    for (const Record& one : records)
+        if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
+            out.progress.recoveries = std::min(out.progress.recoveries.value_or(INT32_MAX), *one.progress.recoveries);
+    return out;
+}
+
+Result<Done> Lock::adopt(const Record& stored, const std::vector<Record>& records) {
+    own_ = stored;
+    is_held_ = true;
+    was_lost_ = false;
+    acknowledged_ = {};
+    load_synced(own_);
+    if (std::exchange(has_gone_back_, false)) doubt_target();
+    may_protect_ = std::ranges::none_of(records, [&records](const Record& one) {
+        return one.generation == 0 && !one.holder.empty() && !is_superseded(one, records);
+    });
+    return save();
+}
+
+Result<Done> Lock::outwait(Record rival) {
+    link_.status.holder = rival.holder;
+    link_.status.phase = Status::Phase::waiting;
+    load_synced(rival);
+    const Time now = link_.host.now();
+    auto& [context, since] = seen_[rival.key()];
+    if (std::exchange(context, rival.context) != rival.context) since = now;
+    const std::int64_t left_ms = rival.lease_ms - microseconds_between(since, now) / 1000;
+    if (left_ms > 0) {
+        link_.host.pause(std::min(left_ms, standby_poll_ms));
+        return Done{};
+    }
+    rival.holder.clear();
+    return store_persistently(rival);
+}
+
+bool Lock::is_due() {
+    // After an outage, only the record tells whether the target still has what was written to it.
+    return !is_held_ || failures_seen_ != link_.target_failures() ||
+           link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5);
+}
+
+Result<Done> Lock::renew() {
+    return is_due() ? save() : Done{};
+}
+
+Result<Done> Lock::keep_alive() {
+    if (!is_held_ || link_.host.now() < renewed_ + std::chrono::milliseconds(own_.lease_ms / 5)) return Done{};
+    const auto done = store_own(wanted_.holder);
+    return done || may_pass(done.failure()) ? Result<Done>(Done{}) : at_side(Side::target, done.failure());
+}
+
+Result<Done> Lock::save() {
+    return link_.persist(Side::target, [this] { return store_own(wanted_.holder); });
+}
+
+Result<Done> Lock::release() {
+    if (!is_held_) return Done{};
+    auto done = store_own("");
+    for (int attempt = 1; !done && may_pass(done.failure()) && attempt < release_attempts; ++attempt) {
+        if (link_.host.is_interrupted() && attempt > 1) break;
+        link_.host.pause(std::int64_t{50} << attempt);
+        done = store_own("");
+    }
+    is_held_ = false;
+    return done || was_lost_ ? Result<Done>(Done{}) : at_side(Side::target, done.failure());
+}
+
+Result<Done> Lock::store_own(const std::string& holder) {
+    own_.holder = holder;
+    while (is_held_) {
+        const Time began = link_.host.now();
+        if (synced_) {
+            own_.progress.synced_us = std::max<std::int64_t>(link_.clock_at(clock_of_records(link_), *synced_), 1);
+            own_.progress.lag_us = microseconds_between(*synced_, began);
+        }
+        ++own_.sequence;
+        const auto is_stored = store(own_, may_protect_ && !holder.empty() && !link_.state(Side::target).is_target);
+        if (!is_stored) return is_stored.failure();
+        if (*is_stored) {
+            renewed_ = began;
+            failures_seen_ = link_.target_failures();
+            acknowledged_ = {own_.generation, own_.sequence};
+            return Done{};
+        }
+        // The record may have been changed by an attempt of this process whose response was lost.
+        const auto entries = link_.records.read();
+        const auto records = entries ? parse_records(*entries) : entries.failure();
+        if (!records) return records.failure();
+        const auto stored = std::ranges::find(*records, own_.key(), &Record::key);
+        is_held_ = stored != records->end() && stored->holder == wanted_.holder &&
+                   stored->generation == own_.generation &&
+                   std::pair(stored->generation, stored->sequence) >= acknowledged_;
+        if (is_held_) own_.context = stored->context;
+    }
+    was_lost_ = true;
+    return failed("another process has taken over the mirror");
+}
+
+Result<bool> Lock::store(Record& record, bool protects) {
+    const auto context = link_.records.store(record.key(), record.text(), record.context, wanted_.term, protects);
+    if (!context) return context.failure();
+    if (*context) record.context = **context;
+    return context->has_value();
+}
+
+Result<Done> Lock::store_persistently(Record& record) {
+    return link_.persist(Side::target, [&] {
+        const auto is_stored = store(record);
+        return is_stored ? Result<Done>(Done{}) : is_stored.failure();
+    });
+}
+
+Fence Lock::fence() const {
+    if (!link_.state(Side::target).is_target) return {wanted_.term, {}};
+    return {wanted_.term, link_.clock_at(Side::target, renewed_) + own_.lease_ms * 1000};
+}
+
+void Lock::set_synced(Time time) {
+    synced_ = own_.progress.is_incomplete ? time : std::max(synced_.value_or(time), time);
+    own_.progress.is_incomplete = false;
+    link_.status.synced = synced_;
+}
+
+void Lock::doubt_target() {
+    own_.progress.is_incomplete = own_.progress.needs_copy = true;
+    link_.status.synced.reset();
+    link_.publish();
+}
+
+void Lock::load_synced(const Record& record) {
+    const Progress& progress = record.progress;
+    const TableState& target = link_.state(Side::target);
+    const Time now = link_.host.now();
+    const std::int64_t lag_us =
+        std::max(link_.latest_clock_at(clock_of_records(link_), now) - progress.synced_us, progress.lag_us);
+    synced_ = progress.synced_us == 0 ? std::nullopt : std::optional(now - std::chrono::microseconds(lag_us));
+    const bool is_doubted = progress.is_incomplete || has_gone_back_ || progress.lost_nodes < target.lost_nodes;
+    link_.status.synced = is_doubted ? std::nullopt : synced_;
+    link_.status.is_level = false;
+    link_.publish();
+}
+
+}  // namespace ashlar::cli::mirror

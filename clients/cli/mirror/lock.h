@@ -1,0 +1,72 @@
+// Lets one process at a time mirror the keys of a share, and stores its progress.
+//
+// The holder rewrites its record with compare-and-set, so a process that has lost the lock cannot store a position. A
+// process takes the lock over when it has seen the record unchanged for a whole lease, so no clocks are compared.
+#pragma once
+
+#include <map>
+
+#include "mirror/record.h"
+
+namespace ashlar::cli::mirror {
+
+class Lock {
+public:
+    /// Decides, before the lock is taken, whether to go on with the record that this process would have.
+    using Admit = std::function<Result<Done>(const Record&)>;
+
+    /// `own` describes the link, the share and the lease. Its holder is the name of this process.
+    Lock(Link& link, Record own);
+
+    /// Waits until no other process mirrors any key of the share, takes the lock, and loads the progress. A new share
+    /// inherits the progress of one that contains it, and the stop of any that it overlaps.
+    Result<Done> acquire(const Admit& admit);
+    /// Stores the record if that is due, and fails if the lock was lost. Call this before each write.
+    Result<Done> renew();
+    /// The same with one attempt, whose failure is ignored if it may pass.
+    Result<Done> keep_alive();
+    /// Stores the record now.
+    Result<Done> save();
+    /// Stores the record and frees the lock, without retrying for long.
+    Result<Done> release();
+    bool was_lost() const { return was_lost_; }
+
+    /// The caller changes the progress and the stop. A position may be set once all changes before it are applied.
+    Record& record() { return own_; }
+    Fence fence() const;
+    /// The last recovery point, even if the target has lost data since.
+    std::optional<Time> synced() const { return synced_; }
+    void set_synced(Time time);
+    /// Makes the lag unknown until a new snapshot has ended.
+    void doubt_target();
+
+private:
+    /// One attempt. Returns false if the stored record has changed since it was read.
+    Result<bool> store(Record& record, bool protects = false);
+    /// The caller reads the records again to learn the outcome.
+    Result<Done> store_persistently(Record& record);
+    /// One attempt to rewrite the record of this process with this holder.
+    Result<Done> store_own(const std::string& holder);
+    bool is_due();
+    Result<std::vector<Record>> read_link();
+    Record inherit(const std::vector<Record>& records) const;
+    Result<Done> adopt(const Record& stored, const std::vector<Record>& records);
+    /// Pauses, or frees the rival's lock if its lease is over.
+    Result<Done> outwait(Record rival);
+    void load_synced(const Record& record);
+
+    Link& link_;
+    const Record wanted_;
+    Record own_;
+    std::optional<Time> synced_;
+    Time renewed_;                    ///< when the last successful write of the record began
+    std::int64_t failures_seen_ = 0;  ///< Link::target_failures() at that time
+    /// The generation and sequence of that write. An earlier record shows that the target has gone back in time.
+    std::pair<std::int64_t, std::int64_t> acknowledged_;
+    bool is_held_ = false, was_lost_ = false, has_seen_records_ = false, has_gone_back_ = false;
+    bool may_protect_ = false;  ///< No mirror of version 0.11.0 would be shut out.
+    /// For each rival's key, the context of its record and when that was first read.
+    std::map<std::string, std::pair<std::string, Time>> seen_;
+};
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,322 @@
+#include "mirror/mirror.h"
+
+#include "mirror/audit.h"
+#include "mirror/writer.h"
+#include "output/byte_text.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+constexpr std::int64_t first_delay_ms = 50, longest_delay_ms = 1000;
+/// While the target is full, the mirror looks this often for keys that it can remove ahead of the feed.
+constexpr std::chrono::seconds room_search_pause(30);
+
+Failure stop_failure(const Record& record) {
+    return needs_operator(
+        "the mirror has stopped, because the target may hold the last copy of some data. " + record.stop +
+        ". Add --compare to the command to list the keys. Then run it once with --copy-back to copy the " +
+        (record.stopped_for_removals ? "removed keys" : "lost keys and older values") +
+        " back to the source, or with --accept-loss " + record.stop_id + " to make the target equal to the source");
+}
+
+class Mirror {
+public:
+    Mirror(Link& link, const Plan& plan) : link_(link), plan_(plan), lock_(link, plan.own), writer_(link, lock_) {}
+
+    Result<Done> run() {
+        link_.term = plan_.own.term;
+        link_.keep_alive = [this] { return lock_.keep_alive(); };
+        Result<Done> done = link_.refresh(Side::source);
+        while (done) {
+            done = lock_.acquire([this](const Record& record) { return admit(record); });
+            const bool was_held = static_cast<bool>(done);
+            if (done) done = follow();
+            if (done || !was_held || !lock_.was_lost()) break;
+            done = Done{};
+        }
+        link_.keep_alive = [] { return Done{}; };
+        const auto released = lock_.release();
+        return done ? released : explained(done.failure());
+    }
+
+private:
+    using Phase = Status::Phase;
+    using Removes = Writer::Removes;
+
+    Progress& progress() { return lock_.record().progress; }
+    std::string new_stop_id() { return kit::hex(link_.host.new_request_id().substr(12)); }
+
+    /// Only a command that an operator has typed for this stop gets past it.
+    Result<Done> admit(const Record& record) {
+        if (record.stop.empty() && plan_.task == Task::accept_loss && !has_begun_)
+            return misused("the mirror has not stopped, so there is no loss to accept: run it without --accept-loss");
+        const bool decides =
+            plan_.task == Task::copy_back || (plan_.task == Task::accept_loss && plan_.accepted_stop == record.stop_id);
+        if (record.stop.empty() || (decides && !has_begun_)) return Done{};
+        link_.set_phase(Phase::stopped);
+        Failure why = stop_failure(record);
+        if (plan_.task == Task::accept_loss && !has_begun_)
+            why.sentence.insert(0, "the ID " + escape(plan_.accepted_stop) + " is wrong or has been used: ");
+        return why;
+    }
+
+    /// A refusal often has a cause that the tables' states show more clearly, such as a promotion.
+    Failure explained(const Failure& why) {
+        if (why.error_code == 0 || link_.host.is_interrupted()) return why;
+        if (const auto target = link_.target.read({}); target && target->state.is_promoted)
+            return promoted_target(link_.target.name);
+        const auto source = link_.source.read({});
+        return !source && source.failure().exit == Exit::conflict ? at_side(Side::source, source.failure()) : why;
+    }
+
+    Result<Done> follow() {
+        // Two mirrors in opposite directions may have started together. Each has stored its record by now.
+        if (auto checked = plan_.check_direction(); !checked) return checked;
+        if (auto fresh = refresh(); !fresh) return fresh;
+        const std::int32_t recoveries = link_.state(Side::source).recoveries;
+        if (!progress().recoveries && link_.state(Side::source).is_reported) progress().recoveries = recoveries;
+        const bool is_first = !std::exchange(has_begun_, true);
+        accepted_recoveries_ = is_first && plan_.task == Task::accept_loss ? std::optional(recoveries) : std::nullopt;
+        has_snapshot_begun_ = false;
+        if (accepted_recoveries_) {
+            // A supervisor that repeats this command line must not accept whatever is lost by then.
+            lock_.record().stop_id = new_stop_id();
+            if (auto saved = lock_.save(); !saved) return saved;
+        }
+        if (is_first && !link_.state(Side::target).is_target)
+            link_.host.remark(
+                "(the target cannot refuse other writers or a forgotten mirror until all its nodes and "
+                "mirrors run version 0.12.0 or later)");
+        if (is_first && plan_.task == Task::copy_back) {
+            const auto copied = copy_back(link_, lock_, lock_.record().stopped_for_removals);
+            if (!copied && !link_.check_clocks()) return failed("cannot copy back " + copied.failure().sentence);
+            if (!copied) return copied.failure();
+            link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
+        }
+        // A check follows the feed first, which explains the removals whose tombstones have been purged.
+        if (plan_.task == Task::check && progress().position) progress().needs_copy = true;
+        position_ = plan_.task > Task::check ? std::nullopt : progress().position;
+        may_wait_ = false;
+        caught_up_pages_ = 0;
+        for (std::int64_t delay_ms = first_delay_ms; !is_finished();) {
+            if (link_.host.is_interrupted()) return failed("interrupted");
+            const auto done = step();
+            if (!done && !may_pass(done.failure())) return done;
+            note_clocks();
+            const auto problem = done ? link_.check_clocks() : done;
+            link_.status.delay = problem ? "" : problem.failure().sentence;
+            link_.publish();
+            link_.status.is_level = link_.status.is_level && is_finished();
+            delay_ms = done ? first_delay_ms : std::min(2 * delay_ms, longest_delay_ms);
+            if (!done) link_.host.pause(delay_ms);
+            if (auto alive = lock_.keep_alive(); !alive) return alive;
+        }
+        return Done{};
+    }
+
+    /// A second page usually shows that nothing is left, so that the last report has a lag of zero.
+    bool is_finished() const {
+        return plan_.task != Task::follow && caught_up_pages_ > (link_.status.is_level ? 0 : 1);
+    }
+
+    Result<Done> refresh() {
+        if (auto fresh = link_.refresh(Side::target); !fresh) return fresh;
+        if (const std::int32_t lost = link_.state(Side::target).lost_nodes; progress().lost_nodes < lost) {
+            progress().lost_nodes = lost;
+            lock_.doubt_target();
+        }
+        return link_.refresh(Side::source);
+    }
+
+    /// A node with a fast clock may have dropped values for good, or have hidden them from the feed.
+    void note_clocks() {
+        if (link_.check_clocks()) return;
+        link_.source.try_another_node();
+        link_.target.try_another_node();
+        if (!progress().has_expiries) return;
+        progress().needs_copy = true;
+        if (link_.skew_us() > clock_tolerance_us) lock_.doubt_target();
+    }
+
+    /// Fetches and applies one page. After a failure, the same page is fetched again.
+    Result<Done> step() {
+        link_.trust_clocks();
+        const bool waits = std::exchange(may_wait_, false);
+        const Time began = link_.host.now();
+        auto page = link_.feed.next(position_, waits ? plan_.wait_ms : 0);
+        const bool is_in_snapshot =
+            page && (page->snapshot_begins || page->snapshot_ends || page->__isset.snapshot_milli);
+        if (page && waits && page->changes.empty() && !is_in_snapshot) return Done{};
+        link_.publish();
+        // An idle mirror must also notice a promotion, and a target that is gone.
+        if (auto fresh = page ? refresh() : link_.refresh(Side::target); !fresh) return fresh;
+        if (!page) return give_up_position(page.failure());
+        if (std::ranges::any_of(page->changes, has_expiry)) progress().has_expiries = true;
+        if (auto clocks = link_.check_clocks(); !clocks && progress().has_expiries) return clocks;
+
+        const bool was_empty = page->changes.empty();
+        link_.status.unreachable = page->unreachable;
+        link_.status.snapshot_milli = page->snapshot_ends ? 1000 : page->snapshot_milli;
+        if (auto safe = check_source(page->snapshot_begins); !safe) return safe;
+        link_.set_phase(is_in_snapshot ? Phase::snapshot : Phase::following);
+        if (auto applied = apply(std::move(page->changes), is_in_snapshot); !applied) return applied;
+        if (page->snapshot_ends)
+            if (auto ended = end_snapshot(); !ended) return ended;
+        has_snapshot_begun_ = has_snapshot_begun_ || page->snapshot_begins;
+        progress().position = position_ = page->position;
+        if (auto held = lock_.renew(); !held) return held;
+        note_clocks();
+        if (!is_in_snapshot && !waits) note_progress(*page, began, was_empty);
+        return Done{};
+    }
+
+    /// A source that was restored from copies of its disks rejects the position, although it is still the same table.
+    Result<Done> give_up_position(const Failure& why) {
+        if (why.error_code != client::api.ERROR_CONFLICT || !position_) return at_side(Side::source, why);
+        if (auto same = link_.refresh(Side::source); !same) return same;
+        position_.reset();
+        progress().may_replace = false;
+        accepted_recoveries_.reset();
+        has_gone_back_ = true;
+        return Done{};
+    }
+
+    /// Only a call that did not wait proves that no write before it is missing.
+    void note_progress(const thrift::ChangesResponse& page, Time began, bool was_empty) {
+        if (progress().needs_copy) {
+            // The feed has vouched for everything up to here, so the audit has little to judge.
+            if (!page.caught_up || (progress().has_expiries && !link_.check_clocks())) return;
+            progress().needs_copy = false;
+            progress().position = position_ = std::nullopt;
+            return;
+        }
+        if (page.caught_up) {
+            lock_.set_synced(began);
+            link_.status.is_level = was_empty;
+            may_wait_ = plan_.task == Task::follow;
+            ++caught_up_pages_;
+        } else if (page.unreachable == 0 && page.lag_us > 0) {
+            lock_.set_synced(began - std::chrono::microseconds(page.lag_us));
+        }
+    }
+
+    /// Whether an operator has allowed the present snapshot to destroy whatever the source lacks.
+    bool has_consent() { return accepted_recoveries_ || progress().may_replace; }
+
+    /// Audits the target before a snapshot, and after a recovery of the source.
+    Result<Done> check_source(bool snapshot_begins) {
+        const std::int32_t recoveries = link_.state(Side::source).recoveries;
+        const bool has_recovered = recoveries > progress().recoveries.value_or(recoveries);
+        // Consent does not extend to a loss that happens after it was given.
+        if (accepted_recoveries_ && (recoveries > *accepted_recoveries_ || (snapshot_begins && has_snapshot_begun_)))
+            accepted_recoveries_.reset();
+        if (has_recovered || (snapshot_begins && position_)) progress().may_replace = false;
+        if (has_consent() || (!snapshot_begins && !has_recovered)) return Done{};
+
+        const auto findings = audit(link_, lock_);
+        if (!findings) return findings.failure();
+        const Record& record = lock_.record();
+        const bool has_lost_data = has_recovered || has_gone_back_ || findings->show_loss() ||
+                                   (!record.stop.empty() && !record.stopped_for_removals);
+        const bool is_rewritten = has_lost_data && findings->count(Difference::rewritten) != 0;
+        // A source that has gone back in time can show an old tombstone in place of a later value.
+        const bool is_removal_suspect = (has_recovered || has_gone_back_) && findings->count(Difference::removed) != 0;
+        if (findings->show_loss() || is_rewritten || is_removal_suspect || findings->has_many_removals())
+            return stop(*findings, has_recovered, has_lost_data);
+        if (has_recovered) progress().recoveries = recoveries;
+        has_gone_back_ = false;
+        return Done{};
+    }
+
+    Failure stop(const Findings& findings, bool has_recovered, bool has_lost_data) {
+        Record& record = lock_.record();
+        record.stop =
+            (has_recovered ? "The source has recovered from a lost majority. " : "") + findings.text(has_lost_data);
+        record.stop_id = new_stop_id();
+        record.stopped_for_removals =
+            !findings.show_loss() && !(has_lost_data && findings.count(Difference::rewritten) != 0);
+        link_.set_phase(Phase::stopped);
+        if (auto saved = lock_.save(); !saved) return saved.failure();
+        if (plan_.task != Task::copy_back || record.stopped_for_removals) return stop_failure(record);
+        return needs_operator(
+            "the mirror stays stopped, because some keys have changed at the source and were not "
+            "copied back. " +
+            record.stop +
+            ". List them with --compare, and export the target if you need their values. Then run "
+            "the command once with --accept-loss " +
+            record.stop_id);
+    }
+
+    /// Stops the mirror instead of removing a key of which the source has no trace.
+    Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
+        const auto unexplained = writer_.apply(
+            std::move(changes), shows_removals && !has_consent() ? Removes::only_explained : Removes::any);
+        if (!unexplained) return unexplained.failure();
+        if (!*unexplained) return Done{};
+        auto findings = audit(link_, lock_);
+        if (!findings) return findings.failure();
+        if (findings->count(Difference::lost) == 0) findings->add(Difference::lost, **unexplained);
+        return stop(*findings, false, true);
+    }
+
+    Result<Done> apply(std::vector<Entry> changes, bool is_in_snapshot) {
+        // Outside of snapshots the change logs have no gaps, so they explain a removal whose tombstone has been purged.
+        // The feed of a serial table does not show tombstones, but it delivers only keys that were written.
+        const auto applied =
+            write(std::move(changes), is_in_snapshot && link_.source.kind != client::TableKind::serial);
+        const bool is_full = !applied && applied.failure().error_code == client::api.ERROR_NO_SPACE;
+        if (!is_full || link_.host.now() < next_room_search_) return applied;
+        // The removals that would make room may be behind this page.
+        const auto removed = remove_strays();
+        next_room_search_ = link_.host.now() + room_search_pause;
+        return removed ? applied : removed;
+    }
+
+    Result<Done> end_snapshot() {
+        if (auto removed = remove_strays(); !removed) return removed;
+        if (accepted_recoveries_) progress().recoveries = std::max(progress().recoveries, accepted_recoveries_);
+        accepted_recoveries_.reset();
+        progress().may_replace = false;
+        lock_.record().stop.clear();
+        lock_.record().stop_id.clear();
+        lock_.record().stopped_for_removals = false;
+        return Done{};
+    }
+
+    /// Removes the keys of the share that the source does not have. Asking the source for each key takes no memory, and
+    /// works for a snapshot that an earlier process began.
+    Result<Done> remove_strays() {
+        link_.set_phase(Phase::removing);
+        return link_.each_page(Side::target, [this](const std::vector<std::string>& keys) -> Result<Done> {
+            auto found = link_.read(Side::source, keys);
+            if (!found) return found.failure();
+            if (auto safe = check_source(false); !safe) return safe;
+            std::erase_if(*found, [](const Entry& entry) { return !entry.values.empty(); });
+            return write(std::move(*found),
+                         link_.source.kind != client::TableKind::serial || link_.state(Side::source).is_reported);
+        });
+    }
+
+    Link& link_;
+    const Plan& plan_;
+    Lock lock_;
+    Writer writer_;
+    std::optional<std::string> position_;
+    bool has_begun_ = false;  ///< The lock has been taken at least once.
+    bool has_snapshot_begun_ = false;
+    bool has_gone_back_ = false;  ///< The source has rejected the position, and no audit has passed since.
+    bool may_wait_ = false;
+    int caught_up_pages_ = 0;
+    /// The source's recoveries when --accept-loss began, for as long as that consent lasts. It is never stored, so an
+    /// interrupted run leaves the mirror stopped.
+    std::optional<std::int32_t> accepted_recoveries_;
+    Time next_room_search_;
+};
+
+}  // namespace
+
+Result<Done> run_mirror(Link& link, const Plan& plan) {
+    return Mirror(link, plan).run();
+}
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,122 @@
+// Everything that a mirror's decisions use of the two clusters and of its own machine.
+//
+// The command implements these interfaces with real connections, and tests/unit/cli/mirror_model.h with a seeded model.
+// Each call is one attempt. The callers decide about retries.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "connection/library.h"
+#include "follow/share.h"
+
+namespace ashlar::cli::mirror {
+
+using follow::Share;
+using Time = client::Clock::time_point;
+using Entry = thrift::ScanEntry;
+using Versions = std::vector<thrift::VersionValue>;
+
+struct TableState : thrift::MirrorState {
+    /// False for a node before version 0.12.0. Only the clock is set then, and it is that of the mirror's machine.
+    bool is_reported = false;
+};
+
+struct Reading {
+    std::vector<Entry> entries;  ///< in the order of the keys
+    TableState state;
+};
+
+struct KeyPage {
+    std::vector<std::string> keys;
+    std::optional<std::string> next;
+};
+
+/// Lets the target refuse the writes of a mirror that has been superseded.
+struct Fence {
+    std::int32_t term = 0;
+    /// The end of the lease by the target's clock. It is set if the table is a mirror target.
+    std::optional<std::int64_t> until_us;
+};
+
+using Outcomes = std::vector<Result<Done>>;
+
+/// The source or the target. Its calls fail if the name has come to stand for another table.
+class Table {
+public:
+    virtual ~Table() = default;
+
+    /// Reads up to `batch_max` keys from a strict quorum. Without keys, it returns only the state.
+    virtual Result<Reading> read(std::span<const std::string> keys) = 0;
+    virtual Result<KeyPage> list(const std::optional<std::string>& page) = 0;
+    /// Replaces what the context of each entry has seen with its values. An outcome of ERROR_CONFLICT means that the
+    /// key must be read again. Without a fence, the writes are those of an ordinary client.
+    virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                                   const std::string& request_id) = 0;
+    virtual void try_another_node() = 0;
+
+    std::string name;
+    client::TableKind kind = client::TableKind::unknown;
+    std::size_t batch_max = 1;
+};
+
+class Feed {
+public:
+    virtual ~Feed() = default;
+
+    /// Returns the page after a position, or the beginning of a snapshot if there is none.
+    virtual Result<thrift::ChangesResponse> next(const std::optional<std::string>& position, std::int32_t wait_ms) = 0;
+    virtual bool is_in_share(const std::string& key) const = 0;
+};
+
+/// The records of the mirrors into the target, as keys of a serial table.
+class RecordStore {
+public:
+    virtual ~RecordStore() = default;
+
+    virtual Result<std::vector<Entry>> read() = 0;
+    /// Returns the new context, or nothing if the key no longer has the `expected` one. `protects` asks the cluster to
+    /// make the table a mirror target first.
+    virtual Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
+                                                     const std::string& expected, std::int32_t term, bool protects) = 0;
+};
+
+struct Status {
+    enum class Phase : std::uint8_t { starting, waiting, auditing, snapshot, removing, following, stopped };
+
+    const std::string& problem() const { return retrying.empty() ? delay : retrying; }
+
+    Phase phase = Phase::starting;
+    std::string holder;    ///< while waiting: the process that has the lock
+    std::string retrying;  ///< why the current request is being retried, or empty
+    std::string delay;     ///< why the last page could not be fetched or applied, or empty
+    /// The recovery point: the target has all writes that the source had acknowledged at this time.
+    std::optional<Time> synced;
+    bool is_level = false;  ///< At that time, the source had nothing that was not already at the target.
+    std::int32_t snapshot_milli = 0, unreachable = 0;
+    std::int64_t written = 0, removed = 0, unchanged = 0;  ///< keys, since the process started
+};
+
+/// The process in which the mirror runs.
+class Host {
+public:
+    virtual ~Host() = default;
+
+    virtual Time now() = 0;
+    /// Sleeps for about this long, unless it is interrupted.
+    virtual void pause(std::int64_t ms) = 0;
+    virtual bool is_interrupted() = 0;
+    virtual std::string new_request_id() = 0;
+    virtual void report(const Status& status) = 0;
+    virtual void remark(const std::string& text) = 0;
+};
+
+struct Ports {
+    Table& source;
+    Table& target;
+    Feed& feed;
+    RecordStore& records;
+    Host& host;
+};
+
+}  // namespace ashlar::cli::mirror

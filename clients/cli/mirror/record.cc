@@ -1,0 +1,147 @@
+#include "mirror/record.h"
+
+#include "kit/table_settings.h"
+#include "output/byte_text.h"
+#include "output/json_output.h"
+#include "server/mirrors/table_lag.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// The members after "synced_us" are missing in a record of version 0.11.0.
+std::optional<Record> parse_record(const Entry& entry) try {
+    const boost::json::object object = boost::json::parse(entry.values.front().value).as_object();
+    const auto number = [&object](const char* name, std::int64_t most = std::int64_t{1} << 52) {
+        return object.contains(name) ? std::clamp<std::int64_t>(object.at(name).as_int64(), 0, most) : 0;
+    };
+    const auto small = [&number](const char* name) { return static_cast<std::int32_t>(number(name, INT32_MAX)); };
+    const auto flag = [&object](const char* name) { return object.contains(name) && object.at(name).as_bool(); };
+    const auto share = Share::parse(text_in(object, "share"));
+    if (!share || object.at("schema") != json_schema) return std::nullopt;
+    Record out;
+    out.table = text_in(object, "table");
+    out.share = *share;
+    out.source = text_in(object, "source");
+    out.target = text_in(object, "target");
+    out.upstream = boost::json::value_to<std::vector<std::string>>(object.at("upstream"));
+    out.holder = text_in(object, "holder");
+    out.lease_ms = number("lease_ms", 3'600'000);
+    out.progress.synced_us = number("synced_us");
+    out.term = small("term");
+    out.is_forced = flag("forced");
+    out.generation = number("generation");
+    out.sequence = number("sequence");
+    out.stop = text_in(object, "stop");
+    out.stop_id = text_in(object, "stop_id");
+    out.stopped_for_removals = flag("stopped_for_removals");
+    out.progress.started_us = number("started_us");
+    out.progress.lag_us = number("lag_us");
+    out.progress.is_incomplete = flag("incomplete");
+    out.progress.needs_copy = flag("needs_copy");
+    out.progress.has_expiries = flag("has_expiries") || out.generation == 0;
+    out.progress.may_replace = flag("may_replace");
+    out.progress.lost_nodes = small("lost_nodes");
+    if (object.contains("recoveries")) out.progress.recoveries = small("recoveries");
+    out.context = entry.context;
+    if (object.contains("position")) {
+        out.progress.position = from_base64(text_in(object, "position"));
+        if (out.progress.position.value_or("").empty()) return std::nullopt;
+    }
+    return out.key() == entry.key ? std::optional(out) : std::nullopt;
+} catch (const std::exception&) {
+    return std::nullopt;  // Boost.JSON throws for a member that is missing or has another type
+}
+
+}  // namespace
+
+std::string Record::text() const {
+    auto out = json_document();
+    out["table"] = table;
+    out["share"] = share.text();
+    out["source"] = source;
+    out["target"] = target;
+    out["upstream"] = boost::json::value_from(upstream);
+    out["holder"] = holder;
+    out["lease_ms"] = lease_ms;
+    out["synced_us"] = progress.synced_us;
+    out["term"] = term;
+    out["forced"] = is_forced;
+    out["generation"] = generation;
+    out["sequence"] = sequence;
+    out["stop"] = stop;
+    out["stop_id"] = stop_id;
+    out["stopped_for_removals"] = stopped_for_removals;
+    out["started_us"] = progress.started_us;
+    out["lag_us"] = progress.lag_us;
+    out["incomplete"] = progress.is_incomplete;
+    out["needs_copy"] = progress.needs_copy;
+    out["has_expiries"] = progress.has_expiries;
+    out["may_replace"] = progress.may_replace;
+    out["lost_nodes"] = progress.lost_nodes;
+    if (progress.recoveries) out["recoveries"] = *progress.recoveries;
+    if (progress.position) out["position"] = to_base64(*progress.position);
+    return boost::json::serialize(out);
+}
+
+Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries) {
+    std::vector<Record> out;
+    for (const Entry& entry : entries) {
+        auto record = parse_record(entry);
+        if (!record)
+            return needs_operator("the key " + escape(entry.key) + " of table " +
+                                  std::string(kit::mirror_records_table) +
+                                  " is damaged, or was written by a later version. Remove the key, run `ashlar table "
+                                  "demote` for the table that it names, and start that mirror again");
+        out.push_back(std::move(*record));
+    }
+    return out;
+}
+
+Result<std::vector<Record>> read_records(Link& link) {
+    Result<std::vector<Entry>> entries = std::vector<Entry>();
+    const auto done = link.persist(Side::target, [&] {
+        entries = link.records.read();
+        return entries ? Result<Done>(Done{}) : entries.failure();
+    });
+    if (!done) return done.failure();
+    auto records = parse_records(*entries);
+    return records ? records : at_side(Side::target, records.failure());
+}
+
+std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target) {
+    std::vector<mirrors::ShareProgress> shares;
+    for (const Record& record : records) {
+        auto share = mirrors::parse_progress(record.text());
+        if (!share) return std::nullopt;
+        if (share->lost_nodes < target.lost_nodes) share->synced.reset();
+        shares.push_back(std::move(*share));
+    }
+    const auto lag = mirrors::lag_of_shares(shares, WallTime{target.clock_us}, Instant{}).lag;
+    return lag ? std::optional(lag->us) : std::nullopt;
+}
+
+Result<Done> check_same_link(const std::vector<Record>& records, const Record& own, const TableState& target) {
+    for (const Record& record : records) {
+        const bool is_same_target = record.target == own.target;
+        if (is_same_target && (record.source == own.source || record.is_void(target))) continue;
+        // A demoted table may have taken the name of an earlier target.
+        if (!is_same_target && record.is_void(target) && target.term != 0) continue;
+        const std::string name = escape(own.table);
+        const std::string steps = target.is_target
+                                      ? "`ashlar table promote " + name + "` and `ashlar table demote " + name + "`"
+                                      : forget_command(own.table);
+        return needs_operator("the target table " + name +
+                              (is_same_target
+                                   ? " is a mirror of another table, or its source was dropped and created again"
+                                   : " was dropped or replaced after it was mirrored") +
+                              ". To start a new mirror, which replaces the contents of the target table, run " + steps +
+                              " at the target");
+    }
+    return Done{};
+}
+
+std::string forget_command(const std::string& table) {
+    return "`ashlar remove " + escape(table) + "/ --prefix --yes -t " + std::string(kit::mirror_records_table) + "`";
+}
+
+}  // namespace ashlar::cli::mirror

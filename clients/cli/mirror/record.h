@@ -1,0 +1,60 @@
+// The record in which a mirror keeps its lock and its progress: a JSON value in a serial table of the target. The
+// target's nodes read it too, for the lag metric (server/mirrors/table_lag.h).
+#pragma once
+
+#include "mirror/link.h"
+
+namespace ashlar::cli::mirror {
+
+/// How far the keys of a share have been mirrored. A share that is split passes this on to its parts.
+struct Progress {
+    std::optional<std::string> position;
+    std::int64_t started_us = 0;             ///< when the first snapshot began, by the target's clock
+    std::int64_t synced_us = 0;              ///< the last recovery point by the target's clock, or 0
+    std::int64_t lag_us = 0;                 ///< the age of that point when the record was stored
+    bool is_incomplete = false;              ///< The target may have lost data since then.
+    bool needs_copy = false;                 ///< A new snapshot is due once the feed has caught up.
+    bool has_expiries = false;               ///< A value with a TTL has been seen.
+    bool may_replace = false;                ///< The first snapshot needs no audit, because of --force.
+    std::optional<std::int32_t> recoveries;  ///< of the source, at the last audit
+    std::int32_t lost_nodes = 0;             ///< of the target, when that was last looked at
+};
+
+struct Record {
+    /// Such as "carts/3/8".
+    std::string key() const { return table + "/" + share.text(); }
+    std::string text() const;
+    /// Whether the target has been promoted since the record was written.
+    bool is_void(const TableState& target_state) const { return target_state.is_reported && term != target_state.term; }
+
+    std::string table;  ///< the name of the target
+    Share share;
+    std::string source, target;         ///< the IDs of the cluster and of the table
+    std::vector<std::string> upstream;  ///< the tables of which the source is itself a mirror
+    std::int32_t term = 0;
+    bool is_forced = false;  ///< The mirror began with --force, which also covers the shares that begin later.
+
+    std::string holder;           ///< the process that has the lock, or empty
+    std::int64_t lease_ms = 0;    ///< The holder rewrites the record several times within this interval.
+    std::int64_t generation = 0;  ///< orders the takeovers of all shares; 0 in a record of version 0.11.0
+    std::int64_t sequence = 0;    ///< counts the writes within a generation
+    Progress progress;
+    std::string stop;                   ///< why the mirror waits for an operator, or empty
+    std::string stop_id;                ///< names that stop in --accept-loss, and is valid for one attempt
+    bool stopped_for_removals = false;  ///< The only reason is the number of removed keys.
+
+    std::string context;  ///< of the stored value, or empty if there is none
+};
+
+/// Fails if one of them is damaged.
+Result<std::vector<Record>> parse_records(const std::vector<Entry>& entries);
+/// Returns the records of the link's target, including void ones.
+Result<std::vector<Record>> read_records(Link& link);
+/// Returns the age of the table's recovery point, or nothing if some keys have none.
+std::optional<std::int64_t> lag_us_of(const std::vector<Record>& records, const TableState& target);
+/// Fails if a record belongs to a mirror between other tables than those of `own`.
+Result<Done> check_same_link(const std::vector<Record>& records, const Record& own, const TableState& target);
+/// Returns the command that makes a cluster of any version forget that a table is a mirror.
+std::string forget_command(const std::string& table);
+
+}  // namespace ashlar::cli::mirror

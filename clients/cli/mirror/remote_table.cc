@@ -1,0 +1,227 @@
+#include "mirror/remote_table.h"
+
+#include <numeric>
+
+#include "client/pages.h"
+#include "import/batch.h"
+#include "kit/table_settings.h"
+#include "mirror/link.h"
+#include "mirror/remote_writes.h"
+#include "output/byte_text.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+constexpr std::int32_t api_version_of_states = 10;
+/// A little less than a node accepts in one operation of a mirror.
+constexpr std::size_t whole_crdt_bytes_max = 4'000'000;
+
+/// Every causal context names its table and its resolver (see client_context.h in the kernel), so each read proves
+/// which table it came from.
+std::string table_id_in(const std::string& context) {
+    return context.size() < 9 ? "" : context.substr(1, 4);
+}
+
+std::string table_id_in(const thrift::MirrorState& state) {
+    std::string out;
+    for (int shift = 0; shift < 32; shift += 8) out.push_back(static_cast<char>(state.table_id >> shift));
+    return out;
+}
+
+TableState state_in(const thrift::MultiGetResponse& response) {
+    TableState out;
+    static_cast<thrift::MirrorState&>(out) = response.mirror;
+    out.is_reported = response.__isset.mirror;
+    if (!out.is_reported) out.clock_us = import::now_us();
+    return out;
+}
+
+}  // namespace
+
+RemoteTable::RemoteTable(Session& session, std::string table, thrift::RequestOptions options)
+    : session(session), options(std::move(options)) {
+    name = std::move(table);
+    thrift::Consistency& consistency = this->options.consistency;
+    if (consistency.level == client::api.LEVEL_TABLE_DEFAULT) consistency.level = client::api.LEVEL_QUORUM;
+    consistency.__set_owners_only(true);
+    this->options.__isset.consistency = true;
+    this->options.__set_timeout_ms(static_cast<std::int32_t>(session.data_route.timeout_ms));
+}
+
+Result<Done> RemoteTable::greet() {
+    const auto hello = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::hello);
+    if (!hello) return hello.failure();
+    if (hello->epoch == 0 || hello->cluster_id.empty())
+        return failed("the node has not joined a cluster, or is too old to report the cluster's ID");
+    cluster_id_ = hello->cluster_id;
+    session.data.stay_in_cluster(cluster_id_);
+    reports_state_ = hello->api_version >= api_version_of_states;
+    const std::int32_t entry_bytes = std::clamp(hello->entry_bytes_max, 0, 1 << 30);
+    const std::int32_t fitting = hello->frame_bytes_max / (entry_bytes + 4096);
+    entry_bytes_max_ = static_cast<std::size_t>(entry_bytes);
+    frame_bytes_max_ = static_cast<std::size_t>(std::max(hello->frame_bytes_max, 0));
+    batch_max = static_cast<std::size_t>(std::max(std::min({fitting, hello->batch_max, 1000}), 1));
+    return Done{};
+}
+
+Result<Done> RemoteTable::identify() {
+    thrift::GetRequest request;
+    request.__set_table(name);
+    request.__set_key(probe_key());
+    request.__set_options(options);
+    const auto found = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::get, request);
+    if (!found) return found.failure();
+    table_id_ = table_id_in(found->context);
+    if (table_id_.empty()) return failed("the node's response does not identify table " + escape(name));
+    id = cluster_id_ + ":" + kit::hex(table_id_);
+    resolver_tag = found->context.substr(5, 4);
+    using client::TableKind;
+    kind = found->serial ? TableKind::serial : found->latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
+    return Done{};
+}
+
+Failure RemoteTable::replaced() const {
+    return needs_operator("table " + escape(name) + " was dropped and created again, or replaced by another");
+}
+
+Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string> keys) {
+    thrift::MultiGetRequest request;
+    request.__set_table(name);
+    request.__set_options(options);
+    request.options.__set_follower(true);
+    request.keys = std::move(keys);
+    auto answer = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::multi_get, request);
+    if (!answer) return answer;
+    if (answer->items.size() != request.keys.size())
+        return failed("the node returned a different number of keys than requested");
+    reports_state_ = answer->__isset.mirror;
+    if (reports_state_ && table_id_in(answer->mirror) != table_id_) return replaced();
+    return answer;
+}
+
+/// An older node identifies the table only in the context of a key.
+Result<Reading> RemoteTable::read_state() {
+    if (reports_state_) {
+        const auto answer = multi_get({});
+        if (answer && reports_state_) return Reading{{}, state_in(*answer)};
+        if (!answer && answer.failure().error_code != client::api.ERROR_INVALID_REQUEST) return answer.failure();
+    }
+    const std::string key = probe_key();
+    auto reading = read({&key, 1});
+    if (reading) reading->entries.clear();
+    return reading;
+}
+
+Result<Reading> RemoteTable::read(std::span<const std::string> keys) {
+    if (keys.empty()) return read_state();
+    Reading out{std::vector<Entry>(keys.size()), {}};
+    std::vector<std::size_t> open(keys.size());
+    std::iota(open.begin(), open.end(), std::size_t{0});
+    // The keys that did not fit into a response are asked for again, for as long as that makes progress.
+    while (!open.empty()) {
+        std::vector<std::string> asked;
+        for (const std::size_t index : open) asked.push_back(keys[index]);
+        auto answer = multi_get(std::move(asked));
+        if (!answer) return answer.failure();
+        out.state = state_in(*answer);
+        std::vector<std::size_t> again;
+        for (std::size_t i = 0; i < open.size(); ++i) {
+            thrift::MultiGetItem& item = answer->items[i];
+            if (item.status != client::api.STATUS_OK) {
+                again.push_back(open[i]);
+                const Failure why = failure_of_item(item);
+                if (!may_pass(why) || again.size() == open.size()) return why;
+                continue;
+            }
+            if (table_id_in(item.context) != table_id_) return replaced();
+            Entry& entry = out.entries[open[i]];
+            entry.key = keys[open[i]];
+            entry.values = std::move(item.values);
+            entry.context = std::move(item.context);
+        }
+        open = std::move(again);
+    }
+    return out;
+}
+
+Result<KeyPage> RemoteTable::list(const std::string& prefix, const std::optional<std::string>& page) {
+    client::Pages pages(name, {.prefix = prefix}, {.keys_only = true});
+    pages.request.__set_options(options);
+    pages.request.options.__set_follower(true);
+    if (page) pages.request.__set_page(*page);
+    auto answer = session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::scan, pages.request);
+    if (!answer) return answer.failure();
+    if (const auto advanced = pages.advance(*answer); !advanced) return failed(advanced.error().detail);
+    KeyPage out;
+    for (Entry& entry : answer->entries) out.keys.push_back(std::move(entry.key));
+    if (pages.has_more()) out.next = pages.request.page;
+    return out;
+}
+
+Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                                    const std::string& request_id) {
+    WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
+    rules.options.__isset.mirror_term = false;
+    if (fence) rules.options.__set_mirror_term(fence->term);
+    if (fence && fence->until_us) {
+        rules.options.__set_mirror_until_us(*fence->until_us);
+        // Only a cluster whose nodes all know the operation `replace` has mirror targets.
+        rules.replacement_bytes_max = std::min(frame_bytes_max_ / 2, whole_crdt_bytes_max);
+    }
+    return write_entries(session, rules, entries);
+}
+
+RemoteRecords::RemoteRecords(Session& session, std::string target)
+    : table(session, std::string(kit::mirror_records_table), {}), prefix_(target.empty() ? "" : target + "/") {}
+
+Result<std::vector<Entry>> RemoteRecords::read() {
+    std::vector<Entry> out;
+    if (table.id.empty()) {
+        auto found = table.greet();
+        if (found) found = table.identify();
+        if (!found && found.failure().error_code == client::api.ERROR_NOT_FOUND) return out;
+        if (!found) return found.failure();
+    }
+    std::optional<std::string> next;
+    do {
+        // A scan may show a write that never takes effect, so it provides only the keys.
+        auto page = table.list(prefix_, next);
+        if (!page) return page.failure();
+        for (std::span rest(page->keys); !rest.empty(); rest = rest.subspan(std::min(rest.size(), table.batch_max))) {
+            auto reading = table.read(rest.first(std::min(rest.size(), table.batch_max)));
+            if (!reading) return reading.failure();
+            for (Entry& entry : reading->entries)
+                if (!entry.values.empty()) out.push_back(std::move(entry));
+        }
+        next = std::move(page->next);
+    } while (next);
+    return out;
+}
+
+Result<std::optional<std::string>> RemoteRecords::store(const std::string& key, const std::string& value,
+                                                        const std::string& expected, std::int32_t term, bool protects) {
+    thrift::PutIfRequest request;
+    request.__set_table(table.name);
+    request.__set_key(key);
+    request.__set_value(value);
+    request.__set_expected(expected);
+    request.__set_ttl_s(0);
+    request.__set_only_serial(true);
+    request.__set_options(table.options);
+    request.options.__set_mirror_term(term);
+    if (protects) request.options.__set_mirror_protects(true);
+    const auto answer = table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::put_if, request);
+    if (!answer) return answer.failure();
+    return answer->stored ? std::optional(answer->context) : std::nullopt;
+}
+
+Result<Done> RemoteRecords::remove(const std::string& key) {
+    thrift::RemoveRequest request;
+    request.__set_table(table.name);
+    request.__set_key(key);
+    request.__set_options(table.options);
+    const auto answer = table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::remove, request, retrying());
+    return answer ? Result<Done>(Done{}) : answer.failure();
+}
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,64 @@
+// A table of a real cluster that a mirror reads or writes. Its calls fail if the name or the addresses lead to another
+// table than the one that was identified.
+#pragma once
+
+#include "connection/session.h"
+#include "mirror/ports.h"
+
+namespace ashlar::cli::mirror {
+
+class RemoteTable final : public Table {
+public:
+    /// All requests use a strict quorum, at the level of `options` if it has one.
+    RemoteTable(Session& session, std::string table, thrift::RequestOptions options);
+
+    /// Learns the cluster's ID and limits.
+    Result<Done> greet();
+    /// Finds out which table the name stands for. Call greet() first.
+    Result<Done> identify();
+
+    Result<Reading> read(std::span<const std::string> keys) override;
+    Result<KeyPage> list(const std::optional<std::string>& page) override { return list("", page); }
+    Result<KeyPage> list(const std::string& prefix, const std::optional<std::string>& page);
+    Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
+                           const std::string& request_id) override;
+    void try_another_node() override { session.data.move_on(); }
+
+    Session& session;
+    thrift::RequestOptions options;
+    std::string id;            ///< the IDs of the cluster and of the table, which no other table ever has
+    std::string resolver_tag;  ///< equal for tables with the same conflict resolver
+    bool holds_crdts = true;   ///< If false, a CRDT is stored as its text.
+
+private:
+    Result<thrift::MultiGetResponse> multi_get(std::vector<std::string> keys);
+    Result<Reading> read_state();
+    Failure replaced() const;
+    /// Returns a key whose value does not matter. It differs each time, in case its replicas are down.
+    std::string probe_key() { return "-" + std::to_string(probes_++); }
+
+    std::string cluster_id_;
+    std::string table_id_;  ///< as the table's causal contexts contain it
+    std::size_t entry_bytes_max_ = 0, frame_bytes_max_ = 0;
+    bool reports_state_ = false;  ///< The node that responded last is of version 0.12.0 or later.
+    std::uint32_t probes_ = 0;
+};
+
+/// The records of the mirrors into one table, or into all tables if the name is empty. There are none while the table
+/// of the records does not exist.
+class RemoteRecords final : public RecordStore {
+public:
+    RemoteRecords(Session& session, std::string target);
+
+    Result<std::vector<Entry>> read() override;
+    Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
+                                             const std::string& expected, std::int32_t term, bool protects) override;
+    Result<Done> remove(const std::string& key);
+
+    RemoteTable table;
+
+private:
+    std::string prefix_;
+};
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,187 @@
+#include "mirror/remote_writes.h"
+
+#include "import/batch.h"
+#include "import/merging.h"
+#include "kit/hash.h"
+#include "mirror/difference.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// The number of requests that are sent before their responses are read.
+constexpr std::size_t writes_in_flight = 200;
+
+struct KeyWrite {
+    enum class Kind : std::uint8_t { remove, put, create, operation };
+    Kind kind = Kind::remove;
+    std::string value = {};
+    import::Life life = {0, {}};
+};
+
+/// The writes of one entry. Each is sent after the one before it has been acknowledged.
+struct KeyWrites {
+    std::size_t place = 0;
+    std::string key, context;
+    std::vector<KeyWrite> writes = {};
+    std::size_t next = 0;
+};
+
+import::Life life_of_version(const thrift::VersionValue& version){if (!version.__isset.expires_us) return {0, {}};
+return {import::seconds_left(version.expires_us, import::now_us()), version.expires_us};
+}  // namespace
+
+/// Returns the operations that store the entry's CRDTs. `replaces` selects one operation for each of them.
+Result<std::vector<KeyWrite>> crdt_writes(const WriteRules& rules, const Entry& entry, bool replaces) {
+    std::vector<KeyWrite> out;
+    for (const thrift::VersionValue& version : entry.values) {
+        if (crdt_kind(version).empty()) continue;
+        const std::size_t room = rules.entry_bytes_max - std::min(entry.key.size(), rules.entry_bytes_max);
+        auto operations = replaces ? import::replacement_for(version.kind, version.value)
+                                   : import::operations_for(version.kind, version.value, room);
+        if (!operations) return failed("the value is not a valid " + version.kind);
+        for (std::string& bytes : *operations) out.push_back({KeyWrite::Kind::operation, std::move(bytes)});
+    }
+    return out;
+}
+
+Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& entry) {
+    if (entry.values.empty()) return std::vector<KeyWrite>(1);
+    Result<std::vector<KeyWrite>> out = std::vector<KeyWrite>();
+    if (rules.holds_crdts) out = crdt_writes(rules, entry, true);
+    const auto is_too_large = [&](const KeyWrite& write) {
+        return entry.key.size() + write.value.size() > rules.replacement_bytes_max;
+    };
+    if (out && std::ranges::any_of(*out, is_too_large)) {
+        out = crdt_writes(rules, entry, false);
+        if (out && (has_history(entry) || entry.values.size() > 1)) out->insert(out->begin(), KeyWrite{});
+    }
+    if (!out) return out;
+    Versions values = entry.values;
+    std::ranges::stable_sort(values, {}, &thrift::VersionValue::written_us);
+    const auto kind = rules.is_serial && entry.context.empty() ? KeyWrite::Kind::create : KeyWrite::Kind::put;
+    for (thrift::VersionValue& version : values)
+        if (!rules.holds_crdts || crdt_kind(version).empty())
+            out->push_back({kind, std::move(version.value), life_of_version(version)});
+    return out;
+}
+
+/// In a serial table the context is a condition, which makes a retry safe without an ID.
+thrift::RequestOptions options_of_write(const WriteRules& rules, const std::string& key, std::size_t number) {
+    thrift::RequestOptions out = rules.options;
+    if (rules.is_serial) return out;
+    out.__set_request_id(rules.request_id);
+    std::uint64_t mark = kit::hash64(key) + number;
+    for (std::size_t i = 8; i < out.request_id.size(); ++i, mark >>= 8) out.request_id[i] ^= static_cast<char>(mark);
+    return out;
+}
+
+void send_write(thrift::AshlarClient& client, const WriteRules& rules, const KeyWrites& one) {
+    const KeyWrite& write = one.writes[one.next];
+    const auto address = [&](auto& request) {
+        request.__set_table(rules.table);
+        request.__set_key(one.key);
+        request.__set_options(options_of_write(rules, one.key, one.next));
+    };
+    if (write.kind == KeyWrite::Kind::remove) {
+        thrift::RemoveRequest request;
+        address(request);
+        request.__set_context(one.context);
+        client.send_remove(request);
+    } else if (write.kind == KeyWrite::Kind::create) {
+        thrift::PutIfRequest request;
+        address(request);
+        request.__set_value(write.value);
+        write.life.set(request);
+        client.send_put_if(request);
+    } else {
+        thrift::PutRequest request;
+        address(request);
+        request.__set_value(write.value);
+        request.__set_context(one.context);
+        if (write.kind == KeyWrite::Kind::operation) request.__set_operation(true);
+        write.life.set(request);
+        client.send_put(request);
+    }
+}
+
+Result<Done> receive_write(thrift::AshlarClient& client, KeyWrites& one) try {
+    const KeyWrite::Kind kind = one.writes[one.next].kind;
+    if (kind == KeyWrite::Kind::remove) {
+        thrift::RemoveResponse answer;
+        client.recv_remove(answer);
+        one.context = answer.context;
+    } else if (kind == KeyWrite::Kind::create) {
+        thrift::PutIfResponse answer;
+        client.recv_put_if(answer);
+        Failure exists = failed("the key has been created since it was read");
+        exists.error_code = client::api.ERROR_CONFLICT;
+        if (!answer.stored) return exists;
+    } else {
+        thrift::PutResponse answer;
+        client.recv_put(answer);
+    }
+    return Done{};
+} catch (const thrift::StoreError& refusal) {
+    return refused(refusal);
+}
+
+Result<Done> send_one_by_one(Session& session, const WriteRules& rules, std::vector<KeyWrites> open, Outcomes& out) {
+    struct Replies {
+        std::int32_t status = client::api.STATUS_OK;
+    };
+    while (!open.empty()) {
+        const std::span some = std::span(open).first(std::min(open.size(), writes_in_flight));
+        const auto replies = session.data.ask(Repeat::never, [&](thrift::AshlarClient& client) {
+            for (const KeyWrites& one : some) send_write(client, rules, one);
+            for (KeyWrites& one : some) out[one.place] = receive_write(client, one);
+            return Replies{};
+        });
+        if (!replies) return replies.failure();
+        for (KeyWrites& one : some) ++one.next;
+        std::erase_if(open, [&out](const KeyWrites& one) { return !out[one.place] || one.next == one.writes.size(); });
+    }
+    return Done{};
+}
+
+Result<Done> send_as_batch(Session& session, const WriteRules& rules, std::vector<KeyWrites> puts, Outcomes& out) {
+    if (puts.empty()) return Done{};
+    thrift::MultiPutRequest request;
+    request.__set_table(rules.table);
+    request.__set_options(options_of_write(rules, "", 0));
+    for (KeyWrites& one : puts) {
+        thrift::PutItem& item = request.items.emplace_back();
+        item.key = std::move(one.key);
+        item.__set_value(one.writes.front().value);
+        item.__set_context(one.context);
+        one.writes.front().life.set(item);
+    }
+    const auto answer = session.data.ask(Repeat::never, &thrift::AshlarClient::multi_put, request);
+    if (!answer) return answer.failure();
+    if (answer->items.size() != puts.size()) return failed("the node did not answer for every key of a batch");
+    for (std::size_t i = 0; i < puts.size(); ++i)
+        if (answer->items[i].status != client::api.STATUS_OK) out[puts[i].place] = failure_of_item(answer->items[i]);
+    return Done{};
+}
+
+}  // namespace ashlar::cli::mirror
+
+Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries) {
+    Outcomes out(entries.size(), Done{});
+    std::vector<KeyWrites> puts, others;
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+        auto writes = writes_of(rules, entries[i]);
+        if (!writes) {
+            out[i] = writes.failure();
+            continue;
+        }
+        const bool is_one_put = writes->size() == 1 && writes->front().kind == KeyWrite::Kind::put;
+        (is_one_put ? puts : others).push_back({i, entries[i].key, entries[i].context, std::move(*writes)});
+    }
+    // The removals are among the others, and may make room for the puts.
+    auto done = send_one_by_one(session, rules, std::move(others), out);
+    if (done) done = send_as_batch(session, rules, std::move(puts), out);
+    if (!done) return done.failure();
+    return out;
+}
+
+}  // namespace ashlar::cli::mirror

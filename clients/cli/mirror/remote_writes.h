@@ -1,0 +1,36 @@
+// Turns the entries that a mirror wants to store into requests, and sends them once.
+//
+// A plain value, a removal and a CRDT each take one write. Siblings take one write each, all with the context of the
+// same read, so that they do not replace each other.
+#pragma once
+
+#include "connection/session.h"
+#include "mirror/ports.h"
+
+namespace ashlar::cli::mirror {
+
+struct WriteRules {
+    std::string table;
+    thrift::RequestOptions options;
+    std::string request_id;  ///< The ID of each write is derived from it, so that a second call repeats the first.
+    bool is_serial = false;
+    bool holds_crdts = false;
+    std::size_t entry_bytes_max = 0;
+    /// A larger CRDT is removed and then built again, in steps that readers can see.
+    std::size_t replacement_bytes_max = 0;
+};
+
+/// Returns the failure of one item of a multi_get or a multi_put.
+template <class Item>
+Failure failure_of_item(const Item& item) {
+    thrift::StoreError error;
+    error.error_code = item.error_code;
+    error.detail = item.detail;
+    if (item.__isset.retry_after_ms) error.__set_retry_after_ms(item.retry_after_ms);
+    return refused(error);
+}
+
+/// In a serial table, an entry with an empty context is stored only if its key does not exist.
+Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries);
+
+}  // namespace ashlar::cli::mirror

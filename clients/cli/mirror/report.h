@@ -1,0 +1,40 @@
+// Reports a mirror's state and lag on standard output. It has its own thread, so that the reports continue while the
+// mirror waits for a node.
+//
+// The lag is 0 only in a report of the moment at which the source had nothing to deliver. A report that is due
+// therefore waits briefly for such a moment, and otherwise shows the age of the recovery point.
+#pragma once
+
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+
+#include "mirror/ports.h"
+
+namespace ashlar::cli::mirror {
+
+class Report {
+public:
+    /// An idle mirror asks its source every `wait_ms`.
+    Report(bool json, std::int64_t every_ms, std::int64_t wait_ms);
+    /// Prints a last report, unless the mirror never started.
+    ~Report();
+
+    /// A change of the phase, and the beginning and end of a problem, are reported at once.
+    void update(const Status& status);
+
+private:
+    void run();
+
+    const bool json_;
+    const std::chrono::milliseconds interval_, patience_;
+    std::mutex mutex_;
+    std::condition_variable wake_;
+    Status status_;
+    Time due_;                     ///< of the next regular report
+    std::optional<Status> level_;  ///< the first status since then that has a lag of 0
+    bool has_changed_ = false, is_ending_ = false;
+    std::thread thread_;
+};
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,208 @@
+#include "mirror/setup.h"
+
+#include "output/byte_text.h"
+#include "settings/table_facts.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// Fails at once if no node responds, because the address is then more likely to be wrong than the cluster to be down.
+Result<Done> identify_table(Link& link, Side side, RemoteTable& table) {
+    if (auto greeted = table.greet(); !greeted) return at_side(side, greeted.failure());
+    return link.persist(side, [&table] { return table.identify(); });
+}
+
+/// Leaves the ID empty if the table does not exist.
+Result<Done> identify_if_present(Link& link, RemoteTable& table) {
+    const auto identified = identify_table(link, Side::target, table);
+    return identified || identified.failure().error_code != client::api.ERROR_NOT_FOUND ? identified : Done{};
+}
+
+Failure cannot_create(const RemoteTable& table, const std::string& why, const std::string& options) {
+    Failure out = failed("table " + escape(table.name) + " does not exist and could not be created: " + why +
+                         ". Create it with `ashlar table create " + escape(table.name) + options + "`");
+    out.exit = Exit::not_found;
+    return at_side(Side::target, out);
+}
+
+Result<Done> create_at_target(Link& link, RemoteTable& table, const TableChange& change, const std::string& options) {
+    Session& session = table.session;
+    if (session.admin_route.endpoints.empty())
+        return cannot_create(table, "the target's admin port is not known (--into-admin)", options);
+    // This also proves that the admin port belongs to the same cluster as the client port.
+    const TableFacts facts = table_facts(session, table.name, ring_nodes(session));
+    if (!facts.told) return cannot_create(table, facts.why_not, options);
+    if (!facts.table) {
+        const auto made = set_table(session, change);
+        // The mirror of another share may have created the table in the meantime.
+        const std::int32_t refusal = made ? 0 : made.failure().error_code;
+        if (table.name == kit::mirror_records_table &&
+            (refusal == client::api.ERROR_INVALID_REQUEST || refusal == client::api.ERROR_UNSUPPORTED))
+            return at_side(Side::target,
+                           failed("this cluster cannot be the target of a mirror, which keeps its position in "
+                                  "a serial table: " +
+                                  made.failure().sentence));
+        if (!made && refusal != client::api.ERROR_CONFLICT)
+            return cannot_create(table, made.failure().sentence, options);
+        if (made) session.out.remark("created table " + escape(table.name) + " at the target");
+    }
+    // The node at the client port may learn of the table a moment later.
+    for (Backoff backoff = interruptible_backoff();;) {
+        auto identified = identify_table(link, Side::target, table);
+        if (identified || identified.failure().error_code != client::api.ERROR_NOT_FOUND || !backoff.wait())
+            return identified;
+    }
+}
+
+Result<Done> create_like_source(Remotes& remotes, Link& link) {
+    Session& source = remotes.source.session;
+    const TableFacts facts = table_facts(source, remotes.source.name, ring_nodes(source));
+    if (!facts.table) return cannot_create(remotes.target, "the source's settings are not known: " + facts.why_not, "");
+    const auto change = request_from(json_settings(*facts.table), remotes.target.name);
+    if (!change) return change.failure();
+    return create_at_target(link, remotes.target, *change, " --resolver " + facts.table->resolver);
+}
+
+Result<bool> has_keys(Link& link) {
+    KeyPage page;
+    do {
+        const auto done = link.persist(Side::target, [&]() -> Result<Done> {
+            auto listed = link.target.list(page.next);
+            if (!listed) return listed.failure();
+            page = std::move(*listed);
+            return Done{};
+        });
+        if (!done) return done.failure();
+    } while (page.keys.empty() && page.next);
+    return !page.keys.empty();
+}
+
+Result<Done> open_source(Remotes& remotes, Link& link) {
+    auto done = identify_table(link, Side::source, remotes.source);
+    if (done) done = link.persist(Side::source, [&remotes] { return remotes.feed.open(); });
+    return done ? link.refresh(Side::source) : done;
+}
+
+Result<Done> check_distinct(const Remotes& remotes) {
+    if (remotes.target.id != remotes.source.id) return Done{};
+    return failed(
+        "the source and the target are the same table: give another cluster with --into, or another table with "
+        "--into-table");
+}
+
+/// Returns whether the target has keys. Fails if no mirror may write to it.
+Result<bool> inspect_target(Remotes& remotes, Link& link) {
+    if (remotes.target.id.empty()) return false;
+    if (auto fresh = link.refresh(Side::target); !fresh) return fresh.failure();
+    if (link.state(Side::target).is_promoted) return promoted_target(remotes.target.name);
+    return has_keys(link);
+}
+
+}  // namespace
+
+Remotes::Remotes(const follow::Options& wanted, Session& at_source, Session& at_target)
+    : source(at_source, wanted.table, wanted.request),
+      target(at_target, wanted.into_table, {}),
+      feed(source, wanted.share),
+      records(at_target, wanted.into_table),
+      source_records(at_source, "") {}
+
+Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
+    std::vector<std::string> upstream;
+    if (!remotes.may_read_source_records) return upstream;
+    Result<std::vector<Entry>> entries = std::vector<Entry>();
+    auto done = link.persist(Side::source, [&] {
+        entries = remotes.source_records.read();
+        return entries ? Result<Done>(Done{}) : entries.failure();
+    });
+    if (!done && done.failure().error_code == client::api.ERROR_NOT_AUTHORIZED) {
+        remotes.may_read_source_records = false;
+        link.host.remark(
+            "(cannot check whether the source is itself a mirror of the target, without the read "
+            "permission for its table " +
+            remotes.source_records.table.name + ")");
+        return upstream;
+    }
+    if (done) done = link.refresh(Side::source);
+    if (!done) return done.failure();
+    const auto records = parse_records(*entries);
+    if (!records) return at_side(Side::source, records.failure());
+    const TableState& source = link.state(Side::source);
+    for (const Record& record : *records) {
+        if (record.target != remotes.source.id || record.is_void(source)) continue;
+        upstream = record.upstream;
+        upstream.push_back(record.source);
+        if (std::ranges::find(upstream, remotes.target.id) == upstream.end()) continue;
+        return needs_operator(
+            "the source is itself a mirror of the target, and a mirror works in one direction only. To reverse it "
+            "after a failover, " +
+            (source.is_reported ? "run `ashlar table promote " + escape(remotes.source.name) + "`"
+                                : "stop the other mirror and run " + forget_command(record.table)) +
+            " at the source");
+    }
+    return upstream;
+}
+
+Result<Done> set_up_comparison(Remotes& remotes, Link& link) {
+    auto done = open_source(remotes, link);
+    if (done) done = identify_table(link, Side::target, remotes.target);
+    if (done) done = check_distinct(remotes);
+    return done ? link.refresh(Side::target) : done;
+}
+
+Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link) {
+    RemoteTable &target = remotes.target, &records_table = remotes.records.table;
+    if (target.name == records_table.name) return misused("table " + target.name + " cannot be a mirror");
+    // A forgotten mirror should say that its target was promoted, even if its source is gone.
+    auto done = identify_if_present(link, target);
+    if (!done) return done.failure();
+    // A mirror stores its record before its first key, so the keys are looked for first.
+    const auto is_filled = inspect_target(remotes, link);
+    if (!is_filled) return is_filled.failure();
+    // A source without a feed should be reported before anything is created at the target.
+    done = open_source(remotes, link);
+    if (done) done = link.persist(Side::source, [&remotes] { return remotes.feed.check(); });
+    if (done) done = check_distinct(remotes);
+    if (!done) return done.failure();
+    const auto upstream = check_upstream(remotes, link);
+    if (!upstream) return upstream.failure();
+
+    const auto records = read_records(link);
+    if (!records) return records.failure();
+    // The mirror of another share may have created the table and its record since the first look.
+    if (target.id.empty() && !records->empty()) done = identify_if_present(link, target);
+    if (!done) return done.failure();
+    const TableState state = link.state(Side::target);
+    const bool is_new = std::ranges::all_of(*records, [&state](const Record& one) { return one.is_void(state); });
+    if (*is_filled && is_new && !state.is_target && !wanted.force)
+        return failed("the target table " + escape(target.name) +
+                      " already has keys, which a mirror would replace or remove: pass --force if that is intended" +
+                      (state.is_reported
+                           ? ". To have them checked against the source first, run `ashlar table demote " +
+                                 escape(target.name) + "` at the target instead"
+                           : ""));
+
+    Record own;
+    own.table = target.name;
+    own.share = wanted.share;
+    own.source = remotes.source.id;
+    own.target = target.id;
+    own.upstream = *upstream;
+    own.lease_ms = wanted.lease_ms;
+    own.term = state.term;
+    // A supervisor repeats --force for ever, so it counts only for a table that is about to become a target.
+    own.is_forced = wanted.force && is_new && !state.is_target;
+    done = check_same_link(*records, own, state);
+    if (done && records_table.id.empty())
+        done = create_at_target(link, records_table, {records_table.name, {{"resolver", "serial"}}, true},
+                                " --resolver serial");
+    if (done && target.id.empty()) done = create_like_source(remotes, link);
+    if (!done) return done.failure();
+    own.target = target.id;
+    remotes.source.holds_crdts = target.holds_crdts = target.resolver_tag == remotes.source.resolver_tag;
+    // A mirror's reads do not count against the rate limit of its target.
+    target.options.__set_mirror_term(own.term);
+    return own;
+}
+
+}  // namespace ashlar::cli::mirror

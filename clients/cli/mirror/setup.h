@@ -1,0 +1,28 @@
+// Checks that a mirror is safe to start, and creates the tables that are missing at the target.
+#pragma once
+
+#include "follow/options.h"
+#include "mirror/record.h"
+#include "mirror/remote_feed.h"
+
+namespace ashlar::cli::mirror {
+
+/// The real clusters behind a link.
+struct Remotes {
+    Remotes(const follow::Options& wanted, Session& at_source, Session& at_target);
+
+    RemoteTable source, target;
+    RemoteFeed feed;
+    RemoteRecords records;
+    RemoteRecords source_records;  ///< of all mirrors into the source's cluster
+    bool may_read_source_records = true;
+};
+
+/// Identifies both tables, which must exist, and changes nothing.
+Result<Done> set_up_comparison(Remotes& remotes, Link& link);
+/// Identifies the tables, and returns the record of this mirror without a holder or any progress.
+Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Link& link);
+/// Returns the tables of which the source is a mirror, directly or through others. Fails if the target is one of them.
+Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link);
+
+}  // namespace ashlar::cli::mirror

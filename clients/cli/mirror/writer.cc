@@ -1,0 +1,142 @@
+#include "mirror/writer.h"
+
+#include <numeric>
+
+#include "mirror/difference.h"
+#include "output/byte_text.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// A key that still differs after this many writes is one that the target cannot represent, or that others write.
+constexpr int rounds_max = 10;
+constexpr std::size_t shown_key_bytes = 80;
+
+Failure about_key(const Entry& entry, Failure why) {
+    why.sentence = "cannot write the key " + preview(entry.key, shown_key_bytes) + ": " + why.sentence;
+    return why;
+}
+
+}  // namespace
+
+Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries) {
+    Outcomes out(entries.size(), Done{});
+    std::vector<std::size_t> places(entries.size());
+    std::iota(places.begin(), places.end(), std::size_t{0});
+    const std::string request_id = link.host.new_request_id();
+    std::optional<Failure> no_space;
+    const auto done = link.persist(side, [&]() -> Result<Done> {
+        if (auto held = lock.renew(); !held) return held;
+        const auto fence = side == Side::target ? std::optional(lock.fence()) : std::nullopt;
+        const auto outcomes = link.table(side).write(entries, fence, request_id);
+        if (!outcomes) return outcomes.failure();
+        Result<Done> result = Done{};
+        std::vector<Entry> open;
+        std::vector<std::size_t> open_places;
+        for (std::size_t i = 0; i < entries.size(); ++i) {
+            if ((*outcomes)[i]) continue;
+            const Failure why = about_key(entries[i], (*outcomes)[i].failure());
+            // A value can expire on its way. The next read shows by the target's clock whether it has.
+            const bool may_have_expired = why.error_code == client::api.ERROR_INVALID_REQUEST && has_expiry(entries[i]);
+            if (why.error_code == client::api.ERROR_NO_SPACE) {
+                no_space = why;
+            } else if (may_pass(why)) {
+                result = (*outcomes)[i];
+                open.push_back(std::move(entries[i]));
+                open_places.push_back(places[i]);
+            } else if (why.error_code == client::api.ERROR_CONFLICT || may_have_expired) {
+                out[places[i]] = why;
+            } else {
+                return why;
+            }
+        }
+        entries = std::move(open);
+        places = std::move(open_places);
+        return result;
+    });
+    if (!done) return done.failure();
+    if (no_space) return at_side(side, *no_space);
+    return out;
+}
+
+Result<std::optional<std::string>> Writer::apply(std::vector<Entry> changes, Removes removes) {
+    // Removals come first, because they may make room for the rest.
+    std::ranges::stable_partition(changes, [](const Entry& entry) { return entry.values.empty(); });
+    for (std::span rest(changes); !rest.empty();) {
+        const std::size_t size = std::min(rest.size(), link_.target.batch_max);
+        if (auto applied = apply_batch(rest.first(size), removes); !applied || *applied) return applied;
+        rest = rest.subspan(size);
+    }
+    return std::optional<std::string>();
+}
+
+Result<std::optional<std::string>> Writer::apply_batch(std::span<Entry> changes, Removes removes) {
+    const bool depends_on_clocks =
+        std::ranges::any_of(changes, [](const Entry& entry) { return entry.values.empty() || has_expiry(entry); });
+    std::vector<Task> tasks;
+    for (Entry& change : changes)
+        tasks.push_back({&change, removes == Removes::only_explained && change.values.empty() && !has_history(change)});
+    Tasks open;
+    for (Task& task : tasks) open.push_back(&task);
+    Result<Done> refusal = Done{};
+    for (int round = 0; !open.empty(); ++round) {
+        // The replica that coordinates the next write may not have received the previous one yet.
+        if (round > 2) link_.host.pause(std::int64_t{6} << round);
+        if (auto compared = compare(open); !compared) return compared.failure();
+        if (auto clocks = link_.check_clocks(); !clocks && depends_on_clocks) return clocks.failure();
+        std::erase_if(open, [](const Task* task) { return task->is_done; });
+        for (const Task* task : open)
+            if (task->is_unexplained && has_lasting_value(task->found, link_.state(Side::target).clock_us))
+                return std::optional(task->wanted->key);
+        if (open.empty()) break;
+        if (round == rounds_max) {
+            Failure why = refusal ? about_key(*open.front()->wanted,
+                                              failed("it still differs after several writes: check that both tables "
+                                                     "have the same conflict resolver"))
+                                  : refusal.failure();
+            // The lease may have run out each time, or a replica may have been slow.
+            if (why.error_code == client::api.ERROR_CONFLICT) why.error_code = client::api.ERROR_UNAVAILABLE;
+            return at_side(Side::target, why);
+        }
+        if (auto written = write(open, refusal); !written) return written.failure();
+        std::erase_if(open, [](const Task* task) { return task->is_done; });
+    }
+    Status& status = link_.status;
+    for (const Task& task : tasks)
+        ++(!task.was_different ? status.unchanged : task.wanted->values.empty() ? status.removed : status.written);
+    link_.publish();
+    return std::optional<std::string>();
+}
+
+Result<Done> Writer::compare(const Tasks& tasks) {
+    std::vector<std::string> keys;
+    for (const Task* task : tasks) keys.push_back(task->wanted->key);
+    auto found = link_.read(Side::target, keys);
+    if (!found) return found.failure();
+    for (std::size_t i = 0; i < tasks.size(); ++i) {
+        Task& task = *tasks[i];
+        if (fit_to_table(task.wanted->values, link_.target.kind, link_.state(Side::target).clock_us) &&
+            !std::exchange(has_dropped_siblings_, true))
+            link_.host.remark("(the target table cannot hold siblings, so it gets the most recent one)");
+        task.found = std::move((*found)[i]);
+        task.is_done = is_mirrored(task.wanted->values, task.found.values);
+        task.was_different = task.was_different || !task.is_done;
+    }
+    return Done{};
+}
+
+Result<Done> Writer::write(const Tasks& tasks, Result<Done>& refusal) {
+    std::vector<Entry> entries;
+    for (const Task* task : tasks)
+        entries.emplace_back(*task->wanted).context = context_to_replace(task->found, link_.target.kind);
+    const auto outcomes = write_persistently(link_, lock_, Side::target, std::move(entries));
+    if (!outcomes) return outcomes.failure();
+    refusal = Done{};
+    for (std::size_t i = 0; i < tasks.size(); ++i) {
+        tasks[i]->is_done = (*outcomes)[i] && is_simple(tasks[i]->wanted->values);
+        if (!(*outcomes)[i]) refusal = (*outcomes)[i];
+    }
+    return Done{};
+}
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,46 @@
+// Makes keys of a mirror's target equal to their state at the source.
+//
+// Each round reads the target, skips the keys that are equal, and writes the others with the context of that read. A
+// key is read again unless one acknowledged write has settled it, so applying the same changes twice is harmless.
+#pragma once
+
+#include "mirror/lock.h"
+
+namespace ashlar::cli::mirror {
+
+/// Writes entries, and sends those whose failure may pass again under the same request ID. Otherwise a write could
+/// surface later, from a replica that the next read has missed, as a sibling of its own retry. Returns for each entry
+/// whether it was acknowledged, or else why it must be read again. Fails with ERROR_NO_SPACE if the table is full.
+Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vector<Entry> entries);
+
+class Writer {
+public:
+    /// Whether a key may be removed although the source has no record of its removal.
+    enum class Removes : std::uint8_t { any, only_explained };
+
+    Writer(Link& link, Lock& lock) : link_(link), lock_(lock) {}
+
+    /// The keys must be distinct. An entry without values is removed. If that is not allowed for some key, this stops
+    /// before that key's batch and returns the key.
+    Result<std::optional<std::string>> apply(std::vector<Entry> changes, Removes removes);
+
+private:
+    struct Task {
+        Entry* wanted = nullptr;
+        bool is_unexplained = false;
+        bool is_done = false, was_different = false;
+        Entry found = {};
+    };
+    using Tasks = std::vector<Task*>;
+
+    Result<std::optional<std::string>> apply_batch(std::span<Entry> changes, Removes removes);
+    Result<Done> compare(const Tasks& tasks);
+    /// Returns why the last key that was refused must be read again, or Done if there is none, in `refusal`.
+    Result<Done> write(const Tasks& tasks, Result<Done>& refusal);
+
+    Link& link_;
+    Lock& lock_;
+    bool has_dropped_siblings_ = false;
+};
+
+}  // namespace ashlar::cli::mirror
