@@ -1,0 +1,243 @@
+"""docs/disaster_recovery.md: its commands from the first mirror to the failback, and mirrors whose source or target loses data."""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import threading
+import time
+import unittest
+
+from cases_feed import fill
+from cases_mirror import QUICKLY, into, is_current
+from client import *  # noqa: F403
+from cluster import QUICK, Cluster
+from followers import Background, Cable, cli_of, exported, ok
+from harness import ROOT, Workspace, wait_until
+from monitoring import metrics
+
+
+def commands_under(heading):
+    with open(os.path.join(ROOT, "docs", "disaster_recovery.md"), encoding="utf-8") as page:
+        section = re.search(r"^#+ %s\n(.*?)^#" % heading, page.read(), re.M | re.S)[1]
+    return [line.split() for line in re.findall(r"^    ashlar (.*)", section, re.M)]
+
+
+def stop_id(message):
+    return re.search(r"--accept-loss (\w+)", message)[1]
+
+
+class Application:
+    """Writes new keys to the node in `daemon`, and notes when each was acknowledged."""
+
+    def __init__(self, case, daemon):
+        self.daemon, self.acknowledged, self.is_stopped = daemon, {}, threading.Event()
+        self.thread = threading.Thread(target=self.run, daemon=True)
+        self.thread.start()
+        case.addCleanup(self.stop)
+
+    def run(self):
+        for number in range(10**5):
+            if self.is_stopped.wait(0.03):
+                return
+            with contextlib.suppress(Exception), Store(self.daemon.client_port) as store:
+                store.put(PutRequest(table="orders", key=b"order-%d" % number, value=b"paid", overwrite=True))
+                self.acknowledged["order-%d" % number] = time.time()
+
+    def wait_writes(self):
+        goal = len(self.acknowledged) + 10
+        wait_until("ten more writes", lambda: len(self.acknowledged) >= goal)
+
+    def before(self, moment):
+        return {key for key, at in dict(self.acknowledged).items() if at < moment}
+
+    def stop(self):
+        self.is_stopped.set()
+        self.thread.join()
+
+
+class FailoverAndFailback(unittest.TestCase):
+    long = True
+
+    def words(self, command, *more):
+        """The page's command with the addresses of this test."""
+        out = list(command)
+        for at, option in enumerate(command):
+            if option in ("-e", "--into", "--admin"):
+                site = self.sites[command[at + 1][:2]]
+                out[at + 1] = ",".join(one.admin_endpoint if option == "--admin" else one.endpoint for one in site)
+            if option == "--into":
+                out += ["--into-admin", site[0].admin_endpoint]
+        return [*out, *more]
+
+    def test_no_write_is_lost_that_the_lag_had_covered(self):
+        workspace = self.enterContext(Workspace())
+        db = workspace.daemon("db", cluster__name="db").start()
+        dr = Cluster(workspace, 3, partitioner__equal_partitions__partitions=16, **QUICK).start()
+        self.sites = {"db": [db], "dr": dr.daemons}
+        shell, at_dr = cli_of(db), cli_of(*dr.daemons)
+        ok(shell, "table", "create", "orders")
+        application = Application(self, db)
+        application.wait_writes()
+
+        enable_feed, forward = commands_under("Start a mirror")
+        ok(shell, *self.words(enable_feed))
+        cable = Cable(self, db)
+        words = self.words(forward, *QUICKLY)
+        words[words.index("-e") + 1] = cable.endpoint
+        mirror = Background(self, shell, *words)
+        mirror.wait_report("the first snapshot", is_current)
+        standby = Background(self, shell, *words)
+        application.wait_writes()
+        self.assertIn("0 only at the source, 0 only at the target, 0 different", ok(shell, *self.words(*commands_under("Compare the tables"))))
+        self.assertIn(b"is a mirror target", at_dr("put", "early", "x", "-t", "orders").stderr)
+        wait_until("the lag metric", lambda: metrics(dr.daemons[0]).get(("ashlar_mirror_lag_seconds", 'table="orders"'), 1e9) < 600)
+
+        # The source's site is cut off, takes some more writes, and is lost.
+        cable.cut()
+        application.wait_writes()
+        db.kill()
+        recovery_point = max(report["recovery_point_us"] or 0 for one in (mirror, standby) for report in one.documents()) / 1e6
+        began = time.time()
+        promoted = json.loads(ok(shell, *self.words(*commands_under("Fail over"), "--json")))
+        copied = set(exported(at_dr, "orders"))
+        self.assertGreaterEqual(len(application.before(recovery_point)), 10)
+        self.assertLessEqual(application.before(max(recovery_point, began - promoted["lag_ms"] / 1000)), copied)
+        self.assertTrue(application.before(began) - copied, "some writes were within the lag")
+        application.daemon = dr.daemons[1]
+        application.wait_writes()
+
+        db.start()
+        cable.heal()
+        for forgotten in (mirror, standby, Background(self, shell, *self.words(forward, "--force"))):
+            code, message = forgotten.ended()
+            self.assertEqual(code, 6, message)
+            self.assertIn("promoted", message)
+
+        shell = cli_of(db)
+        demote, backward = commands_under("Fail back")
+        ok(shell, *self.words(demote))
+        stopped = shell(*self.words(backward))
+        self.assertEqual(stopped.returncode, 6, stopped.stderr)
+        rescue = shell(*self.words(backward, "--copy-back"))
+        self.assertEqual(rescue.returncode, 0, rescue.stderr)
+        mirror = Background(self, shell, *self.words(backward, *QUICKLY))
+        mirror.wait_report("the reverse mirror", is_current)
+        mirror.stop()
+
+        for command in commands_under("Switch over without a loss"):
+            ok(shell, *self.words(command))
+        application.daemon = db
+        application.wait_writes()
+        mirror = Background(self, shell, *self.words(forward, *QUICKLY))
+        application.wait_writes()
+        application.stop()
+        self.assertLessEqual(set(application.acknowledged), set(exported(shell, "orders")))
+        mirror.wait_for("equal tables", lambda: exported(at_dr, "orders") == exported(shell, "orders"))
+
+
+class LostData(unittest.TestCase):
+    def setUp(self):
+        self.workspace = self.enterContext(Workspace())
+
+    def start(self, **source_settings):
+        self.east = self.workspace.daemon("east", cluster__name="east", **source_settings).start()
+        self.west = self.workspace.daemon("west", cluster__name="west", listen__http="127.0.0.1:0").start()
+        self.source, self.target = cli_of(self.east), cli_of(self.west)
+
+    def mirror(self, table, *more, code=0):
+        done = self.source("follow", table, *into(self.west), "--until-caught-up", *more)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return (done.stdout + done.stderr).decode()
+
+    @contextlib.contextmanager
+    def source_going_back(self):
+        """Afterwards, the source is started from a copy of its disk that was made before."""
+        copy = self.workspace.file("copy")
+        self.east.terminate()
+        shutil.copytree(self.east.data, copy)
+        self.source = cli_of(self.east.start())
+        yield
+        self.east.terminate()
+        shutil.rmtree(self.east.data)
+        os.rename(copy, self.east.data)
+        self.source = cli_of(self.east.start())
+
+    def test_a_source_that_has_gone_back_gets_its_keys_from_the_mirror(self):
+        self.start()
+        before = {"plain": "put old 1", "serial": "put old 1", "crdt": "update old --increment 5"}
+        after = {"plain": ["put old 2", "put new 3 --ttl 1h"], "serial": ["put old 2", "put new 3"],
+                 "crdt": ["update old --increment 2", "update new --add a --add b"]}
+        for table, line in before.items():
+            ok(self.source, "table", "create", table, "--changes", "1h", *([] if table == "plain" else ["--resolver", table]))
+            ok(self.source, *line.split(), "-t", table)
+        with self.source_going_back():
+            time.sleep(0.3)  # A write just before the recovery point could still be on its way.
+            for table, lines in after.items():
+                for line in lines:
+                    ok(self.source, *line.split(), "-t", table)
+                self.mirror(table)
+        for table in before:
+            with self.subTest(table):
+                kept = exported(self.target, table)
+                self.assertRegex(self.mirror(table, "--force", code=6), r"no trace of 1 \(such as new\) and has an older value for 1")
+                self.assertRegex(self.mirror(table, "--compare", code=6), "different\told\nonly_at_target\tnew\n")
+                self.assertIn("copied 2 keys back", self.mirror(table, "--copy-back"))
+                self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
+                self.mirror(table)
+
+    def test_each_loss_must_be_accepted_by_itself(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        ids = []
+        for key in ("first", "second"):
+            with self.source_going_back():
+                ok(self.source, "put", key, "1", "-t", "t")
+                self.mirror("t")
+            ids.append(stop_id(self.mirror("t", code=6)))
+            if key == "first":
+                wait_until("the status", lambda: b"the mirror into table 't' has stopped" in self.target("status").stdout)
+                self.assertEqual(metrics(self.west)["ashlar_mirror_stopped", 'table="t"'], 1)
+            else:
+                self.assertIn("is wrong or has been used", self.mirror("t", "--accept-loss", ids[0], code=6))
+            self.assertEqual(list(exported(self.target, "t")), [key])
+            self.mirror("t", "--accept-loss", ids[-1])
+            self.assertEqual(exported(self.target, "t"), {})
+        self.assertIn("has not stopped", self.mirror("t", "--accept-loss", ids[-1], code=2))
+
+    def test_a_snapshot_does_not_remove_a_large_share_unasked(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        fill(self.source, "t", ["%s-%d" % (kind, number) for kind in ("gone", "kept") for number in range(20)])
+        self.mirror("t")
+        ok(self.source, "table", "alter", "t", "--changes", "0")
+        ok(self.source, "remove", "gone", "--prefix", "--yes", "-t", "t")
+        ok(self.source, "table", "alter", "t", "--changes", "1h")
+        self.assertIn("Of 40 keys at the target, the source has removed 20", self.mirror("t", code=6))
+        self.assertIn("copied 20 keys back", self.mirror("t", "--copy-back"))
+        self.assertEqual((len(exported(self.source, "t")), len(exported(self.target, "t"))), (40, 40))
+
+    def test_a_source_without_a_durable_engine_does_not_empty_the_target(self):
+        self.start(storage_engine__use="memory")
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        ok(self.source, "put", "a", "1", "-t", "t")
+        self.mirror("t")
+        self.east.terminate()
+        self.source = cli_of(self.east.start())
+        self.assertIn("no trace of 1", self.mirror("t", code=6))
+        ok(self.target, "table", "promote", "t")
+        self.assertIn(b"cannot be the target of a mirror", self.target("follow", "t", *into(self.east)).stderr)
+
+    def test_a_target_that_has_lost_its_records_has_no_recovery_point(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        ok(self.source, "put", "a", "1", "-t", "t")
+        self.mirror("t")
+
+        def lag():
+            return metrics(self.west).get(("ashlar_mirror_lag_seconds", 'table="t"'), 0)
+        wait_until("a lag that grows without a mirror", lambda: 1 < lag() < float("inf"))
+        ok(self.target, "table", "drop", "ashlar-mirrors", "--yes")
+        wait_until("an unknown lag", lambda: lag() == float("inf"))
+        self.assertIn("1 unchanged", self.mirror("t"))
