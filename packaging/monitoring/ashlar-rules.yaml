@@ -140,6 +140,28 @@ groups:
           action: >-
             Run `ashlar backup create` manually to see whether it fails, and check the output of the scheduled backup job.
 
+      # Each node's figure is an upper bound, so the smallest is the best one. It keeps growing when the mirror is dead.
+      - alert: AshlarMirrorBehind
+        expr: min by (job, table) (ashlar_mirror_lag_seconds{job="ashlar"}) > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The copy of table {{ $labels.table }} is more than a minute behind its source, or incomplete"
+          action: >-
+            Check that the mirror is running, and read its last report, as with `journalctl -u ashlar-mirror@{{ $labels.table }}`.
+            If the source is lost, fail over with `ashlar table promote {{ $labels.table }}`.
+
+      - alert: AshlarMirrorStopped
+        expr: max by (job, table) (ashlar_mirror_stopped{job="ashlar"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The mirror into table {{ $labels.table }} has stopped, because its source may have lost data"
+          action: >-
+            Keep this table, which may hold the last copy. Run the mirror's command to see why it has stopped, list the keys with
+            --compare, and then run it with --copy-back or --accept-loss.
+
       - alert: AshlarHintsNearlyFull
         expr: >-
           ashlar_hints_pending_bytes{job="ashlar"} > 0.8 * ashlar_hints_limit_bytes{job="ashlar"}

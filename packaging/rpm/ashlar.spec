@@ -149,6 +149,7 @@ fi
 %{_unitdir}/ashlar-autoscale.service
 %{_unitdir}/ashlar-backup.service
 %{_unitdir}/ashlar-backup.timer
+%{_unitdir}/ashlar-mirror@.service
 %{_mandir}/man1/ashlar.1*
 %{_datadir}/bash-completion/completions/ashlar
 %{_datadir}/fish/vendor_completions.d/ashlar.fish

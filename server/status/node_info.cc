@@ -291,11 +291,13 @@ StatusFacts status_of(const NodeInfo& at, bool counters) {
     for (const std::string& table : unplaced)
         out.verdict.warn(kit::text("table '", table, "' has no replicas, because its data centres have no nodes: ",
                                    balance::unplaced_table_advice(table)));
-    for (const mirrors::TableLag& one : at.modules->mirror_lags->lags(at.clock.now()))
-        if (one.is_stopped)
-            out.verdict.warn(kit::text("the mirror into table '", one.table,
-                                       "' has stopped, because this table may hold the last copy of some data: run the "
-                                       "mirror's command to see why and how to go on"));
+    for (const mirrors::TableLag& one : at.modules->mirror_lags->lags(at.clock.now())) {
+        if (!one.is_stopped) continue;
+        out.verdict.health = std::max(out.verdict.health, Health::warning);
+        out.verdict.warn(kit::text("the mirror into table '", one.table,
+                                   "' has stopped, because this table may hold the last copy of some data: run the "
+                                   "mirror's command to see why and how to go on"));
+    }
     add_security_warnings(at, out.verdict);
     const balance::GroupNotes groups = balance::group_notes(state.agreed, facts.standings);
     if (!groups.large.empty()) out.verdict.health = std::max(out.verdict.health, Health::warning);

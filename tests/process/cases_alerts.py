@@ -23,7 +23,7 @@ ONE = RequestOptions(consistency=Consistency(level=constants.LEVEL_ONE))
 OF_CLUSTERS = {"AshlarRequestsSlow", "AshlarRequestsFail", "AshlarNodeDown", "AshlarNotScraped", "AshlarHintsNearlyFull",
                "AshlarReplicasNotCompared", "AshlarRequestsRefused"}
 OF_NODES = {"AshlarProblem", "AshlarConnectionsRefused", "AshlarDataDamaged", "AshlarBackupTooOld", "AshlarTableNearQuota",
-            "AshlarDiskHangs"}
+            "AshlarDiskHangs", "AshlarMirrorBehind", "AshlarMirrorStopped"}
 OF_DISKS = {"AshlarDiskNearlyFull", "AshlarWritesRefused"}
 
 
@@ -98,7 +98,7 @@ class OfNodes(Failing):
         crowded = self.workspace.daemon("crowded", limits__connections=1, listen__http="127.0.0.1:0").start()
         hung = self.workspace.daemon("hung", listen__http="127.0.0.1:0").start(**hanging_disk(self.workspace))
         self.workspace.file("hang", "")
-        prometheus = self.watch(waiting, crowded, hung, self.damaged(), self.near_quota())
+        prometheus = self.watch(waiting, crowded, hung, self.damaged(), self.near_quota(), self.stopped_mirror())
         with Store(crowded.client_port) as store:
             def connect():
                 store.get(GetRequest(table="default", key=b"cup"))
@@ -111,6 +111,15 @@ class OfNodes(Failing):
         daemon = self.workspace.daemon("limited", listen__http="127.0.0.1:0").start()
         Cli(daemon)("table", "alter", "default", "--quota-bytes", "1000")
         Cli(daemon)("put", "cup", "t" * 850)
+        return daemon
+
+    def stopped_mirror(self):
+        """The target has a key that the source lacks, so the first snapshot does not begin."""
+        daemon = self.workspace.daemon("mirrored", listen__http="127.0.0.1:0").start()
+        for line in ("table create empty --changes 1h", "put cup tea", "table demote default"):
+            self.assertEqual(Cli(daemon)(*line.split()).returncode, 0)
+        done = Cli(daemon)("follow", "empty", "--into", daemon.endpoint, "--into-admin", daemon.admin_endpoint, "--into-table", "default")
+        self.assertEqual(done.returncode, 6, done.stderr)
         return daemon
 
     def damaged(self):

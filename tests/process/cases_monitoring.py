@@ -81,6 +81,9 @@ class Metrics(unittest.TestCase):
         cli = Cli(self.cluster.daemons[2])
         self.assertEqual(cli("table", "alter", "default", "--quota-bytes", "1GiB").returncode, 0)
         wait_until("the usage of the quota", lambda: any(name == "ashlar_table_quota_bytes" for name, _ in metrics(self.cluster.daemons[2])))
+        self.assertEqual(cli("table", "create", "copy", "--mirror-target").returncode, 0)
+        self.addCleanup(cli, "table", "drop", "copy", "--yes")
+        wait_until("the lag of a mirror", lambda: any(name == "ashlar_mirror_stopped" for name, _ in metrics(self.cluster.daemons[2])))
         names = {name for name, _ in metrics(self.cluster.daemons[2])}
         self.assertNotIn("ashlar_plugin_value", names, "a counter has no description, or a bad one: see Meter::metric")
         for path in (DASHBOARD, RULES):

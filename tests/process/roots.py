@@ -17,7 +17,7 @@ from harness import PATIENCE_S, READY, ROOT, clean_environment, wait_until
 
 PACKAGES = os.path.join(ROOT, "build-packages")
 RELEASED = os.path.join(PACKAGES, "released-bcba4cb4")
-UNITS_SINCE_RELEASE = ("system-ashlard.slice",)
+UNITS_SINCE_RELEASE = ("system-ashlard.slice", "ashlar-mirror@.service")
 BASE = os.path.join(PACKAGES, "root")
 LOWEST = "/" if os.environ.get("ASHLAR_PACKAGES") == "short" else BASE
 CLONE_NEWNS = 0x20000
