@@ -4,3 +4,5 @@ cli_tests = executable('cli_test', 'autoscale_machines_test.cc', 'autoscale_memo
   'whole_machines_test.cc', 'etcd_protocol_test.cc', 'share_test.cc',
   link_with: cli_grammar, dependencies: [cli, gtest])
 test('unit cli', cli_tests, suite: 'unit', protocol: 'gtest')
+test('unit mirror', executable('mirror_test', 'mirror_model.cc', 'mirror_test.cc', dependencies: [cli, gtest]),
+  suite: 'unit', protocol: 'gtest', timeout: 300)

@@ -1,0 +1,215 @@
+#include "mirror_model.h"
+
+#include "mirror_model_ports.h"
+
+namespace ashlar::cli::mirror::model {
+namespace {
+
+constexpr std::int64_t second_us = 1'000'000, hour_us = 3600 * second_us;
+constexpr std::int64_t model_keys = 30, model_lease_ms = 2000;
+
+std::optional<std::string> value_in(const Cluster& cluster, const std::string& key) {
+    const auto found = cluster.cells.find(key);
+    return found == cluster.cells.end() ? std::nullopt : found->second.value;
+}
+
+}  // namespace
+
+World::World(std::uint64_t seed, Bug bug)
+    : random_(seed), bug_(bug), kind_(seed % 2 == 0 ? client::TableKind::serial : client::TableKind::latest_wins) {
+    source_.state.is_reported = target_.state.is_reported = true;
+    may_promote_ = chance(4);
+}
+
+void World::violate(const std::string& what) {
+    if (violation_.empty()) violation_ = what;
+}
+
+std::optional<Record> World::stored_record() const {
+    return record_ ? std::optional(parse_records({*record_})->front()) : std::nullopt;
+}
+
+void World::write_at_source(const std::string& key, std::optional<std::string> value, std::int64_t expires_us) {
+    const Cell& cell = source_.cells[key] = {std::move(value), now_us_, expires_us, ++versions_};
+    history_[key].push_back(cell);
+    log_.emplace_back(key, now_us_);
+    last_copies_.erase(key);
+}
+
+void World::tick(Process& process) {
+    now_us_ += 1 + below(40'000);
+    for (Cluster* cluster : {&source_, &target_})
+        if (cluster->was_skew_seen && now_us_ > cluster->skewed_until_us) cluster->skew_us = 0;
+    if (!has_faults_) return;
+    if (chance(5)) {
+        const std::string key = kit::text("k", below(model_keys));
+        const bool removes = chance(5);
+        // The application leaves most lost keys alone, as it would in a large table.
+        if (!last_copies_.contains(key) || chance(10))
+            write_at_source(key, removes ? std::nullopt : std::optional(std::to_string(versions_)),
+                            !removes && chance(3) ? now_us_ + hour_us : 0);
+    }
+    if (chance(40)) start_fault(process);
+}
+
+void World::start_fault(Process& process) {
+    const std::int64_t until_us = now_us_ + below(5 * second_us);
+    Cluster& either = chance(2) ? source_ : target_;
+    switch (below(12)) {
+        case 0:
+        case 1:
+            either.down_until_us = until_us;
+            break;
+        case 2:
+            cut_off_until_us_ = until_us;
+            break;
+        case 3:
+            ++log_generation_;
+            break;
+        case 4:
+            std::erase_if(source_.cells, [this](const auto& one) {
+                return !one.second.value && one.second.written_us < now_us_ - 10 * second_us;
+            });
+            break;
+        case 5:
+            // While the operator's consent lasts, only a recovery tells a new loss from the accepted one.
+            lose_source_data(!accepting_.empty() || chance(2));
+            break;
+        case 6:
+            if (target_.state.is_target) lose_target_data(running_ == 1 && chance(3));
+            break;
+        case 7:
+            // Two clocks that are wrong alike cannot be told from two that are right.
+            if (source_.skew_us != 0 || target_.skew_us != 0 || !target_.state.is_target) break;
+            ++events["wrong clock"];
+            either.skew_us = 2 * hour_us;
+            either.skewed_until_us = until_us;
+            either.was_skew_seen = false;
+            break;
+        case 8:
+        case 9:
+            // The process is paused while a standby takes over.
+            // A lease cannot fence it if the record is lost or the target's clock goes back during the pause.
+            if (running_ > 1 || process.accepts || !record_ || target_.skew_us != 0 ||
+                now_us_ < target_.skewed_until_us + 10 * second_us)
+                break;
+            ++events["takeover"];
+            (void)run_process(Task::follow);
+            break;
+        case 10:
+            if (!may_promote_ || !target_.state.is_target || !chance(3)) break;
+            ++events["promotion"];
+            target_.state.is_promoted = true;
+            target_.state.is_target = false;
+            ++target_.state.term;
+            break;
+        default:
+            process.calls_left = 0;
+            process.is_killed = true;
+    }
+}
+
+void World::lose_source_data(bool recovers) {
+    ++events[recovers ? "recovery" : "silent loss"];
+    ++log_generation_;
+    if (recovers) ++source_.state.recoveries;
+    const auto record = stored_record();
+    const std::int64_t mirrored_until_us = record ? record->progress.synced_us - target_.skew_us - second_us : 0;
+    for (auto& [key, cells] : history_) {
+        if (cells.empty() || !chance(8)) continue;
+        const Cell latest = cells.back(), earlier = cells[static_cast<std::size_t>(below(std::ssize(cells)))];
+        // Without a recovery, an earlier removal or a recent value looks like a new write.
+        const bool goes_back =
+            recovers || (earlier.value && earlier.written_us < std::min(mirrored_until_us, now_us_ - 60 * second_us));
+        if (goes_back && earlier.value == latest.value) continue;
+        if (goes_back)
+            source_.cells[key] = earlier;
+        else
+            source_.cells.erase(key);
+        if (latest.value && value_in(target_, key) == latest.value) last_copies_.insert(key);
+        cells.clear();
+    }
+}
+
+void World::lose_target_data(bool all) {
+    ++events[all ? "emptied target" : "lost target node"];
+    std::erase_if(target_.cells, [&](const auto&) { return all || chance(3); });
+    std::erase_if(last_copies_, [this](const std::string& key) { return !target_.cells.contains(key); });
+    target_damaged_us_ = now_us_;
+    if (all) record_.reset();
+    if (all) target_.must_fail = true;
+    if (!all) ++target_.state.lost_nodes;
+}
+
+void World::check_recovery_point(Time synced) {
+    const std::int64_t synced_us = microseconds_between({}, synced);
+    if (synced_us <= target_damaged_us_) return;
+    ++events["recovery point"];
+    for (const auto& [key, cells] : history_) {
+        const auto later =
+            std::ranges::partition_point(cells, [&](const Cell& one) { return one.written_us < synced_us; });
+        if (later == cells.begin()) continue;
+        const auto held = value_in(target_, key);
+        if (std::none_of(later - 1, cells.end(), [&held](const Cell& one) { return one.value == held; }))
+            violate("the target lacks a write of " + key + " that the lag covers");
+    }
+}
+
+Result<Done> World::run_process(Task task, const std::string& accepted_stop) {
+    Process process(*this);
+    process.accepts = task == Task::accept_loss && accepted_stop == accepting_;
+    ModelTable source(process, source_), target(process, target_);
+    Link link({source, target, process, process, process});
+    Plan plan;
+    plan.task = task;
+    plan.accepted_stop = accepted_stop;
+    plan.wait_ms = model_lease_ms / 5;
+    plan.own.table = "t";
+    plan.own.holder = process.new_request_id();
+    plan.own.lease_ms = model_lease_ms;
+    ++running_;
+    auto done = run_mirror(link, plan);
+    --running_;
+    return done;
+}
+
+void World::decide_about_stop() {
+    ++events["stop"];
+    if (!has_faults_ || chance(2)) (void)run_process(Task::copy_back);
+    const auto record = stored_record();
+    if (!record || record->stop.empty() || target_.state.is_promoted) return;
+    for (const std::string& key : last_copies_)
+        if (!has_faults_ && !source_.cells.contains(key)) violate(key + " was not copied back");
+    ++events["accepted loss"];
+    accepting_ = record->stop_id;
+    (void)run_process(Task::accept_loss, record->stop_id);
+    accepting_.clear();
+    // A supervisor repeats the command line, which must not accept a later loss.
+    const auto after = stored_record();
+    if (!has_faults_ || !after || after->stop_id == record->stop_id) return;
+    lose_source_data(true);
+    (void)run_process(Task::accept_loss, record->stop_id);
+}
+
+std::string World::run() {
+    for (std::int64_t i = 0; i < model_keys; ++i) write_at_source(kit::text("k", i), kit::text("first ", i), 0);
+    const auto is_stopped = [this] { return record_ && !stored_record()->stop.empty(); };
+    for (int round = 0; round < 12 && violation_.empty(); ++round) {
+        (void)run_process(chance(6) ? Task::check : Task::follow);
+        if (is_stopped() && chance(2)) decide_about_stop();
+    }
+    has_faults_ = false;
+    if (target_.state.is_promoted || !violation_.empty()) return violation_;
+    auto done = run_process(Task::catch_up);
+    if (is_stopped()) {
+        decide_about_stop();
+        done = run_process(Task::catch_up);
+    }
+    if (!done) violate("the mirror did not catch up after the faults had ended: " + done.failure().sentence);
+    for (std::int64_t i = 0; i < model_keys; ++i)
+        if (const std::string key = kit::text("k", i); value_in(source_, key) != value_in(target_, key))
+            violate(key + " differs in the end");
+    return violation_;
+}
+
+}  // namespace ashlar::cli::mirror::model
