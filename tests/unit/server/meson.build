@@ -8,3 +8,5 @@ test('unit engine conversion', executable('engine_conversion_test', 'offline/eng
   include_directories: include_directories('../../contract/engine'),
   dependencies: [server, all_static_plugins, plugin_cores['storage_engine/memory'], faulty_disk, gtest]),
   suite: 'unit', protocol: 'gtest', timeout: 120)
+test('unit mirror targets', executable('mirror_targets_test', 'mirrors/mirrors_test.cc', dependencies: [test_cluster, gtest]),
+  suite: 'unit', protocol: 'gtest')

@@ -25,6 +25,7 @@ public:
     Steps& assign(View value, const Names& at = {}) { return begin(at, 4).blob(value); }
     Steps& clear(const Names& at) { return begin(at, 5); }
     Steps& tell(const Names& at = {}) { return begin(at, 6); }
+    Steps& replace() { return begin({}, 7); }
     Bytes bytes() const {
         Bytes out("\xcd"
                   "crdt\x01");

@@ -37,6 +37,23 @@ TEST_F(Operations, OperationsThatAreNoneExpireOrGrowTooLargeAreRefused) {
     EXPECT_NE(refused.error().detail.find("entry_bytes_max"), std::string::npos);
 }
 
+TEST_F(Operations, AReplacementTakesThePlaceOfAllThatItsContextHasSeen) {
+    const Bytes counter = join(apply("", 1, Steps().increment(40)), apply("", 2, Steps().increment(2)));
+    const Bytes seen = context_of(counter), seven = Steps().replace().increment(7).bytes();
+    const Bytes replaced = made(counter, change(1, seven, seen));
+    EXPECT_EQ(value(join(replaced, counter)), "7");
+    EXPECT_EQ(value(join(made("", change(3, seven, seen)), counter)), "7") << "also at a replica that has missed it";
+    EXPECT_EQ(value(join(replaced, apply("", 4, Steps().increment(1)))), "8");
+
+    Steps many;
+    many.replace();
+    for (int i = 0; i < 500; ++i) many.add(std::to_string(i));
+    const Bytes set = many.bytes();
+    EXPECT_EQ(std::ranges::count(value(made(counter, change(2, set, seen))), ','), 499);
+    for (const Steps& bad : {Steps().replace(), Steps().add("x").replace(), Steps().replace().remove("x")})
+        EXPECT_NE(refusal("", change(1, bad.bytes())).detail.find("is malformed"), std::string::npos);
+}
+
 TEST_F(Operations, AQuestionIsAnsweredWithEveryKindThatIsThereAndChangesNothing) {
     const Bytes question = Steps().tell().bytes();
     auto told = [&](View held) { return refusal(held, change(9, question)).detail; };

@@ -1,0 +1,102 @@
+// Who may write to a mirror's target, and how its lag follows from the records of its shares.
+#include <gtest/gtest.h>
+
+#include "request/admin/mirror_role.h"
+#include "server/mirrors/table_lag.h"
+#include "test_cluster.h"
+
+namespace ashlar::mirrors {
+namespace {
+
+using test::Answer, test::TestNode;
+
+class MirrorTarget : public testing::Test {
+protected:
+    port::Table alter(kit::SettingTexts settings) {
+        const Answer answer = node_.administer({port::AlterTable{"default", std::move(settings)}});
+        EXPECT_TRUE(answer.ok()) << answer.value();
+        return answer.table.value_or(port::Table{});
+    }
+    std::optional<Code> refusal(const port::Mirroring& mirroring, port::Call call = port::Call::put) {
+        port::Request request = TestNode::order_of(call, "key", "value");
+        request.mirroring = mirroring;
+        const Answer answer = node_.call(request);
+        return answer.failure ? std::optional(answer.failure->error.code) : std::nullopt;
+    }
+    static port::Mirroring mirror(std::uint32_t term, WallTime until = {}) { return {until, term, true, false, false}; }
+
+    TestNode node_;
+};
+
+TEST_F(MirrorTarget, AcceptsOnlyAMirrorWhoseLeaseLasts) {
+    alter({{"mirror-target", "true"}});
+    EXPECT_EQ(refusal({}), Code::invalid_request);
+    EXPECT_EQ(refusal({}, port::Call::remove), Code::invalid_request);
+    EXPECT_EQ(refusal({}, port::Call::get), std::nullopt);
+    EXPECT_EQ(refusal(mirror(0, node_.now.wall + seconds(5))), std::nullopt);
+    EXPECT_EQ(refusal(mirror(0, WallTime{node_.now.wall.us - 1})), Code::conflict);
+}
+
+TEST_F(MirrorTarget, RefusesEarlierMirrorsAfterAPromotionAndADemotion) {
+    alter({{"mirror-target", "true"}});
+    const port::Table promoted = alter({{"promoted", "true"}});
+    EXPECT_FALSE(promoted.mirror_target);
+    node_.restart();
+    EXPECT_EQ(refusal({}), std::nullopt);
+    EXPECT_EQ(refusal(mirror(0)), Code::conflict);
+    EXPECT_EQ(refusal(mirror(promoted.mirror_term)), Code::conflict);
+    EXPECT_EQ(alter({{"promoted", "true"}}).mirror_term, promoted.mirror_term);
+
+    alter({{"mirror-target", "true"}, {"promoted", "false"}});
+    EXPECT_EQ(refusal(mirror(0)), Code::conflict);
+    EXPECT_EQ(refusal(mirror(promoted.mirror_term)), std::nullopt);
+    EXPECT_EQ(alter({{"mirror-target", "false"}}).mirror_term, 0u) << "a downgrade must be possible again";
+}
+
+TEST(MirrorRole, TheTermCannotBeChosen) {
+    port::Table table;
+    table.mirror_target = true;
+    table.mirror_term = 7;
+    ASSERT_TRUE(request::settle_mirror_role({}, Epoch{3}, table));
+    EXPECT_EQ(table.mirror_term, 0u);
+}
+
+ShareProgress share_at(View share, int synced_s, int generation = 1, View more = "") {
+    const std::string record = std::string("{\"share\":\"") + std::string(share) +
+                               "\",\"synced_us\":" + std::to_string(synced_s * 1'000'000) +
+                               ",\"generation\":" + std::to_string(generation) + std::string(more) + "}";
+    return parse_progress(record).value();
+}
+
+/// Returns -1 if the lag is unknown.
+std::int64_t lag_s_at_100(const std::vector<ShareProgress>& shares, int steady_s = 0) {
+    const auto lag = lag_of_shares(shares, WallTime{100'000'000}, Instant{steady_s * 1'000'000}).lag;
+    return lag ? lag->us / 1'000'000 : -1;
+}
+
+TEST(MirrorLag, IsThatOfTheSlowestShareAndUnknownWhileOneIsMissing) {
+    EXPECT_EQ(lag_s_at_100({}), -1);
+    EXPECT_EQ(lag_s_at_100({share_at("1/2", 98)}), -1);
+    EXPECT_EQ(lag_s_at_100({share_at("1/2", 98), share_at("2/2", 0)}), -1);
+    EXPECT_EQ(lag_s_at_100({share_at("1/2", 98), share_at("3/4", 90), share_at("4/4", 95)}), 10);
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"incomplete\":true")}), -1);
+}
+
+TEST(MirrorLag, IgnoresARecordThatItsPartsHaveReplaced) {
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 10), share_at("1/2", 98, 2)}), 90);
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 10), share_at("1/2", 98, 2), share_at("2/2", 97, 3)}), 3);
+}
+
+TEST(MirrorLag, GrowsEvenIfTheRecordIsFromTheFuture) {
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 2000, 1, ",\"lag_us\":2000000")}, 30), 32);
+}
+
+TEST(MirrorLag, ShowsAStopAndRejectsOtherText) {
+    EXPECT_TRUE(lag_of_shares(std::vector{share_at("1/1", 98, 1, ",\"stop\":\"why\"")}, {}, {}).is_stopped);
+    EXPECT_FALSE(lag_of_shares(std::vector{share_at("1/1", 98, 1, ",\"stop\":\"\"")}, {}, {}).is_stopped);
+    for (const View text : {"", "{}", "{\"share\":\"3/2\"}", "{\"share\":\"1/0\"}", "{\"share\":\"1/99999999999\"}"})
+        EXPECT_FALSE(parse_progress(text)) << text;
+}
+
+}  // namespace
+}  // namespace ashlar::mirrors
