@@ -10,12 +10,15 @@ import time
 import unittest
 
 from cases_feed import fill
-from cases_mirror import QUICKLY, into, is_current
+from cases_mirror import into, is_following
 from client import *  # noqa: F403
 from cluster import QUICK, Cluster
 from followers import Background, Cable, cli_of, exported, ok
 from harness import ROOT, Workspace, wait_until
 from monitoring import metrics
+
+REPORTS = ("--json", "--report-every", "100ms", "--lease", "20s")
+SYNCED = RequestOptions(sync=constants.SYNC_ALWAYS)
 
 
 def commands_under(heading):
@@ -42,7 +45,7 @@ class Application:
             if self.is_stopped.wait(0.03):
                 return
             with contextlib.suppress(Exception), Store(self.daemon.client_port) as store:
-                store.put(PutRequest(table="orders", key=b"order-%d" % number, value=b"paid", overwrite=True))
+                store.put(PutRequest(table="orders", key=b"order-%d" % number, value=b"paid", overwrite=True, options=SYNCED))
                 self.acknowledged["order-%d" % number] = time.time()
 
     def wait_writes(self):
@@ -84,11 +87,12 @@ class FailoverAndFailback(unittest.TestCase):
         enable_feed, forward = commands_under("Start a mirror")
         ok(shell, *self.words(enable_feed))
         cable = Cable(self, db)
-        words = self.words(forward, *QUICKLY)
+        words = self.words(forward, *REPORTS)
         words[words.index("-e") + 1] = cable.endpoint
         mirror = Background(self, shell, *words)
-        mirror.wait_report("the first snapshot", is_current)
+        mirror.wait_report("the first snapshot", is_following)
         standby = Background(self, shell, *words)
+        standby.wait_report("the standby", lambda report: report["state"] != "starting")
         application.wait_writes()
         self.assertIn("0 only at the source, 0 only at the target, 0 different", ok(shell, *self.words(*commands_under("Compare the tables"))))
         self.assertIn(b"is a mirror target", at_dr("put", "early", "x", "-t", "orders").stderr)
@@ -122,15 +126,15 @@ class FailoverAndFailback(unittest.TestCase):
         self.assertEqual(stopped.returncode, 6, stopped.stderr)
         rescue = shell(*self.words(backward, "--copy-back"))
         self.assertEqual(rescue.returncode, 0, rescue.stderr)
-        mirror = Background(self, shell, *self.words(backward, *QUICKLY))
-        mirror.wait_report("the reverse mirror", is_current)
+        mirror = Background(self, shell, *self.words(backward, *REPORTS))
+        mirror.wait_report("the reverse mirror", is_following)
         mirror.stop()
 
         for command in commands_under("Switch over without a loss"):
             ok(shell, *self.words(command))
         application.daemon = db
         application.wait_writes()
-        mirror = Background(self, shell, *self.words(forward, *QUICKLY))
+        mirror = Background(self, shell, *self.words(forward, *REPORTS))
         application.wait_writes()
         application.stop()
         self.assertLessEqual(set(application.acknowledged), set(exported(shell, "orders")))
@@ -173,7 +177,7 @@ class LostData(unittest.TestCase):
             ok(self.source, "table", "create", table, "--changes", "1h", *([] if table == "plain" else ["--resolver", table]))
             ok(self.source, *line.split(), "-t", table)
         with self.source_going_back():
-            time.sleep(0.3)  # A write just before the recovery point could still be on its way.
+            time.sleep(1.5)  # A write just before the recovery point could still be on its way.
             for table, lines in after.items():
                 for line in lines:
                     ok(self.source, *line.split(), "-t", table)

@@ -3,6 +3,7 @@
 import json
 import signal
 import threading
+import time
 import unittest
 
 from cases_elastic import ChangingCluster
@@ -22,6 +23,11 @@ def into(daemon, endpoint=None):
 
 def is_current(report):
     return report["state"] == "following" and report["lag_ms"] == 0
+
+
+def is_following(report):
+    """While writes keep coming, the lag need never be 0."""
+    return report["state"] == "following" and report["lag_ms"] is not None and "problem" not in report
 
 
 class TwoClusters(unittest.TestCase):
@@ -216,11 +222,12 @@ class GrowingSource(ChangingCluster):
         churn, to_source, to_target = Churn(self, self.cluster.daemons, "t"), Cable(self, self.cluster.daemons[0]), Cable(self, west)
         words = ("follow", "t", "-e", to_source.endpoint, *into(west, to_target.endpoint), *QUICKLY)
         mirror = Background(self, source, *words)
-        mirror.wait_report("the snapshot's end", is_current)
+        mirror.wait_report("the snapshot's end", is_following)
         to_target.cut()
         mirror.wait_report("a lag without the target", lambda report: "at the target" in report.get("problem", "") and report["lag_ms"] > 300)
         to_target.heal()
-        mirror.wait_report("the recovery", is_current)
+        healed_us = time.time() * 1e6
+        mirror.wait_report("the recovery", lambda report: is_following(report) and report["recovery_point_us"] > healed_us)
 
         to_source.cut()
         self.add_node("n4")

@@ -53,7 +53,7 @@ class Feeds(Beside08):
 class Mirrors(Mixed):
     def setUp(self):
         super().setUp()
-        if b"--into" not in Cli(build=self.old)("follow", "--help").stdout:
+        if b"--into" not in Cli(endpoints="127.0.0.1:1", build=self.old)("follow", "--help").stdout:
             self.skipTest("this release has no mirrors")
 
     def start(self, build):

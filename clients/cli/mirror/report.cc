@@ -14,14 +14,15 @@ namespace {
 
 using Phase = Status::Phase;
 
-/// An older moment is not worth reporting, even if the lag was 0 then.
-constexpr std::chrono::milliseconds level_age_most(500);
+/// An older moment is not worth reporting, even if the lag was 0 then. One that the mirror has only just learnt of may
+/// be older, because its requests may be slow.
+constexpr std::chrono::milliseconds level_age_most(300), new_level_age_most(2000);
 
 /// Returns the time that a report describes.
-Time moment_of(const Status& status) {
+Time moment_of(const Status& status, std::chrono::milliseconds age_most) {
     const Time now = client::Clock::now();
     const bool is_level = status.is_level && status.synced && status.problem().empty();
-    return is_level && now < *status.synced + level_age_most ? *status.synced : now;
+    return is_level && now < *status.synced + age_most ? *status.synced : now;
 }
 
 std::optional<std::int64_t> lag_ms_at(const Status& status, Time moment) {
@@ -29,9 +30,8 @@ std::optional<std::int64_t> lag_ms_at(const Status& status, Time moment) {
     return std::max<std::int64_t>(std::chrono::ceil<std::chrono::milliseconds>(moment - *status.synced).count(), 0);
 }
 
-std::string report_json(const Status& status) {
+std::string report_json(const Status& status, Time moment) {
     constexpr std::array names{"starting", "waiting", "auditing", "snapshot", "removing", "following", "stopped"};
-    const Time moment = moment_of(status);
     const std::int64_t wall_us = import::now_us();
     const Time now = client::Clock::now();
     auto out = json_document();
@@ -51,7 +51,7 @@ std::string report_json(const Status& status) {
     return kit::escape_invisible(boost::json::serialize(out));
 }
 
-std::string report_text(const Status& status) {
+std::string report_text(const Status& status, Time moment) {
     const std::array<std::string, 7> phases{"starting",
                                             "waiting for the lock of " + escape(status.holder),
                                             "checking whether the source has lost data",
@@ -59,7 +59,7 @@ std::string report_text(const Status& status) {
                                             "removing keys that the source no longer has",
                                             "following",
                                             "stopped"};
-    const auto lag = lag_ms_at(status, moment_of(status));
+    const auto lag = lag_ms_at(status, moment);
     std::string out = phases.at(static_cast<std::size_t>(status.phase)) + ": lag " +
                       (lag ? lag_text(*lag * 1000) : "unknown") + "; " + grouped(status.written) + " written, " +
                       grouped(status.removed) + " removed, " + grouped(status.unchanged) + " unchanged";
@@ -104,13 +104,15 @@ void Report::run() {
         wake_.wait_until(lock, last + gap, [this] { return is_ending_; });
         wake_.wait_until(lock, due_ + patience_, [this] { return has_changed_ || level_ || is_ending_; });
         is_last = is_ending_;
-        const Status status = level_ && !has_changed_ && !is_last ? *level_ : status_;
+        const bool is_new_level = level_ && !has_changed_ && !is_last;
+        const Status status = is_new_level ? *level_ : status_;
         if (const Time now = client::Clock::now(); now >= due_) due_ = std::max(due_ + interval_, now);
         has_changed_ = false;
         level_.reset();
         lock.unlock();
         if (status.phase == Phase::starting && status.problem().empty()) continue;
-        out.line(json_ ? report_json(status) : report_text(status));
+        const Time moment = moment_of(status, is_new_level || is_last ? new_level_age_most : level_age_most);
+        out.line(json_ ? report_json(status, moment) : report_text(status, moment));
         out.flush();
     }
 }
