@@ -1,6 +1,7 @@
 """`ashlar follow --into`: a one-way mirror between two clusters. Failovers and lost data are in cases_disaster_recovery.py."""
 
 import json
+import re
 import signal
 import threading
 import time
@@ -195,6 +196,13 @@ class TwoClusters(unittest.TestCase):
         self.assertEqual(second.stop()[0], 143)
         ok(self.source, "put", "a", "1", "-t", "standby")
         first.wait_report("the write", lambda report: report["written"] == 1)
+
+    def test_a_promotion_knows_at_once_that_the_copy_is_complete(self):
+        self.create("fresh")
+        mirror = Background(self, self.source, "follow", "fresh", *into(self.west), "--lease", "1h")
+        mirror.wait_for("the record", lambda: re.search(rb'"synced_us":[1-9]', self.target("get", "fresh/1/1", "-t", "ashlar-mirrors").stdout))
+        self.assertIn("which has every write", ok(self.target, "table", "promote", "fresh"))
+        self.assertEqual(mirror.ended()[0], 6)
 
     def test_the_target_has_its_own_certificates(self):
         for words in (["init"], ["node", "north"]):

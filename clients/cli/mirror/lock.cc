@@ -115,6 +115,8 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     for (const Record& one : records)
         if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
             out.progress.recoveries = std::min(out.progress.recoveries.value_or(INT32_MAX), *one.progress.recoveries);
+    if (const TableState& source = link_.state(Side::source); !out.progress.recoveries && source.is_reported)
+        out.progress.recoveries = source.recoveries;
     return out;
 }
 
@@ -158,7 +160,8 @@ Result<Done> Lock::renew() {
 }
 
 Result<Done> Lock::keep_alive() {
-    if (!is_held_ || link_.host.now() < renewed_ + std::chrono::milliseconds(own_.lease_ms / 5)) return Done{};
+    if (!is_held_ || !(has_news_ || link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5)))
+        return Done{};
     const auto done = store_own(wanted_.holder);
     return done || may_pass(done.failure()) ? Result<Done>(Done{}) : at_side(Side::target, done.failure());
 }
@@ -192,6 +195,7 @@ Result<Done> Lock::store_own(const std::string& holder) {
         if (!is_stored) return is_stored.failure();
         if (*is_stored) {
             renewed_ = began;
+            has_news_ = false;
             failures_seen_ = link_.target_failures();
             acknowledged_ = {own_.generation, own_.sequence};
             return Done{};
@@ -230,12 +234,14 @@ Fence Lock::fence() const {
 }
 
 void Lock::set_synced(Time time) {
+    has_news_ = has_news_ || !synced_ || own_.progress.is_incomplete;
     synced_ = own_.progress.is_incomplete ? time : std::max(synced_.value_or(time), time);
     own_.progress.is_incomplete = false;
     link_.status.synced = synced_;
 }
 
 void Lock::doubt_target() {
+    has_news_ = has_news_ || !own_.progress.is_incomplete;
     own_.progress.is_incomplete = own_.progress.needs_copy = true;
     link_.status.synced.reset();
     link_.publish();

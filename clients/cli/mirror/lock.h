@@ -64,6 +64,7 @@ private:
     /// The generation and sequence of that write. An earlier record shows that the target has gone back in time.
     std::pair<std::int64_t, std::int64_t> acknowledged_;
     bool is_held_ = false, was_lost_ = false, has_seen_records_ = false, has_gone_back_ = false;
+    bool has_news_ = false;     ///< The copy has become complete or incomplete since the record was stored.
     bool may_protect_ = false;  ///< No mirror of version 0.11.0 would be shut out.
     /// For each rival's key, the context of its record and when that was first read.
     std::map<std::string, std::pair<std::string, Time>> seen_;

@@ -74,7 +74,6 @@ private:
         if (auto checked = plan_.check_direction(); !checked) return checked;
         if (auto fresh = refresh(); !fresh) return fresh;
         const std::int32_t recoveries = link_.state(Side::source).recoveries;
-        if (!progress().recoveries && link_.state(Side::source).is_reported) progress().recoveries = recoveries;
         const bool is_first = !std::exchange(has_begun_, true);
         accepted_recoveries_ = is_first && plan_.task == Task::accept_loss ? std::optional(recoveries) : std::nullopt;
         has_snapshot_begun_ = false;

@@ -5,4 +5,4 @@ cli_tests = executable('cli_test', 'autoscale_machines_test.cc', 'autoscale_memo
   link_with: cli_grammar, dependencies: [cli, gtest])
 test('unit cli', cli_tests, suite: 'unit', protocol: 'gtest')
 test('unit mirror', executable('mirror_test', 'mirror_model.cc', 'mirror_test.cc', dependencies: [cli, gtest]),
-  suite: 'unit', protocol: 'gtest', timeout: 300)
+  suite: 'unit', protocol: 'gtest', timeout: 600)

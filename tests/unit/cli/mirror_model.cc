@@ -199,6 +199,7 @@ std::string World::run() {
         if (is_stopped() && chance(2)) decide_about_stop();
     }
     has_faults_ = false;
+    source_.skew_us = target_.skew_us = 0;
     if (target_.state.is_promoted || !violation_.empty()) return violation_;
     auto done = run_process(Task::catch_up);
     if (is_stopped()) {

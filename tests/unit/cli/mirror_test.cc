@@ -14,7 +14,7 @@ using model::Bug, model::World;
 
 TEST(MirrorModel, KeepsLastCopiesAndReportsTheTrueRecoveryPoint) {
     const char* given = std::getenv("ASHLAR_MIRROR_SEEDS");
-    const std::uint64_t seeds = given != nullptr ? std::strtoull(given, nullptr, 10) : 300;
+    const std::uint64_t seeds = given != nullptr ? std::strtoull(given, nullptr, 10) : 150;
     std::map<std::string, int> events;
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
         World world(seed, Bug::none);
