@@ -61,7 +61,7 @@ Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vect
 
 Result<std::optional<std::string>> Writer::apply(std::vector<Entry> changes, Removes removes) {
     // Removals come first, because they may make room for the rest.
-    std::ranges::stable_partition(changes, [](const Entry& entry) { return entry.values.empty(); });
+    std::stable_partition(changes.begin(), changes.end(), [](const Entry& entry) { return entry.values.empty(); });
     for (std::span rest(changes); !rest.empty();) {
         const std::size_t size = std::min(rest.size(), link_.target.batch_max);
         if (auto applied = apply_batch(rest.first(size), removes); !applied || *applied) return applied;
