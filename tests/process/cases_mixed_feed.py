@@ -93,3 +93,18 @@ class Mirrors(Mixed):
                 ok(source, "follow", table, *into(self.west), "--until-caught-up")
                 self.assertEqual(exported(target, table), exported(source, table))
         self.assertIn(b"ashlar remove serial/ --prefix", target("table", "promote", "serial").stderr)
+
+    def test_a_target_is_protected_once_its_last_node_is_upgraded(self):
+        cluster = self.cluster(NEW, NEW, OLD)
+        first = cluster.daemons[0]
+        source, target = Cli(cluster.workspace.daemon("east").start()), Cli(first)
+        ok(source, "table", "create", "t", "--changes", "1h")
+        ok(source, "put", "a", "1", "-t", "t")
+        mirror = Background(self, source, "follow", "t", *into(first), *QUICKLY)
+        mirror.wait_report("the snapshot's end", is_current)
+        self.assertIn("cannot refuse other writers", mirror.errors())
+        self.assertIn(b"ashlar remove t/ --prefix", target("table", "promote", "t").stderr)
+        self.assertEqual(cluster.terminate(2), 0)
+        cluster.daemons[2].run_by(NEW)
+        cluster.restart(2)
+        mirror.wait_for("a mirror target", lambda: target.json("table", "describe", "t")[1].get("mirror_target"))
