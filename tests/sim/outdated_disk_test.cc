@@ -135,26 +135,42 @@ TEST(QuietReplica, StopsServingWhenTheMembersThatItCouldNotAskReturn) {
     EXPECT_FALSE(stage.victim().node()->facts().serves_requests);
 }
 
-class QuietReplicaAfterAPowerFailure : public testing::TestWithParam<bool> {};
+void cut_the_power_of_all_others(DiskStage& stage) {
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).crash(Loss::everything);
+}
 
-TEST_P(QuietReplicaAfterAPowerFailure, IsReportedAndDoesNotCountForReads) {
-    const bool starts_first = GetParam();
+void start_all_others(DiskStage& stage) {
+    stage.wait(seconds(5));
+    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).start();
+    stage.wait(seconds(5));
+}
+
+TEST(QuietReplica, BringsNoPurgedKeyBackAfterAPowerFailure) {
+    DiskStage stage;
+    const NodeId before = stage.victim().node_id();
+    stage.purge_after_an_image();
+    stage.victim().roll_back();
+    cut_the_power_of_all_others(stage);
+    start_all_others(stage);
+    stage.start_all();
+    stage.wait(seconds(15));
+    EXPECT_NE(stage.victim().node_id(), before);
+    EXPECT_EQ(stage.get(), Values{});
+    EXPECT_EQ(stage.trouble(), "");
+}
+
+TEST(QuietReplica, IsReportedAndDoesNotCountForReadsIfItStartsFirstAfterAPowerFailure) {
     DiskStage stage;
     stage.purge_after_an_image();
     stage.stop_anti_entropy();
     stage.victim().roll_back();
-    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).crash(Loss::everything);
-    if (starts_first) stage.victim().start();
-    stage.wait(seconds(5));
-    for (const std::size_t place : {0u, 1u, 3u}) stage.at(place).start();
-    stage.wait(seconds(5));
+    cut_the_power_of_all_others(stage);
     stage.victim().start();
+    start_all_others(stage);
     EXPECT_TRUE(stage.victim_reports_an_outdated_copy());
     stage.wait(seconds(1));
     EXPECT_GT(stage.victim().gaps_milli(), 0u);
 }
-
-INSTANTIATE_TEST_SUITE_P(StartsFirst, QuietReplicaAfterAPowerFailure, testing::Bool());
 
 TEST(OneFolder, AnOutdatedEngineErasesNoValue) {
     DiskStage honest;

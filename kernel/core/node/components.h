@@ -57,7 +57,7 @@ struct Node::Components {
     WallTime read_clock(const Now& now);
     void close(const port::Turn& turn);
     void stop(const port::Turn& turn);
-    void note_stop(const port::Turn& turn);
+    void note_stop(const port::Turn& turn, bool is_clean);
 
     Parts parts;
     repair::HashTrees forest;

@@ -183,6 +183,13 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     for (const auto& [node, noted] : memories_)
         if (noted.entry.incarnation == out.known && noted.entry.counters > out.lease)
             out.lost_lease = std::max(out.lost_lease, noted.entry.counters);
+    const auto knows_more = [&out](const auto& one) {
+        const wire::RosterEntry& noted = one.second.entry;
+        if (noted.incarnation == out.known) return noted.counters > out.lease;
+        return noted.incarnation > out.known && noted.incarnation - out.known <= member::life_leap_max;
+    };
+    out.is_outvoted = !memories_.empty() && 2 * memories_.size() >= state_.agreed.members().size() &&
+                      std::ranges::all_of(memories_, knows_more);
     if (found != Finding::older) return out;
     const wire::RosterEntry& entry = memory->entry;
     const std::uint32_t life = state_.known_life();

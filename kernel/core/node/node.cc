@@ -49,7 +49,8 @@ void Node::Components::stop(const port::Turn& turn) {
         commits.after_all([this](const port::Turn& synced) {
             feed.seal(synced, [this](const port::Turn& sealed) {
                 saved_trees.keep(sealed, [this](const port::Turn& saved) {
-                    watermarks.finish(saved, [this](const port::Turn& later) { note_stop(later); });
+                    watermarks.finish(saved,
+                                      [this](const port::Turn& later, bool is_marked) { note_stop(later, is_marked); });
                 });
             });
         });
@@ -57,12 +58,12 @@ void Node::Components::stop(const port::Turn& turn) {
     }
 }
 
-void Node::Components::note_stop(const port::Turn& turn) {
+void Node::Components::note_stop(const port::Turn& turn, bool is_clean) {
     changes.ask(
         turn,
-        [this](ledger::State& state) {
+        [this, is_clean](ledger::State& state) {
             state.counter_used = dots.last();
-            state.clean = true;
+            state.clean = is_clean;
             return Result<void>{};
         },
         [this](const port::Turn& last, const Result<void>& outcome) {

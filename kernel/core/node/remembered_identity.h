@@ -29,6 +29,8 @@ struct RememberedIdentity {
     Epoch epoch{};                 ///< the latest that any member had
     std::uint64_t lease = 0;       ///< the counter lease that the disk had before this start
     std::uint64_t lost_lease = 0;  ///< a higher lease that a member has noted for the incarnation `known`; 0: none
+    /// All members that answered know more of this node than the disk does, and they are most of the other members.
+    bool is_outvoted = false;
     /// Some members know an incarnation or a lease that this disk does not: it is an older copy, or their notes are
     /// wrong.
     bool is_older() const { return known != 0 && (latest > known || lost_lease != 0); }

@@ -32,6 +32,7 @@ Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
     out.varint(watermark.counter);
     out.varint(watermark.epoch.value);
     out.u8(watermark.is_final ? 1 : 0);
+    out.u64(static_cast<std::uint64_t>(watermark.written.us));
     out.u64(kit::checksum(bytes));
     const std::string temporary = watermark_name + ".new";
     if (auto written = base::write_whole_file(disk, temporary, bytes); !written) return written;
@@ -50,8 +51,9 @@ Result<std::optional<Watermark>> read_watermark(Disk& disk) {
     if (kit::load<std::uint64_t>(body.data() + body.size()) != kit::checksum(body)) return none;
     kit::Reader in(body);
     if (in.u64() != watermark_magic || in.u32() != watermark_format) return none;
-    const Watermark watermark{NodeId{in.u64()}, std::string(in.blob()), in.varint(), in.u32(),
-                              in.varint(),      Epoch{in.varint()},     in.u8() == 1};
+    const Watermark watermark{
+        NodeId{in.u64()}, std::string(in.blob()), in.varint(),  in.u32(),
+        in.varint(),      Epoch{in.varint()},     in.u8() == 1, WallTime{static_cast<std::int64_t>(in.u64())}};
     return in.done() ? std::optional(watermark) : none;
 }
 
@@ -91,7 +93,29 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                               last.synced, " writes, but the copy ends at write ", engine.applied(), mismatch_advice,
                               ". If this copy is the only one, remove the file `", watermark_name,
                               "` beside engine/ to accept the loss"));
+    if (state.clean && last.life == state.life() && !last.is_final)
+        return fail(Code::conflict,
+                    kit::text("the file `", watermark_name,
+                              "` in node.data_directory is an outdated copy, so engine/ may be one too: "
+                              "it is from before the node's last stop",
+                              mismatch_advice, ". If this copy is the only one, remove that file to accept the loss"));
     return last.is_final && last.life == state.life() ? EngineKeeps::all : EngineKeeps::unproven;
+}
+
+Result<void> WatermarkFiles::check_age(const RememberedIdentity& past, WallTime now, Duration tombstone_grace) const {
+    if (!past.is_outvoted) return {};
+    const auto last = read_watermark(node_files_);
+    if (!last) return last.error();
+    if (!*last || now.us - tombstone_grace.us < (*last)->written.us) return {};
+    return fail(
+        Code::conflict,
+        kit::text(
+            "the data directory is an outdated copy: the other members have noted that this node ran after the "
+            "copy was taken, and the copy is older than limits.tombstone_grace. Starting from it could bring back "
+            "deleted data. Start this node with an empty data directory instead; it will replace its old identity "
+            "and be rebuilt from the other replicas. If all nodes were restored from copies and this one's data is "
+            "needed, remove the file `",
+            watermark_name, "` from node.data_directory to accept that risk"));
 }
 
 Result<void> WatermarkFiles::write(const Watermark& watermark) const {

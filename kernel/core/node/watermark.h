@@ -6,8 +6,9 @@
 // node metadata can ever be behind it unless they were replaced. There is one copy beside the node metadata, which
 // exposes an outdated engine, and one in engine/, which exposes outdated node metadata or the engine of another node.
 //
-// Earlier releases ignore both files. A watermark that is missing or old therefore proves nothing, and a failure to
-// write one is harmless. See docs/internals/disk.md for the format.
+// Earlier releases ignore both files. A watermark that is missing or from an earlier run therefore proves nothing about
+// the engine. A stop counts as clean only if its final watermarks were written. See docs/internals/disk.md for the
+// format.
 #pragma once
 
 #include <string>
@@ -28,9 +29,11 @@ struct Watermark {
     std::uint64_t counter = 0;  ///< The last version counter that was issued.
     Epoch epoch;
     bool is_final = false;  ///< The node was stopping, and made no further write.
+    WallTime written;
 
-    static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final) {
-        return {state.node, state.engine, synced, state.life(), counter, state.agreed.epoch(), is_final};
+    static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final,
+                        WallTime now) {
+        return {state.node, state.engine, synced, state.life(), counter, state.agreed.epoch(), is_final, now};
     }
 };
 
@@ -44,9 +47,12 @@ public:
     /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
     /// with conflict if one of them is outdated, and otherwise returns what start_incarnation() may assume.
     Result<EngineKeeps> check(const ledger::State& state, const StorageEngine& engine) const;
+    /// Fails with conflict if the members' notes show that the whole directory is an outdated copy, and it is so old
+    /// that they may have purged tombstones which it lacks.
+    Result<void> check_age(const RememberedIdentity& past, WallTime now, Duration tombstone_grace) const;
     /// Writes both copies after start_incarnation(), if the disk allows it.
-    void begin(const ledger::State& state, const StorageEngine& engine) const {
-        (void)write_both(Watermark::of(state, engine.synced(), state.counter_used, false));
+    void begin(const ledger::State& state, const StorageEngine& engine, WallTime now) const {
+        (void)write_both(Watermark::of(state, engine.synced(), state.counter_used, false, now));
     }
     /// Replaces the copy beside the node metadata.
     Result<void> write(const Watermark& watermark) const;

@@ -22,9 +22,9 @@ public:
         : files_(files), changes_(changes), engine_(engine), dots_(dots), works_(works), log_(log) {}
 
     void pump(const port::Turn& turn);
-    /// Writes the final watermarks. Call it after the last sync, and before the shutdown is recorded as clean. It calls
-    /// `then` even if it fails.
-    void finish(const port::Turn& turn, std::function<void(const port::Turn&)> then);
+    /// Writes the final watermarks. Call it after the last sync, and before the shutdown is recorded as clean. It tells
+    /// `then` whether it has succeeded.
+    void finish(const port::Turn& turn, std::function<void(const port::Turn&, bool)> then);
 
 private:
     const WatermarkFiles* files_;

@@ -125,6 +125,8 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (setup_.clustered) start.progress("checking this node's identity with the other nodes");
     auto past = transports_.check_identity(ledger_.state(), clients_at_);
     if (!past) return past.error();
+    if (auto young = watermarks_.check_age(*past, wall_now(), node_limits(config_).tombstone_grace); !young)
+        return young;
     if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
     const node::EngineKeeps keeps = plugins_.engine_keeps();
     if (auto begun = node::start_incarnation(ledger_, engine_kept_, node::lease_block, *past); !begun)
@@ -132,7 +134,8 @@ Result<void> NodeHost::make_node(const Start& start) {
     node::Parts parts;
     if (keeps == node::EngineKeeps::all) {
         parts.watermarks = &watermarks_;
-        watermarks_.begin(ledger_.state(), plugins_.engine());
+        // A duplicate of a running node has begun no incarnation, so its last stop still counts as clean.
+        if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now());
     }
     parts.past = std::move(*past);
     plugins_.fill(parts);

@@ -17,7 +17,7 @@ protected:
     Watermarks() {
         EXPECT_TRUE(stage_.put("k", "v").ok());
         state_ = stage_.ledger->state();
-        last_ = node::Watermark::of(state_, stage_.engine->applied(), 1, true);
+        last_ = node::Watermark::of(state_, stage_.engine->applied(), 1, true, WallTime{1'000'000});
     }
     Result<EngineKeeps> check() const { return files_.check(state_, *stage_.engine); }
     void expect_refusal(View words) const {
@@ -39,8 +39,28 @@ TEST_F(Watermarks, OnlyTheFinalOneOfTheLastRunProvesTheEngineComplete) {
     EXPECT_EQ(*check(), EngineKeeps::all);
     ++state_.starts;
     EXPECT_EQ(*check(), EngineKeeps::unproven) << "an earlier release has run since";
-    files_.begin(state_, *stage_.engine);
+    files_.begin(state_, *stage_.engine, last_.written);
     EXPECT_EQ(*check(), EngineKeeps::unproven);
+}
+
+TEST_F(Watermarks, OneFromBeforeACleanStopIsRefused) {
+    last_.is_final = false;
+    ASSERT_TRUE(files_.write_both(last_));
+    state_.clean = true;
+    state_.counter_used = last_.counter;
+    expect_refusal("it is from before the node's last stop");
+}
+
+TEST_F(Watermarks, ACopyThatTheMembersHaveOutvotedIsRefusedOnlyIfItCanBeOlderThanAPurge) {
+    ASSERT_TRUE(files_.write_both(last_));
+    const WallTime soon{last_.written.us + seconds(599).us}, late{last_.written.us + seconds(600).us};
+    node::RememberedIdentity past;
+    EXPECT_TRUE(files_.check_age(past, late, seconds(600)));
+    past.is_outvoted = true;
+    EXPECT_TRUE(files_.check_age(past, soon, seconds(600)));
+    EXPECT_FALSE(files_.check_age(past, late, seconds(600)));
+    ASSERT_TRUE(node_files_.remove("watermark"));
+    EXPECT_TRUE(files_.check_age(past, late, seconds(600)));
 }
 
 TEST_F(Watermarks, AnEngineThatLacksOneWriteIsRefusedUntilTheOperatorAcceptsIt) {
