@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import threading
 import time
 import unittest
@@ -141,7 +142,7 @@ class FailoverAndFailback(unittest.TestCase):
         mirror.wait_for("equal tables", lambda: exported(at_dr, "orders") == exported(shell, "orders"))
 
 
-class LostData(unittest.TestCase):
+class TwoSites(unittest.TestCase):
     def setUp(self):
         self.workspace = self.enterContext(Workspace())
 
@@ -155,10 +156,55 @@ class LostData(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stderr)
         return (done.stdout + done.stderr).decode()
 
+    def run_all(self, cli, table, *lines):
+        for line in lines:
+            ok(cli, *line.split(), "-t", table)
+
+
+class Failback(TwoSites):
+    def reverse(self):
+        self.east, self.west, self.source, self.target = self.west, self.east, self.target, self.source
+
+    def fail_over(self, table):
+        ok(self.target, "table", "promote", table)
+        ok(self.source, "table", "demote", table)
+        self.reverse()
+
+    def test_writes_that_never_reached_the_copy_are_not_overwritten(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put both 1", "put copied 1", "put gone 1", "put ended 1", "put paid 1", "put again 1")
+        self.mirror("t")
+        ok(self.source, "remove", "again", "-t", "t")
+        self.mirror("t")
+        self.run_all(self.source, "t", "put both 2", "remove gone", "put paid 2", "put again 2")
+        self.fail_over("t")
+        self.run_all(self.source, "t", "put both 3", "put copied 3", "remove ended")
+        stopped = self.mirror("t", code=6)
+        self.assertEqual(re.findall(r"(\d+) \(such as (\w+)", stopped), [("1", key) for key in ("paid", "gone", "again", "both", "ended")])
+        remaining = self.mirror("t", "--copy-back", code=6)
+        self.assertEqual(ok(self.target, "get", "both", "-t", "t"), "2")
+        self.mirror("t", "--accept-loss", stop_id(remaining))
+        self.assertEqual({key: ok(self.target, "get", key, "-t", "t") for key in exported(self.target, "t")},
+                         {"again": "2", "both": "3", "copied": "3", "paid": "2"})
+
+    def test_a_copy_that_had_everything_needs_no_decision(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
+        self.run_all(self.source, "t", "put hot 0", "put cold 0", "update n --increment 9", "update s --add a --add b --add c")
+        self.mirror("t")
+        for lines in (["put hot 1", "remove cold", "update s --remove a"], ["put hot 2", "put cold 2", "update s --remove b"]):
+            self.fail_over("t")
+            self.run_all(self.source, "t", "update n --increment -1", *lines)
+            self.mirror("t")
+            self.assertEqual(exported(self.target, "t"), exported(self.source, "t"))
+
+
+class LostData(TwoSites):
     @contextlib.contextmanager
-    def source_going_back(self):
+    def source_going_back(self, name="copy"):
         """Afterwards, the source is started from a copy of its disk that was made before."""
-        copy = self.workspace.file("copy")
+        copy = self.workspace.file(name)
         self.east.terminate()
         shutil.copytree(self.east.data, copy)
         self.source = cli_of(self.east.start())
@@ -209,6 +255,58 @@ class LostData(unittest.TestCase):
             self.mirror("t", "--accept-loss", ids[-1])
             self.assertEqual(exported(self.target, "t"), {})
         self.assertIn("has not stopped", self.mirror("t", "--accept-loss", ids[-1], code=2))
+
+    def test_consent_does_not_cover_a_loss_after_the_stop(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        with self.source_going_back("empty"):
+            ok(self.source, "put", "first", "1", "-t", "t")
+            with self.source_going_back():
+                ok(self.source, "put", "second", "1", "-t", "t")
+                self.mirror("t")
+            told = stop_id(self.mirror("t", code=6))
+        again = self.mirror("t", "--accept-loss", told, code=6)
+        self.assertRegex(again, "More is at stake .* no trace of 2")
+        self.mirror("t", "--accept-loss", stop_id(again))
+
+    def test_lost_removals_and_old_tombstones_stop_the_mirror(self):
+        self.start()
+        resolvers = ("dotted_version_vector", "last_write_wins", "serial")
+        for table in ("revived", *resolvers):
+            ok(self.source, "table", "create", table, "--changes", "1h", *(["--resolver", table] if table in resolvers else []))
+            self.run_all(self.source, table, "put a 1", *(["remove a"] if table in resolvers else []))
+        with self.source_going_back():
+            time.sleep(1.5)  # A write just before the recovery point could still be on its way.
+            for table in resolvers:
+                ok(self.source, "put", "a", "2", "-t", table)
+                self.mirror(table)
+            self.mirror("revived")
+            ok(self.source, "remove", "a", "-t", "revived")
+            self.mirror("revived")
+        for table in ("revived", *resolvers):
+            with self.subTest(table):
+                kept = exported(self.target, table)
+                self.assertRegex(self.mirror(table, code=6), "gone back in time.* has removed 1" if kept else "lacks the removal of 1")
+                self.mirror(table, "--copy-back")
+                self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
+
+    def test_a_target_that_goes_back_between_two_records_gets_the_writes_again(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        mirror = Background(self, self.source, "follow", "t", *into(self.west, Cable(self, self.west).endpoint), "--lease", "1h")
+        mirror.wait_for("the record", lambda: re.search(rb'"synced_us":[1-9]', self.target("get", "t/1/1", "-t", "ashlar-mirrors").stdout))
+        copy = self.workspace.file("copy")
+        self.west.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.west.process.pid, os.WSTOPPED)
+        shutil.copytree(self.west.data, copy)
+        self.west.process.send_signal(signal.SIGCONT)
+        ok(self.source, "put", "a", "1", "-t", "t")
+        mirror.wait_for("the write", lambda: exported(self.target, "t"))
+        self.west.kill()
+        shutil.rmtree(self.west.data)
+        os.rename(copy, self.west.data)
+        target = cli_of(self.west.start())
+        mirror.wait_for("the write again", lambda: exported(target, "t"))
 
     def test_a_snapshot_does_not_remove_a_large_share_unasked(self):
         self.start()

@@ -2,7 +2,7 @@
 // (docs/disaster_recovery.md).
 #include "arguments/verb.h"
 #include "common/signals.h"
-#include "mirror/record.h"
+#include "mirror/promotion.h"
 #include "mirror/remote_table.h"
 #include "output/byte_text.h"
 #include "output/json_output.h"
@@ -65,6 +65,24 @@ void outwait_older_mirrors(Session& session, const std::vector<mirror::Record>& 
     pause_unless_interrupted(wait_ms);
 }
 
+void leave_note(Session& session, const MirrorsSeen& seen) {
+    if (seen.records.empty()) return;
+    const mirror::Record note = mirror::promotion_note(seen.records, seen.state);
+    mirror::RemoteRecords notes(session, note.table);
+    Failure why = failed("another promotion is in progress");
+    Backoff backoff = interruptible_backoff();
+    do {
+        const auto earlier = notes.read();
+        const auto stored =
+            earlier ? notes.store(note.key(), note.text(), earlier->empty() ? "" : earlier->front().context, 0, false)
+                    : earlier.failure();
+        if (stored && *stored) return;
+        if (!stored) why = stored.failure();
+    } while (mirror::may_pass(why) && backoff.wait());
+    session.out.remark("(the recovery point could not be stored, so a failback will question every changed key: " +
+                       why.sentence + ")");
+}
+
 Exit tell_role(Session& session, const thrift::CreateTableResponse& answer, boost::json::object document,
                const std::string& text) {
     if (!session.json) {
@@ -116,6 +134,11 @@ Exit run(const TablePromotion& wanted, Session& session) {
         session.out.remark("warning: the table was not a complete copy, so keys of any age may be missing");
     }
     if (seen) {
+        if (std::ranges::any_of(seen->records, [](const mirror::Record& one) { return !one.upstream.empty(); }))
+            session.out.remark(
+                "warning: the source was itself a mirror's target, so the writes within that mirror's lag are "
+                "missing too");
+        leave_note(session, *seen);
         outwait_older_mirrors(session, seen->records);
         // The promotion has made the records void, so it does not matter if one of them stays.
         for (const std::string& key : seen->keys)

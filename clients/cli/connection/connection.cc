@@ -100,8 +100,12 @@ Result<Done> ConnectionBase::run(Repeat repeat, const client::Channel::Attempt& 
         channel_.keys = keys_of_local_node();
         return channel_.keys != nullptr;
     };
+    const auto counted_attempt = [&](const std::shared_ptr<client::Wire>& wire) {
+        if (std::exchange(last_wire_, wire).lock() != wire) ++connections_;
+        return attempt(wire);
+    };
     try {
-        channel_.ask(repeat, attempt, or_with_local_keys);
+        channel_.ask(repeat, counted_attempt, or_with_local_keys);
         return Done{};
     } catch (const Fault& fault) {
         return explain(fault);

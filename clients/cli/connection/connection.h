@@ -48,6 +48,8 @@ public:
     const client::Channel& channel() const { return channel_; }
     const Endpoint& where() const { return channel_.where(); }
     const std::map<std::string, std::string>& passed_over() const { return channel_.passed_over(); }
+    /// The number of connections on which calls have been made. It shows a restart that no call has failed for.
+    std::int64_t connections() const { return connections_; }
     /// This may connect to the node again, to find out whether the user has named the wrong port.
     Failure explain(const Fault& fault) const;
 
@@ -60,6 +62,8 @@ private:
     Route route_;
     bool is_admin_;
     client::Channel channel_;
+    std::weak_ptr<client::Wire> last_wire_;
+    std::int64_t connections_ = 0;
 };
 
 template <class Client>

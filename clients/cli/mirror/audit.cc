@@ -14,16 +14,46 @@ constexpr std::size_t example_key_bytes = 60;
 
 Baseline baseline_of(Link& link, Lock& lock) {
     const auto synced = lock.synced();
+    const Record& record = lock.record();
     return {link.clock_at(Side::source, link.host.now()), link.skew_us(),
             synced ? link.clock_at(Side::source, *synced) - write_in_flight_us
-                   : lock.record().progress.started_us - link.skew_us()};
+                   : record.progress.started_us - link.skew_us(),
+            record.progress.is_forked ? record.fork : std::nullopt};
 }
 
 using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
-/// Calls `take` for each key that the target has, and `end_page` after each page of them.
+/// A tombstone has no time, so it proves a removal only in a table that nothing else can have damaged.
+bool has_reliable_tombstones(Link& link, Lock& lock) {
+    const Record& record = lock.record();
+    if (!link.state(Side::target).is_target || record.progress.is_incomplete || record.progress.is_repairing)
+        return false;
+    return record.progress.is_forked ? record.fork && record.fork->source_us != 0 : lock.synced().has_value();
+}
+
+Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
+    if (!has_reliable_tombstones(link, lock)) return Done{};
+    return link.each_page(Side::source, [&](const std::vector<std::string>& keys) -> Result<Done> {
+        link.set_phase(Status::Phase::auditing);
+        auto copies = link.read(Side::target, keys);
+        if (!copies) return copies.failure();
+        std::erase_if(*copies, [](const Entry& copy) { return !copy.values.empty() || !has_history(copy); });
+        std::vector<std::string> removed;
+        for (const Entry& copy : *copies) removed.push_back(copy.key);
+        auto originals = link.read(Side::source, removed);
+        if (!originals) return originals.failure();
+        if (auto clocks = link.check_clocks(); !clocks) return clocks;
+        const Baseline baseline = baseline_of(link, lock);
+        for (std::size_t i = 0; i < removed.size(); ++i)
+            if (is_revived((*originals)[i], baseline)) take((*originals)[i], (*copies)[i], Difference::revived);
+        return end_page();
+    });
+}
+
+/// Calls `take` for each key that the target has or that the source has revived, and `end_page` after each page.
 Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
     if (auto clocks = link.check_clocks(); !clocks) return clocks;
+    if (auto done = each_revived(link, lock, take, end_page); !done) return done;
     return link.each_page(Side::target, [&](const std::vector<std::string>& keys) -> Result<Done> {
         link.set_phase(Status::Phase::auditing);
         auto copies = link.read(Side::target, keys);
@@ -53,11 +83,34 @@ std::int64_t Findings::count(Difference difference) const {
 }
 
 bool Findings::show_loss() const {
-    return count(Difference::lost) + count(Difference::older) + count(Difference::shrunk) != 0;
+    return std::ranges::any_of(by_difference, [](const auto& one) {
+        return one.first != Difference::rewritten && one.first != Difference::removed;
+    });
 }
 
 bool Findings::has_many_removals() const {
     return count(Difference::removed) > std::max(few_removals, keys / small_share_divisor);
+}
+
+std::vector<std::int64_t> Findings::counts() const {
+    std::vector<std::int64_t> out;
+    for (const auto& [difference, alike] : by_difference) {
+        out.resize(static_cast<std::size_t>(difference));
+        out.push_back(alike.count);
+    }
+    return out;
+}
+
+bool Findings::exceed(const std::vector<std::int64_t>& earlier) const {
+    return std::ranges::any_of(by_difference, [&](const auto& one) {
+        const auto& [difference, alike] = one;
+        const auto place = static_cast<std::size_t>(difference);
+        const std::int64_t more = alike.count - (place < earlier.size() ? earlier[place] : 0);
+        if (difference == Difference::rewritten || difference == Difference::contested) return false;
+        const bool is_loss =
+            difference == Difference::lost || difference == Difference::older || difference == Difference::revived;
+        return more > (is_loss ? 0 : std::max(few_removals, keys / small_share_divisor));
+    });
 }
 
 std::string Findings::text(bool with_rewritten) const {
@@ -71,6 +124,9 @@ std::string Findings::text(bool with_rewritten) const {
     mention(Difference::lost, "has no trace of ");
     mention(Difference::older, "has an older value for ");
     mention(Difference::shrunk, "has a smaller or older CRDT for ");
+    mention(Difference::revived, "lacks the removal of ");
+    mention(Difference::recreated, "has removed, perhaps before the target's last write, ");
+    mention(Difference::contested, "has a new value, which may not build on the target's last write, for ");
     mention(Difference::removed, "has removed ");
     if (with_rewritten) mention(Difference::rewritten, "has a new value, which may build on lost data, for ");
     return "Of " + grouped(keys) + (keys == 1 ? " key" : " keys") + " at the target, the source " +
@@ -80,7 +136,7 @@ std::string Findings::text(bool with_rewritten) const {
 Result<Findings> audit(Link& link, Lock& lock) {
     Findings out;
     const auto take = [&out](Entry&, Entry& target, Difference difference) {
-        ++out.keys;
+        if (difference != Difference::revived) ++out.keys;
         if (difference != Difference::harmless) out.add(difference, target.key);
     };
     const auto done = each_difference(link, lock, take, [] { return Done{}; });
@@ -88,15 +144,30 @@ Result<Findings> audit(Link& link, Lock& lock) {
     return out;
 }
 
+Result<bool> ask_witnesses(Link& link, Lock& lock) {
+    std::vector<Witness> witnesses = lock.record().progress.witnesses;
+    std::erase_if(witnesses, [&link](const Witness& one) { return !link.feed.is_in_share(one.key); });
+    std::vector<std::string> keys;
+    for (const Witness& witness : witnesses) keys.push_back(witness.key);
+    const auto found = link.read(Side::source, keys);
+    if (!found) return found.failure();
+    if (auto clocks = link.check_clocks(); !clocks) return clocks.failure();
+    for (std::size_t i = 0; i < keys.size(); ++i)
+        if (has_gone_back(witnesses[i], (*found)[i], link.source.kind, link.state(Side::source).clock_us)) return true;
+    return false;
+}
+
 Result<std::int64_t> copy_back(Link& link, Lock& lock, bool restores_removed) {
     std::int64_t copied = 0;
     std::map<std::string, Entry> chosen;
     const auto take = [&](Entry& source, Entry& target, Difference difference) {
-        const bool is_removed = difference == Difference::removed;
-        if (is_removed ? !restores_removed : difference != Difference::lost && difference != Difference::older) return;
+        const bool is_revived = difference == Difference::revived;
+        if (!is_revived && difference != Difference::lost && difference != Difference::older &&
+            difference != Difference::recreated && (difference != Difference::removed || !restores_removed))
+            return;
         target.context = context_to_replace(source, link.source.kind);
         fit_to_table(target.values, link.source.kind, link.state(Side::source).clock_us);
-        if (!target.values.empty()) chosen[target.key] = target;
+        if (is_revived || !target.values.empty()) chosen[target.key] = target;
     };
     const auto write_chosen = [&]() -> Result<Done> {
         while (!chosen.empty()) {

@@ -1,5 +1,5 @@
 // Looks for signs that the source has lost data, before a snapshot makes the target equal to it, and copies such data
-// back. Both ask the source for each key of the target, which takes no memory.
+// back. Both ask each table for the keys of the other, which takes no memory.
 #pragma once
 
 #include <map>
@@ -15,6 +15,10 @@ struct Findings {
     /// Whether some key has a state at the source that writes and removals do not explain.
     bool show_loss() const;
     bool has_many_removals() const;
+    /// Returns the count for each Difference.
+    std::vector<std::int64_t> counts() const;
+    /// Whether more has been lost than when the counts were these, beyond what an application's writes explain.
+    bool exceed(const std::vector<std::int64_t>& earlier) const;
     /// Returns a sentence with the numbers and examples. `with_rewritten` includes the keys that were written again.
     std::string text(bool with_rewritten) const;
 
@@ -29,8 +33,12 @@ struct Findings {
 /// Changes neither table.
 Result<Findings> audit(Link& link, Lock& lock);
 
-/// Gives the source the target's values of the keys that are lost or older, and with `restores_removed` also of those
-/// that were removed. A concurrent write at the source is not replaced. Returns the number of keys.
+/// Whether one of the record's witnesses shows that the source has gone back in time.
+Result<bool> ask_witnesses(Link& link, Lock& lock);
+
+/// Gives the source the target's state of the keys that are lost, older, revived or recreated, and with
+/// `restores_removed` also of those that were removed. A concurrent write at the source is not replaced. Returns the
+/// number of keys.
 Result<std::int64_t> copy_back(Link& link, Lock& lock, bool restores_removed);
 
 }  // namespace ashlar::cli::mirror

@@ -16,6 +16,16 @@ std::int64_t latest_write_us(const Versions& values) {
     return std::ranges::max_element(values, {}, &thrift::VersionValue::written_us)->written_us;
 }
 
+std::int64_t end_of_life_us(const thrift::VersionValue& version) {
+    return version.__isset.expires_us ? version.expires_us : INT64_MAX;
+}
+
+std::size_t bytes_in(const Versions& values) {
+    std::size_t out = 0;
+    for (const thrift::VersionValue& version : values) out += version.value.size();
+    return out;
+}
+
 std::optional<std::int64_t> counter_in(const Versions& values) {
     const auto counter = std::ranges::find(values, "counter", &thrift::VersionValue::kind);
     if (counter == values.end()) return std::nullopt;
@@ -67,21 +77,41 @@ bool has_lasting_value(const Entry& entry, std::int64_t clock_us) {
     return std::ranges::any_of(entry.values, [clock_us](const auto& one) { return is_lasting(one, clock_us); });
 }
 
+bool is_revived(const Entry& source, const Baseline& baseline) {
+    // A value with a TTL may have expired at the target before a touch arrived.
+    if (source.values.empty() || has_expiry(source)) return false;
+    return latest_write_us(source.values) < (baseline.fork ? baseline.fork->source_us : baseline.mirrored_until_us);
+}
+
 Difference difference_of(const Entry& source, const Entry& target, const Baseline& baseline) {
     const auto is_at_stake = [&](const thrift::VersionValue& version) {
-        return is_lasting(version, baseline.source_clock_us) &&
-               std::ranges::find(source.values, version.value, &thrift::VersionValue::value) == source.values.end();
+        const auto preserves = [&version](const thrift::VersionValue& one) {
+            return one.value == version.value && end_of_life_us(one) >= end_of_life_us(version);
+        };
+        return is_lasting(version, baseline.source_clock_us) && std::ranges::none_of(source.values, preserves);
     };
     if (std::ranges::none_of(target.values, is_at_stake)) return Difference::harmless;
-    if (source.values.empty()) return has_history(source) ? Difference::removed : Difference::lost;
+    const auto& fork = baseline.fork;
+    const bool is_unmirrored =
+        fork && std::ranges::any_of(target.values, [&](const auto& one) {
+            return one.written_us >= fork->target_us && one.written_us < fork->ended_us && is_at_stake(one);
+        });
+    if (source.values.empty() && !has_history(source)) return Difference::lost;
+    if (source.values.empty()) return is_unmirrored ? Difference::recreated : Difference::removed;
 
-    // The target's write time is that of the copy. If it is the earlier one, the target is merely outdated.
+    // Outside of a failback, the target's write time is that of the copy. If it is the earlier one, the target is
+    // merely outdated.
     const std::int64_t written_us = latest_write_us(source.values);
-    if (written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values)) {
-        // Removing an element does not change the write time of a set or a map.
-        const auto is_collection = [](const auto& one) { return one.kind == "set" || one.kind == "map"; };
-        return std::ranges::any_of(source.values, is_collection) ? Difference::shrunk : Difference::older;
-    }
+    const bool is_old =
+        fork && fork->source_us != 0
+            ? written_us < fork->source_us
+            : written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values);
+    // Removing an element does not change the write time of a set or a map.
+    const auto is_collection = [](const auto& one) { return one.kind == "set" || one.kind == "map"; };
+    if (is_old && std::ranges::none_of(source.values, is_collection)) return Difference::older;
+    if (is_old && (!fork || is_unmirrored || bytes_in(source.values) >= bytes_in(target.values)))
+        return Difference::shrunk;
+    if (fork) return is_unmirrored ? Difference::contested : Difference::harmless;
     // An increment gives a lost counter a new write time.
     const auto is = counter_in(source.values), was = counter_in(target.values);
     return is && was && *was > 0 && *is < *was ? Difference::shrunk : Difference::rewritten;

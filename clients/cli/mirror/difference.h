@@ -30,6 +30,15 @@ enum class Difference : std::uint8_t {
     lost,       ///< a value of which the source has no trace
     older,      ///< a value that is newer than the one at the source
     shrunk,     ///< a CRDT that has either gone back, or has had something taken away
+    revived,    ///< the removal of a value that the source has again
+    recreated,  ///< a value that may never have reached the source, which has a tombstone of unknown age
+    contested,  ///< a value that may never have reached the source, where the key has been written too
+};
+
+/// When the two tables parted in a failover. Each has seen what the other had before its time, which is 0 if unknown.
+struct Fork {
+    std::int64_t source_us = 0, target_us = 0;  ///< each by the clock of its own cluster
+    std::int64_t ended_us = 0;                  ///< From this time on, only mirrors have written to the target.
 };
 
 struct Baseline {
@@ -37,10 +46,14 @@ struct Baseline {
     std::int64_t skew_us = 0;  ///< how far the target's clock is ahead
     /// By the source's clock. An earlier write that is not at the target cannot be on its way there.
     std::int64_t mirrored_until_us = 0;
+    std::optional<Fork> fork = {};  ///< set until the first snapshot after a failover has ended
 };
 
 /// Whether the target has a value that will not expire within the tolerance of the clocks.
 bool has_lasting_value(const Entry& entry, std::int64_t clock_us);
+/// Whether a key that the target has removed has a value at the source from before that removal.
+bool is_revived(const Entry& source, const Baseline& baseline);
+/// The target must have a value.
 Difference difference_of(const Entry& source, const Entry& target, const Baseline& baseline);
 
 }  // namespace ashlar::cli::mirror

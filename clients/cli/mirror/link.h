@@ -52,8 +52,8 @@ public:
     Result<Done> check_clocks() const;
     /// Forgets a difference that has ended.
     void trust_clocks();
-    /// The number of requests to the target that have failed.
-    std::int64_t target_failures() const { return target_failures_; }
+    /// Rises whenever a request to the target has failed or has needed a new connection.
+    std::int64_t target_failures() const { return target_failures_ + target.connections(); }
 
     void publish() { host.report(status); }
     void set_phase(Status::Phase phase);

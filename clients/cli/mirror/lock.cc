@@ -17,6 +17,17 @@ bool is_superseded(const Record& record, const std::vector<Record>& records) {
     });
 }
 
+/// Whether each key of the share has had a snapshot since the failover, in one of the smaller shares that it replaces.
+bool has_ended_fork(const Share& share, const std::vector<Record>& records) {
+    double covered = 0;
+    for (const Record& one : records) {
+        if (!one.share.overlaps(share) || is_superseded(one, records)) continue;
+        if (one.progress.is_forked) return false;
+        covered += static_cast<double>(share.count) / one.share.count;
+    }
+    return covered > 1 - 1e-9;
+}
+
 /// A time from a clock that is fast would understate the lag once that clock has been corrected.
 Side clock_of_records(const Link& link) {
     return link.skew_us() > clock_tolerance_us ? Side::source : Side::target;
@@ -88,15 +99,12 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     for (const Record& one : records) {
         out.generation = std::max(out.generation, one.generation);
         out.is_forced = out.is_forced || one.is_forced;
+        if (one.fork) out.fork = one.fork;
         has_expiries = has_expiries || one.progress.has_expiries;
         if (!one.share.overlaps(share)) continue;
         was_complete = was_complete || one.progress.synced_us != 0;
         const bool is_news = stored == records.end() || one.generation >= stored->generation;
-        if (!one.stop.empty() && is_news && !is_superseded(one, records)) {
-            out.stop = one.stop;
-            out.stop_id = one.stop_id;
-            out.stopped_for_removals = one.stopped_for_removals;
-        }
+        if (!one.stop.reason.empty() && is_news && !is_superseded(one, records)) out.stop = one.stop;
         const auto age_of = [](const Record& record) {
             return std::pair(record.generation, record.progress.synced_us);
         };
@@ -111,6 +119,7 @@ Record Lock::inherit(const std::vector<Record>& records) const {
         out.progress.may_replace = out.is_forced && !was_complete;
     }
     out.progress.has_expiries = has_expiries;
+    if (latest == nullptr) out.progress.is_forked = out.fork && !has_ended_fork(share, records);
     // Shares that are merged begin a snapshot, whose audit must know about every recovery that one of them has missed.
     for (const Record& one : records)
         if (latest == nullptr && one.share.overlaps(share) && one.progress.recoveries && !is_superseded(one, records))
@@ -125,6 +134,7 @@ Result<Done> Lock::adopt(const Record& stored, const std::vector<Record>& record
     is_held_ = true;
     was_lost_ = false;
     acknowledged_ = {};
+    has_unsaved_writes_ = is_rewound_ = false;
     load_synced(own_);
     if (std::exchange(has_gone_back_, false)) doubt_target();
     may_protect_ = std::ranges::none_of(records, [&records](const Record& one) {
@@ -185,6 +195,8 @@ Result<Done> Lock::release() {
 Result<Done> Lock::store_own(const std::string& holder) {
     own_.holder = holder;
     while (is_held_) {
+        const std::int64_t failures = link_.target_failures();
+        if (has_unsaved_writes_ && failures != failures_seen_) rewind();
         const Time began = link_.host.now();
         if (synced_) {
             own_.progress.synced_us = std::max<std::int64_t>(link_.clock_at(clock_of_records(link_), *synced_), 1);
@@ -193,7 +205,11 @@ Result<Done> Lock::store_own(const std::string& holder) {
         ++own_.sequence;
         const auto is_stored = store(own_, may_protect_ && !holder.empty() && !link_.state(Side::target).is_target);
         if (!is_stored) return is_stored.failure();
+        // This very request may have found a new connection.
+        if (*is_stored && has_unsaved_writes_ && failures != link_.target_failures()) continue;
         if (*is_stored) {
+            checkpoint_ = {own_.progress, synced_, cursor_};
+            has_unsaved_writes_ = false;
             renewed_ = began;
             has_news_ = false;
             failures_seen_ = link_.target_failures();
@@ -226,6 +242,33 @@ Result<Done> Lock::store_persistently(Record& record) {
         const auto is_stored = store(record);
         return is_stored ? Result<Done>(Done{}) : is_stored.failure();
     });
+}
+
+void Lock::restart_at(const std::optional<std::string>& position) {
+    checkpoint_.cursor = cursor_ = position;
+    checkpoint_.progress.position = own_.progress.position;
+}
+
+void Lock::advance(const std::string& position) {
+    own_.progress.position = cursor_ = position;
+    has_news_ = std::exchange(saves_next_page_, false) || has_news_;
+}
+
+void Lock::rewind() {
+    Progress& progress = own_.progress;
+    const Progress& saved = checkpoint_.progress;
+    cursor_ = checkpoint_.cursor;
+    synced_ = checkpoint_.synced;
+    progress.position = saved.position;
+    progress.synced_us = saved.synced_us;
+    progress.source_synced_us = saved.source_synced_us;
+    progress.is_incomplete = progress.is_incomplete || saved.is_incomplete;
+    progress.is_repairing = progress.is_repairing || saved.is_repairing;
+    has_unsaved_writes_ = false;
+    is_rewound_ = saves_next_page_ = true;
+    link_.status.synced = progress.is_incomplete ? std::nullopt : synced_;
+    link_.status.is_level = false;
+    link_.publish();
 }
 
 Fence Lock::fence() const {

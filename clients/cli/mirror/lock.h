@@ -2,6 +2,9 @@
 //
 // The holder rewrites its record with compare-and-set, so a process that has lost the lock cannot store a position. A
 // process takes the lock over when it has seen the record unchanged for a whole lease, so no clocks are compared.
+//
+// A target that is restored from a copy of its disks also gets an earlier record, unless the copy is newer than the
+// last write of the record. After any interruption, the changes since that write are therefore applied again.
 #pragma once
 
 #include <map>
@@ -31,8 +34,19 @@ public:
     Result<Done> release();
     bool was_lost() const { return was_lost_; }
 
-    /// The caller changes the progress and the stop. A position may be set once all changes before it are applied.
+    /// The caller changes the progress and the stop.
     Record& record() { return own_; }
+    /// Where the feed is read next, or nothing for a snapshot. The record keeps its position until a page is applied.
+    const std::optional<std::string>& cursor() const { return cursor_; }
+    void restart_at(const std::optional<std::string>& position);
+    /// Call this when all changes before the position are applied.
+    void advance(const std::string& position);
+    /// Call this before each write to the target.
+    void note_write() { has_unsaved_writes_ = true; }
+    /// Whether the cursor has been moved back since the last call of end_rewind(). The page in hand must not count
+    /// then.
+    bool is_rewound() const { return is_rewound_; }
+    bool end_rewind() { return std::exchange(is_rewound_, false); }
     Fence fence() const;
     /// The last recovery point, even if the target has lost data since.
     std::optional<Time> synced() const { return synced_; }
@@ -48,6 +62,7 @@ private:
     /// One attempt to rewrite the record of this process with this holder.
     Result<Done> store_own(const std::string& holder);
     bool is_due();
+    void rewind();
     Result<std::vector<Record>> read_link();
     Record inherit(const std::vector<Record>& records) const;
     Result<Done> adopt(const Record& stored, const std::vector<Record>& records);
@@ -59,6 +74,15 @@ private:
     const Record wanted_;
     Record own_;
     std::optional<Time> synced_;
+    std::optional<std::string> cursor_;
+    /// The state at the last successful write of the record.
+    struct Checkpoint {
+        Progress progress;
+        std::optional<Time> synced;
+        std::optional<std::string> cursor;
+    } checkpoint_;
+    bool has_unsaved_writes_ = false, is_rewound_ = false;
+    bool saves_next_page_ = false;    ///< Otherwise frequent interruptions could undo all progress.
     Time renewed_;                    ///< when the last successful write of the record began
     std::int64_t failures_seen_ = 0;  ///< Link::target_failures() at that time
     /// The generation and sequence of that write. An earlier record shows that the target has gone back in time.

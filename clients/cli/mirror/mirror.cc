@@ -13,10 +13,10 @@ constexpr std::chrono::seconds room_search_pause(30);
 
 Failure stop_failure(const Record& record) {
     return needs_operator(
-        "the mirror has stopped, because the target may hold the last copy of some data. " + record.stop +
+        "the mirror has stopped, because the target may hold the last copy of some data. " + record.stop.reason +
         ". Add --compare to the command to list the keys. Then run it once with --copy-back to copy the " +
-        (record.stopped_for_removals ? "removed keys" : "lost keys and older values") +
-        " back to the source, or with --accept-loss " + record.stop_id + " to make the target equal to the source");
+        (record.stop.is_for_removals ? "removed keys" : "lost writes") + " back to the source, or with --accept-loss " +
+        record.stop.id + " to make the target equal to the source");
 }
 
 class Mirror {
@@ -48,11 +48,11 @@ private:
 
     /// Only a command that an operator has typed for this stop gets past it.
     Result<Done> admit(const Record& record) {
-        if (record.stop.empty() && plan_.task == Task::accept_loss && !has_begun_)
+        if (record.stop.reason.empty() && plan_.task == Task::accept_loss && !has_begun_)
             return misused("the mirror has not stopped, so there is no loss to accept: run it without --accept-loss");
         const bool decides =
-            plan_.task == Task::copy_back || (plan_.task == Task::accept_loss && plan_.accepted_stop == record.stop_id);
-        if (record.stop.empty() || (decides && !has_begun_)) return Done{};
+            plan_.task == Task::copy_back || (plan_.task == Task::accept_loss && plan_.accepted_stop == record.stop.id);
+        if (record.stop.reason.empty() || (decides && !has_begun_)) return Done{};
         link_.set_phase(Phase::stopped);
         Failure why = stop_failure(record);
         if (plan_.task == Task::accept_loss && !has_begun_)
@@ -73,13 +73,13 @@ private:
         // Two mirrors in opposite directions may have started together. Each has stored its record by now.
         if (auto checked = plan_.check_direction(); !checked) return checked;
         if (auto fresh = refresh(); !fresh) return fresh;
-        const std::int32_t recoveries = link_.state(Side::source).recoveries;
         const bool is_first = !std::exchange(has_begun_, true);
-        accepted_recoveries_ = is_first && plan_.task == Task::accept_loss ? std::optional(recoveries) : std::nullopt;
+        accepted_recoveries_ =
+            is_first && plan_.task == Task::accept_loss ? std::optional(lock_.record().stop.recoveries) : std::nullopt;
         has_snapshot_begun_ = false;
         if (accepted_recoveries_) {
             // A supervisor that repeats this command line must not accept whatever is lost by then.
-            lock_.record().stop_id = new_stop_id();
+            lock_.record().stop.id = new_stop_id();
             if (auto saved = lock_.save(); !saved) return saved;
         }
         if (is_first && !link_.state(Side::target).is_target)
@@ -87,14 +87,14 @@ private:
                 "(the target cannot refuse other writers or a forgotten mirror until all its nodes and "
                 "mirrors run version 0.12.0 or later)");
         if (is_first && plan_.task == Task::copy_back) {
-            const auto copied = copy_back(link_, lock_, lock_.record().stopped_for_removals);
+            const auto copied = copy_back(link_, lock_, lock_.record().stop.is_for_removals);
             if (!copied && !link_.check_clocks()) return failed("cannot copy back " + copied.failure().sentence);
             if (!copied) return copied.failure();
             link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
         }
         // A check follows the feed first, which explains the removals whose tombstones have been purged.
         if (plan_.task == Task::check && progress().position) progress().needs_copy = true;
-        position_ = plan_.task > Task::check ? std::nullopt : progress().position;
+        lock_.restart_at(plan_.task > Task::check ? std::nullopt : progress().position);
         may_wait_ = false;
         caught_up_pages_ = 0;
         for (std::int64_t delay_ms = first_delay_ms; !is_finished();) {
@@ -108,7 +108,11 @@ private:
             link_.status.is_level = link_.status.is_level && is_finished();
             delay_ms = done ? first_delay_ms : std::min(2 * delay_ms, longest_delay_ms);
             if (!done) link_.host.pause(delay_ms);
-            if (auto alive = lock_.keep_alive(); !alive) return alive;
+            if (auto alive = is_finished() ? lock_.save() : lock_.keep_alive(); !alive) return alive;
+            if (!lock_.end_rewind()) continue;
+            may_wait_ = false;
+            caught_up_pages_ = 0;
+            has_snapshot_begun_ = has_snapshot_begun_ && lock_.cursor();
         }
         return Done{};
     }
@@ -142,7 +146,8 @@ private:
         link_.trust_clocks();
         const bool waits = std::exchange(may_wait_, false);
         const Time began = link_.host.now();
-        auto page = link_.feed.next(position_, waits ? plan_.wait_ms : 0);
+        const std::int64_t source_clock_us = link_.state(Side::source).clock_us;
+        auto page = link_.feed.next(lock_.cursor(), waits ? plan_.wait_ms : 0);
         const bool is_in_snapshot =
             page && (page->snapshot_begins || page->snapshot_ends || page->__isset.snapshot_milli);
         if (page && waits && page->changes.empty() && !is_in_snapshot) return Done{};
@@ -160,43 +165,52 @@ private:
         link_.set_phase(is_in_snapshot ? Phase::snapshot : Phase::following);
         if (auto applied = apply(std::move(page->changes), is_in_snapshot); !applied) return applied;
         if (page->snapshot_ends)
-            if (auto ended = end_snapshot(); !ended) return ended;
+            if (auto removed = remove_strays(); !removed) return removed;
+        if (auto held = lock_.renew(); !held || lock_.is_rewound()) return held;
+        if (page->snapshot_ends) end_snapshot();
         has_snapshot_begun_ = has_snapshot_begun_ || page->snapshot_begins;
-        progress().position = position_ = page->position;
-        if (auto held = lock_.renew(); !held) return held;
+        lock_.advance(page->position);
         note_clocks();
-        if (!is_in_snapshot && !waits) note_progress(*page, began, was_empty);
+        if (!is_in_snapshot && !waits) note_progress(*page, began, source_clock_us, was_empty);
         return Done{};
     }
 
     /// A source that was restored from copies of its disks rejects the position, although it is still the same table.
     Result<Done> give_up_position(const Failure& why) {
-        if (why.error_code != client::api.ERROR_CONFLICT || !position_) return at_side(Side::source, why);
+        if (why.error_code != client::api.ERROR_CONFLICT || !lock_.cursor()) return at_side(Side::source, why);
         if (auto same = link_.refresh(Side::source); !same) return same;
-        position_.reset();
+        lock_.restart_at(std::nullopt);
         progress().may_replace = false;
         accepted_recoveries_.reset();
         has_gone_back_ = true;
         return Done{};
     }
 
-    /// Only a call that did not wait proves that no write before it is missing.
-    void note_progress(const thrift::ChangesResponse& page, Time began, bool was_empty) {
+    /// Only a call that did not wait proves that no write before it is missing. `source_clock_us` was read before it.
+    void note_progress(const thrift::ChangesResponse& page, Time began, std::int64_t source_clock_us, bool was_empty) {
         if (progress().needs_copy) {
             // The feed has vouched for everything up to here, so the audit has little to judge.
             if (!page.caught_up || (progress().has_expiries && !link_.check_clocks())) return;
             progress().needs_copy = false;
-            progress().position = position_ = std::nullopt;
+            progress().is_repairing = true;
+            progress().position.reset();
+            lock_.restart_at(std::nullopt);
             return;
         }
         if (page.caught_up) {
-            lock_.set_synced(began);
+            set_synced(began, source_clock_us);
             link_.status.is_level = was_empty;
             may_wait_ = plan_.task == Task::follow;
             ++caught_up_pages_;
         } else if (page.unreachable == 0 && page.lag_us > 0) {
-            lock_.set_synced(began - std::chrono::microseconds(page.lag_us));
+            set_synced(began - std::chrono::microseconds(page.lag_us), source_clock_us - page.lag_us);
         }
+    }
+
+    void set_synced(Time time, std::int64_t source_clock_us) {
+        lock_.set_synced(time);
+        if (link_.check_clocks())
+            progress().source_synced_us = std::max(source_clock_us, link_.clock_at(Side::source, time));
     }
 
     /// Whether an operator has allowed the present snapshot to destroy whatever the source lacks.
@@ -209,49 +223,68 @@ private:
         // Consent does not extend to a loss that happens after it was given.
         if (accepted_recoveries_ && (recoveries > *accepted_recoveries_ || (snapshot_begins && has_snapshot_begun_)))
             accepted_recoveries_.reset();
-        if (has_recovered || (snapshot_begins && position_)) progress().may_replace = false;
-        if (has_consent() || (!snapshot_begins && !has_recovered)) return Done{};
+        if (has_recovered || (snapshot_begins && lock_.cursor())) progress().may_replace = false;
+        const bool is_due = snapshot_begins || (has_recovered && !accepted_recoveries_);
+        if (!is_due || progress().may_replace) return Done{};
 
+        const auto is_witnessed = ask_witnesses(link_, lock_);
+        if (!is_witnessed) return is_witnessed.failure();
+        has_gone_back_ = has_gone_back_ || *is_witnessed;
         const auto findings = audit(link_, lock_);
         if (!findings) return findings.failure();
         const Record& record = lock_.record();
         const bool has_lost_data = has_recovered || has_gone_back_ || findings->show_loss() ||
-                                   (!record.stop.empty() && !record.stopped_for_removals);
+                                   (!record.stop.reason.empty() && !record.stop.is_for_removals);
         const bool is_rewritten = has_lost_data && findings->count(Difference::rewritten) != 0;
         // A source that has gone back in time can show an old tombstone in place of a later value.
-        const bool is_removal_suspect = (has_recovered || has_gone_back_) && findings->count(Difference::removed) != 0;
-        if (findings->show_loss() || is_rewritten || is_removal_suspect || findings->has_many_removals())
+        const bool may_have_gone_back = has_recovered || has_gone_back_ || (has_lost_data && !progress().is_forked);
+        const bool is_removal_suspect = may_have_gone_back && findings->count(Difference::removed) != 0;
+        if (accepted_recoveries_
+                ? findings->exceed(record.stop.counts)
+                : findings->show_loss() || is_rewritten || is_removal_suspect || findings->has_many_removals())
             return stop(*findings, has_recovered, has_lost_data);
-        if (has_recovered) progress().recoveries = recoveries;
+        if (has_recovered && !accepted_recoveries_) progress().recoveries = recoveries;
+        if (*is_witnessed) progress().witnesses.clear();
         has_gone_back_ = false;
         return Done{};
     }
 
     Failure stop(const Findings& findings, bool has_recovered, bool has_lost_data) {
         Record& record = lock_.record();
-        record.stop =
-            (has_recovered ? "The source has recovered from a lost majority. " : "") + findings.text(has_lost_data);
-        record.stop_id = new_stop_id();
-        record.stopped_for_removals =
+        const char* cause = has_recovered          ? "The source has recovered from a lost majority. "
+                            : accepted_recoveries_ ? "More is at stake than when the mirror stopped before. "
+                            : has_gone_back_       ? "The source has gone back in time. "
+                                                   : "";
+        record.stop.reason = cause + findings.text(has_lost_data);
+        record.stop.counts = findings.counts();
+        record.stop.recoveries = link_.state(Side::source).recoveries;
+        record.stop.id = new_stop_id();
+        record.stop.is_for_removals =
             !findings.show_loss() && !(has_lost_data && findings.count(Difference::rewritten) != 0);
         link_.set_phase(Phase::stopped);
         if (auto saved = lock_.save(); !saved) return saved.failure();
-        if (plan_.task != Task::copy_back || record.stopped_for_removals) return stop_failure(record);
+        if (plan_.task != Task::copy_back || record.stop.is_for_removals) return stop_failure(record);
         return needs_operator(
-            "the mirror stays stopped, because some keys have changed at the source and were not "
-            "copied back. " +
-            record.stop +
+            "the mirror stays stopped, because some keys may have changed at the source since the loss, and were "
+            "not copied back. " +
+            record.stop.reason +
             ". List them with --compare, and export the target if you need their values. Then run "
             "the command once with --accept-loss " +
-            record.stop_id);
+            record.stop.id);
     }
 
     /// Stops the mirror instead of removing a key of which the source has no trace.
     Result<Done> write(std::vector<Entry> changes, bool shows_removals) {
+        const bool is_in_snapshot = link_.status.phase != Phase::following;
+        std::vector<Witness> witnesses = progress().witnesses;
+        note_witnesses(witnesses, changes, is_in_snapshot, link_.state(Side::source).clock_us);
         const auto unexplained = writer_.apply(
             std::move(changes), shows_removals && !has_consent() ? Removes::only_explained : Removes::any);
         if (!unexplained) return unexplained.failure();
-        if (!*unexplained) return Done{};
+        if (!*unexplained) {
+            progress().witnesses = std::move(witnesses);
+            return Done{};
+        }
         auto findings = audit(link_, lock_);
         if (!findings) return findings.failure();
         if (findings->count(Difference::lost) == 0) findings->add(Difference::lost, **unexplained);
@@ -271,15 +304,11 @@ private:
         return removed ? applied : removed;
     }
 
-    Result<Done> end_snapshot() {
-        if (auto removed = remove_strays(); !removed) return removed;
+    void end_snapshot() {
         if (accepted_recoveries_) progress().recoveries = std::max(progress().recoveries, accepted_recoveries_);
         accepted_recoveries_.reset();
-        progress().may_replace = false;
-        lock_.record().stop.clear();
-        lock_.record().stop_id.clear();
-        lock_.record().stopped_for_removals = false;
-        return Done{};
+        progress().may_replace = progress().is_forked = progress().is_repairing = false;
+        lock_.record().stop = {};
     }
 
     /// Removes the keys of the share that the source does not have. Asking the source for each key takes no memory, and
@@ -300,14 +329,13 @@ private:
     const Plan& plan_;
     Lock lock_;
     Writer writer_;
-    std::optional<std::string> position_;
     bool has_begun_ = false;  ///< The lock has been taken at least once.
     bool has_snapshot_begun_ = false;
-    bool has_gone_back_ = false;  ///< The source has rejected the position, and no audit has passed since.
+    bool has_gone_back_ = false;  ///< The feed or a witness has shown that, and no audit has passed since.
     bool may_wait_ = false;
     int caught_up_pages_ = 0;
-    /// The source's recoveries when --accept-loss began, for as long as that consent lasts. It is never stored, so an
-    /// interrupted run leaves the mirror stopped.
+    /// The source's recoveries at the stop that --accept-loss names, for as long as that consent lasts. It is never
+    /// stored, so an interrupted run leaves the mirror stopped.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
 };

@@ -54,6 +54,8 @@ public:
     virtual Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                                    const std::string& request_id) = 0;
     virtual void try_another_node() = 0;
+    /// Rises whenever a call has used a new connection to the table's cluster.
+    virtual std::int64_t connections() const = 0;
 
     std::string name;
     client::TableKind kind = client::TableKind::unknown;

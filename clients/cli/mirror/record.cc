@@ -8,11 +8,24 @@
 namespace ashlar::cli::mirror {
 namespace {
 
+constexpr std::int64_t record_number_max = std::int64_t{1} << 52;
+
+std::int64_t bounded_number(const boost::json::value& number) {
+    return std::clamp<std::int64_t>(number.as_int64(), 0, record_number_max);
+}
+
+Witness parse_witness(const boost::json::value& parts) {
+    const auto bytes = [&parts](std::size_t at) {
+        return from_base64(boost::json::value_to<std::string>(parts.at(at))).value();
+    };
+    return {bytes(0), bytes(1), bounded_number(parts.at(2)), bounded_number(parts.at(3))};
+}
+
 /// The members after "synced_us" are missing in a record of version 0.11.0.
 std::optional<Record> parse_record(const Entry& entry) try {
     const boost::json::object object = boost::json::parse(entry.values.front().value).as_object();
-    const auto number = [&object](const char* name, std::int64_t most = std::int64_t{1} << 52) {
-        return object.contains(name) ? std::clamp<std::int64_t>(object.at(name).as_int64(), 0, most) : 0;
+    const auto number = [&object](const char* name, std::int64_t most = record_number_max) {
+        return object.contains(name) ? std::min(bounded_number(object.at(name)), most) : 0;
     };
     const auto small = [&number](const char* name) { return static_cast<std::int32_t>(number(name, INT32_MAX)); };
     const auto flag = [&object](const char* name) { return object.contains(name) && object.at(name).as_bool(); };
@@ -31,9 +44,9 @@ std::optional<Record> parse_record(const Entry& entry) try {
     out.is_forced = flag("forced");
     out.generation = number("generation");
     out.sequence = number("sequence");
-    out.stop = text_in(object, "stop");
-    out.stop_id = text_in(object, "stop_id");
-    out.stopped_for_removals = flag("stopped_for_removals");
+    out.stop.reason = text_in(object, "stop");
+    out.stop.id = text_in(object, "stop_id");
+    out.stop.is_for_removals = flag("stopped_for_removals");
     out.progress.started_us = number("started_us");
     out.progress.lag_us = number("lag_us");
     out.progress.is_incomplete = flag("incomplete");
@@ -42,6 +55,16 @@ std::optional<Record> parse_record(const Entry& entry) try {
     out.progress.may_replace = flag("may_replace");
     out.progress.lost_nodes = small("lost_nodes");
     if (object.contains("recoveries")) out.progress.recoveries = small("recoveries");
+    out.progress.source_synced_us = number("source_synced_us");
+    out.progress.is_forked = flag("forked");
+    out.progress.is_repairing = flag("repairing");
+    out.stop.recoveries = small("stop_recoveries");
+    if (const auto* counts = object.if_contains("stop_counts"))
+        for (const auto& count : counts->as_array()) out.stop.counts.push_back(bounded_number(count));
+    if (const auto* fork = object.if_contains("fork"))
+        out.fork = Fork{bounded_number(fork->at(0)), bounded_number(fork->at(1)), bounded_number(fork->at(2))};
+    if (const auto* witnesses = object.if_contains("witnesses"))
+        for (const auto& one : witnesses->as_array()) out.progress.witnesses.push_back(parse_witness(one));
     out.context = entry.context;
     if (object.contains("position")) {
         out.progress.position = from_base64(text_in(object, "position"));
@@ -68,9 +91,9 @@ std::string Record::text() const {
     out["forced"] = is_forced;
     out["generation"] = generation;
     out["sequence"] = sequence;
-    out["stop"] = stop;
-    out["stop_id"] = stop_id;
-    out["stopped_for_removals"] = stopped_for_removals;
+    out["stop"] = stop.reason;
+    out["stop_id"] = stop.id;
+    out["stopped_for_removals"] = stop.is_for_removals;
     out["started_us"] = progress.started_us;
     out["lag_us"] = progress.lag_us;
     out["incomplete"] = progress.is_incomplete;
@@ -78,6 +101,16 @@ std::string Record::text() const {
     out["has_expiries"] = progress.has_expiries;
     out["may_replace"] = progress.may_replace;
     out["lost_nodes"] = progress.lost_nodes;
+    out["source_synced_us"] = progress.source_synced_us;
+    out["forked"] = progress.is_forked;
+    out["repairing"] = progress.is_repairing;
+    out["stop_counts"] = boost::json::value_from(stop.counts);
+    out["stop_recoveries"] = stop.recoveries;
+    if (fork) out["fork"] = boost::json::array{fork->source_us, fork->target_us, fork->ended_us};
+    auto& witnesses = out["witnesses"].emplace_array();
+    for (const Witness& one : progress.witnesses)
+        witnesses.push_back(
+            boost::json::array{to_base64(one.key), to_base64(one.context), one.changed_us, one.expires_us});
     if (progress.recoveries) out["recoveries"] = *progress.recoveries;
     if (progress.position) out["position"] = to_base64(*progress.position);
     return boost::json::serialize(out);

@@ -2,7 +2,9 @@
 // target's nodes read it too, for the lag metric (server/mirrors/table_lag.h).
 #pragma once
 
+#include "mirror/difference.h"
 #include "mirror/link.h"
+#include "mirror/witness.h"
 
 namespace ashlar::cli::mirror {
 
@@ -11,6 +13,7 @@ struct Progress {
     std::optional<std::string> position;
     std::int64_t started_us = 0;             ///< when the first snapshot began, by the target's clock
     std::int64_t synced_us = 0;              ///< the last recovery point by the target's clock, or 0
+    std::int64_t source_synced_us = 0;       ///< the same by the source's clock
     std::int64_t lag_us = 0;                 ///< the age of that point when the record was stored
     bool is_incomplete = false;              ///< The target may have lost data since then.
     bool needs_copy = false;                 ///< A new snapshot is due once the feed has caught up.
@@ -18,6 +21,20 @@ struct Progress {
     bool may_replace = false;                ///< The first snapshot needs no audit, because of --force.
     std::optional<std::int32_t> recoveries;  ///< of the source, at the last audit
     std::int32_t lost_nodes = 0;             ///< of the target, when that was last looked at
+    bool is_forked = false;                  ///< No snapshot has ended since the record's fork.
+    bool is_repairing = false;               ///< The present snapshot was begun because the target may be damaged.
+    std::vector<Witness> witnesses;
+};
+
+/// Why a mirror waits for an operator.
+struct Stop {
+    std::string reason;            ///< empty if the mirror has not stopped
+    std::string id;                ///< names the stop in --accept-loss, and is valid for one attempt
+    bool is_for_removals = false;  ///< The only reason is that keys have been removed.
+    /// What the operator has been told, and so can accept: the number of keys for each Difference, and the source's
+    /// recoveries.
+    std::vector<std::int64_t> counts;
+    std::int32_t recoveries = 0;
 };
 
 struct Record {
@@ -32,16 +49,15 @@ struct Record {
     std::string source, target;         ///< the IDs of the cluster and of the table
     std::vector<std::string> upstream;  ///< the tables of which the source is itself a mirror
     std::int32_t term = 0;
-    bool is_forced = false;  ///< The mirror began with --force, which also covers the shares that begin later.
+    bool is_forced = false;    ///< The mirror began with --force, which also covers the shares that begin later.
+    std::optional<Fork> fork;  ///< set if the mirror began with a table that was demoted after a failover
 
     std::string holder;           ///< the process that has the lock, or empty
     std::int64_t lease_ms = 0;    ///< The holder rewrites the record several times within this interval.
     std::int64_t generation = 0;  ///< orders the takeovers of all shares; 0 in a record of version 0.11.0
     std::int64_t sequence = 0;    ///< counts the writes within a generation
     Progress progress;
-    std::string stop;                   ///< why the mirror waits for an operator, or empty
-    std::string stop_id;                ///< names that stop in --accept-loss, and is valid for one attempt
-    bool stopped_for_removals = false;  ///< The only reason is the number of removed keys.
+    Stop stop;
 
     std::string context;  ///< of the stored value, or empty if there is none
 };

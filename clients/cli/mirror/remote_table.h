@@ -23,6 +23,7 @@ public:
     Result<Outcomes> write(std::span<const Entry> entries, const std::optional<Fence>& fence,
                            const std::string& request_id) override;
     void try_another_node() override { session.data.move_on(); }
+    std::int64_t connections() const override { return session.data.connections(); }
 
     Session& session;
     thrift::RequestOptions options;

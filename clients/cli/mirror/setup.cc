@@ -1,5 +1,6 @@
 #include "mirror/setup.h"
 
+#include "mirror/promotion.h"
 #include "output/byte_text.h"
 #include "settings/table_facts.h"
 
@@ -98,6 +99,28 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     return has_keys(link);
 }
 
+/// Returns nothing unless one of the tables has been promoted. A note that cannot be read makes every value suspect.
+Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record& own) {
+    std::vector<Entry> notes;
+    for (const Side side : {Side::source, Side::target}) {
+        if (link.state(side).term == 0) continue;
+        const RemoteTable& table = side == Side::source ? remotes.source : remotes.target;
+        RemoteRecords store(table.session, note_name(table.id));
+        const auto done = link.persist(side, [&]() -> Result<Done> {
+            const auto entries = store.read();
+            if (entries) notes.insert(notes.end(), entries->begin(), entries->end());
+            return entries ? Result<Done>(Done{}) : entries.failure();
+        });
+        if (!done && done.failure().error_code != client::api.ERROR_NOT_AUTHORIZED) return done.failure();
+    }
+    const auto records = parse_records(notes);
+    if (!records) return records.failure();
+    std::optional<Fork> out = fork_in(*records, own);
+    if (!out && (link.state(Side::source).term != 0 || link.state(Side::target).term != 0)) out.emplace();
+    if (out) out->ended_us = link.state(Side::target).clock_us;
+    return out;
+}
+
 }  // namespace
 
 Remotes::Remotes(const follow::Options& wanted, Session& at_source, Session& at_target)
@@ -192,6 +215,13 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     own.term = state.term;
     // A supervisor repeats --force for ever, so it counts only for a table that is about to become a target.
     own.is_forced = wanted.force && is_new && !state.is_target;
+    if (is_new && state.is_target) {
+        const auto fork = find_fork(remotes, link, own);
+        if (!fork) return fork.failure();
+        own.fork = *fork;
+    }
+    if (!upstream->empty())
+        link.host.remark("(the source is itself a mirror's target, so add the lag of that mirror to this one's)");
     done = check_same_link(*records, own, state);
     if (done && records_table.id.empty())
         done = create_at_target(link, records_table, {records_table.name, {{"resolver", "serial"}}, true},

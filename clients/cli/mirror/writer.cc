@@ -27,6 +27,7 @@ Result<Outcomes> write_persistently(Link& link, Lock& lock, Side side, std::vect
     std::optional<Failure> no_space;
     const auto done = link.persist(side, [&]() -> Result<Done> {
         if (auto held = lock.renew(); !held) return held;
+        if (side == Side::target) lock.note_write();
         const auto fence = side == Side::target ? std::optional(lock.fence()) : std::nullopt;
         const auto outcomes = link.table(side).write(entries, fence, request_id);
         if (!outcomes) return outcomes.failure();

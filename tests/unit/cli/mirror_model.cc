@@ -16,7 +16,10 @@ std::optional<std::string> value_in(const Cluster& cluster, const std::string& k
 }  // namespace
 
 World::World(std::uint64_t seed, Bug bug)
-    : random_(seed), bug_(bug), kind_(seed % 2 == 0 ? client::TableKind::serial : client::TableKind::latest_wins) {
+    : random_(seed),
+      bug_(bug),
+      kind_(seed % 2 == 0 ? client::TableKind::serial : client::TableKind::latest_wins),
+      has_sound_target_(seed % 3 == 0) {
     source_.state.is_reported = target_.state.is_reported = true;
     may_promote_ = chance(4);
 }
@@ -55,7 +58,7 @@ void World::tick(Process& process) {
 void World::start_fault(Process& process) {
     const std::int64_t until_us = now_us_ + below(5 * second_us);
     Cluster& either = chance(2) ? source_ : target_;
-    switch (below(12)) {
+    switch (below(13)) {
         case 0:
         case 1:
             either.down_until_us = until_us;
@@ -76,11 +79,11 @@ void World::start_fault(Process& process) {
             lose_source_data(!accepting_.empty() || chance(2));
             break;
         case 6:
-            if (target_.state.is_target) lose_target_data(running_ == 1 && chance(3));
+            if (target_.state.is_target && !has_sound_target_) lose_target_data(running_ == 1 && chance(3));
             break;
         case 7:
             // Two clocks that are wrong alike cannot be told from two that are right.
-            if (source_.skew_us != 0 || target_.skew_us != 0 || !target_.state.is_target) break;
+            if (source_.skew_us != 0 || target_.skew_us != 0 || !target_.state.is_target || has_sound_target_) break;
             ++events["wrong clock"];
             either.skew_us = 2 * hour_us;
             either.skewed_until_us = until_us;
@@ -102,6 +105,9 @@ void World::start_fault(Process& process) {
             target_.state.is_promoted = true;
             target_.state.is_target = false;
             ++target_.state.term;
+            break;
+        case 11:
+            if (record_ && running_ == 1) revert_target();
             break;
         default:
             process.calls_left = 0;
@@ -127,6 +133,12 @@ void World::lose_source_data(bool recovers) {
         else
             source_.cells.erase(key);
         if (latest.value && value_in(target_, key) == latest.value) last_copies_.insert(key);
+        const bool has_tombstone = target_.cells.contains(key) && !value_in(target_, key);
+        if (has_sound_target_ && !latest.value && has_tombstone && goes_back && earlier.expires_us == 0 &&
+            earlier.written_us < mirrored_until_us) {
+            ++events["lost removal"];
+            last_copies_.insert(key);
+        }
         cells.clear();
     }
 }
@@ -136,9 +148,21 @@ void World::lose_target_data(bool all) {
     std::erase_if(target_.cells, [&](const auto&) { return all || chance(3); });
     std::erase_if(last_copies_, [this](const std::string& key) { return !target_.cells.contains(key); });
     target_damaged_us_ = now_us_;
+    target_copy_ = target_.cells;
     if (all) record_.reset();
     if (all) target_.must_fail = true;
     if (!all) ++target_.state.lost_nodes;
+}
+
+/// The restart is so quick that no call fails, and the record is the same in the copy.
+void World::revert_target() {
+    ++events["reverted target"];
+    std::erase_if(last_copies_, [this](const std::string& key) {
+        return !target_copy_.contains(key) || target_copy_[key].version != target_.cells[key].version;
+    });
+    target_.cells = target_copy_;
+    target_damaged_us_ = now_us_;
+    ++target_.restarts;
 }
 
 void World::check_recovery_point(Time synced) {
@@ -177,25 +201,26 @@ void World::decide_about_stop() {
     ++events["stop"];
     if (!has_faults_ || chance(2)) (void)run_process(Task::copy_back);
     const auto record = stored_record();
-    if (!record || record->stop.empty() || target_.state.is_promoted) return;
+    if (!record || record->stop.reason.empty() || target_.state.is_promoted) return;
     for (const std::string& key : last_copies_)
-        if (!has_faults_ && !source_.cells.contains(key)) violate(key + " was not copied back");
+        if (!has_faults_ && !source_.cells.contains(key) && value_in(target_, key))
+            violate(key + " was not copied back");
     ++events["accepted loss"];
-    accepting_ = record->stop_id;
-    (void)run_process(Task::accept_loss, record->stop_id);
+    accepting_ = record->stop.id;
+    (void)run_process(Task::accept_loss, record->stop.id);
     accepting_.clear();
     // A supervisor repeats the command line, which must not accept a later loss.
     const auto after = stored_record();
-    if (!has_faults_ || !after || after->stop_id == record->stop_id) return;
+    if (!has_faults_ || !after || after->stop.id == record->stop.id) return;
     lose_source_data(true);
-    (void)run_process(Task::accept_loss, record->stop_id);
+    (void)run_process(Task::accept_loss, record->stop.id);
 }
 
 std::string World::run() {
     for (std::int64_t i = 0; i < model_keys; ++i) write_at_source(kit::text("k", i), kit::text("first ", i), 0);
-    const auto is_stopped = [this] { return record_ && !stored_record()->stop.empty(); };
+    const auto is_stopped = [this] { return record_ && !stored_record()->stop.reason.empty(); };
     for (int round = 0; round < 12 && violation_.empty(); ++round) {
-        (void)run_process(chance(6) ? Task::check : Task::follow);
+        (void)run_process(chance(6) && !has_sound_target_ ? Task::check : Task::follow);
         if (is_stopped() && chance(2)) decide_about_stop();
     }
     has_faults_ = false;

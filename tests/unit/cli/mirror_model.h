@@ -23,6 +23,8 @@ enum class Bug : std::uint8_t {
     invents_tombstones,
     hides_clocks,
     hides_lost_nodes,
+    hides_connections,
+    hides_removals,
 };
 
 struct Cell {
@@ -36,6 +38,7 @@ struct Cluster {
     TableState state;
     std::int64_t down_until_us = 0;
     bool must_fail = false;  ///< It has restarted, which breaks the next call.
+    std::int64_t restarts = 0;
     std::int64_t skew_us = 0, skewed_until_us = 0;
     bool was_skew_seen = false;
 };
@@ -60,6 +63,7 @@ private:
     void write_at_source(const std::string& key, std::optional<std::string> value, std::int64_t expires_us);
     void lose_source_data(bool recovers);
     void lose_target_data(bool all);
+    void revert_target();
     void check_recovery_point(Time synced);
     Result<Done> run_process(Task task, const std::string& accepted_stop = "");
     void decide_about_stop();
@@ -76,9 +80,12 @@ private:
     std::int64_t now_us_ = 1'700'000'000'000'000;
     std::int64_t versions_ = 0;
     bool has_faults_ = true, may_promote_ = false;
+    /// If so, the target is never damaged or repaired and the clocks are right, so its tombstones are last copies too.
+    const bool has_sound_target_;
     int running_ = 0;
     Cluster source_, target_;
     std::optional<Entry> record_;
+    std::map<std::string, Cell> target_copy_;  ///< from when the record was last written
 
     std::vector<std::pair<std::string, std::int64_t>> log_;  ///< the changed keys, with their times
     std::int64_t log_generation_ = 0;                        ///< A position of an earlier one leads to a snapshot.

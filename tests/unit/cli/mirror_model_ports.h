@@ -1,6 +1,7 @@
 // One process of a mirror in the model, and what its calls do to the two clusters.
 #pragma once
 
+#include <cstring>
 #include <sstream>
 
 #include "kit/text.h"
@@ -11,6 +12,14 @@ namespace ashlar::cli::mirror::model {
 inline Failure refusal_with(std::int32_t error_code) {
     Failure out = failed("error " + std::to_string(error_code));
     out.error_code = error_code;
+    return out;
+}
+
+/// Returns a context in the format of a table in which the latest write wins.
+inline std::string context_with(std::int64_t stamp) {
+    std::string out(34, '\0');
+    out.front() = '\4';
+    std::memcpy(out.data() + 17, &stamp, sizeof stamp);
     return out;
 }
 
@@ -38,7 +47,8 @@ public:
             return out;
         }
         const Cell& cell = found->second;
-        out.context += std::to_string(cell.version);
+        if (world.bug_ == Bug::hides_removals && &cluster == &world.target_ && !cell.value) return out;
+        out.context = context_with(cell.version);
         if (!cell.value || (cell.expires_us != 0 && cell.expires_us <= clock_us)) return out;
         thrift::VersionValue& version = out.values.emplace_back();
         version.value = *cell.value;
@@ -111,12 +121,13 @@ public:
         if (refuses(term)) return refusal_with(client::api.ERROR_CONFLICT);
         if (protects) world.target_.state.is_target = true;
         if (expected != (world.record_ ? world.record_->context : "")) return std::optional<std::string>();
+        world.target_copy_ = world.target_.cells;
         Entry& record = world.record_.emplace();
         record.key = key;
         record.values.emplace_back().value = value;
         record.context = std::to_string(++world.versions_);
         // The operator has accepted the losses up to the moment at which the stop's ID was used.
-        if (accepts && world.stored_record()->stop_id != world.accepting_) {
+        if (accepts && world.stored_record()->stop.id != world.accepting_) {
             accepts = false;
             world.last_copies_.clear();
         }
@@ -139,6 +150,7 @@ public:
     }
 
     void try_another_node() override {}
+    std::int64_t connections() const override { return world_.bug_ == Bug::hides_connections ? 0 : cluster_.restarts; }
 
     Result<Reading> read(std::span<const std::string> keys) override {
         if (auto reached = process_.reach(cluster_); !reached) return reached.failure();

@@ -1,0 +1,38 @@
+#include "mirror/promotion.h"
+
+namespace ashlar::cli::mirror {
+
+std::string note_name(const std::string& table_id) {
+    return "promoted:" + table_id;
+}
+
+Record promotion_note(std::vector<Record> records, const TableState& target) {
+    Record out;
+    out.table = out.target = note_name(records.front().target);
+    out.source = records.front().source;
+    // The recovery point by the source's clock is that of the slowest share, which is found in the same way as the lag.
+    TableState later = target;
+    later.clock_us = std::int64_t{1} << 52;
+    for (Record& record : records) {
+        // A mirror of version 0.11.0 knew only the clock of its own machine.
+        if (record.generation != 0) record.progress.synced_us = record.progress.source_synced_us;
+        record.progress.lag_us = 0;
+    }
+    out.fork = Fork{later.clock_us - lag_us_of(records, later).value_or(later.clock_us), target.clock_us, 0};
+    return out;
+}
+
+std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own) {
+    std::optional<Fork> out;
+    for (const Record& note : records) {
+        const bool is_forward = note.target == note_name(own.target) && note.source == own.source;
+        const bool is_reverse = note.target == note_name(own.source) && note.source == own.target;
+        if (!note.fork || (!is_forward && !is_reverse)) continue;
+        Fork fork = *note.fork;
+        if (is_reverse) std::swap(fork.source_us, fork.target_us);
+        if (!out || fork.source_us + fork.target_us > out->source_us + out->target_us) out = fork;
+    }
+    return out;
+}
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,18 @@
+// The note that a promotion leaves in `ashlar-mirrors`. It lets a later mirror between the same two tables tell the
+// writes that were copied from those that only one of the tables has had.
+//
+// A note has the form of a record whose table and target do not exist, so that nodes and older mirrors pass over it.
+#pragma once
+
+#include "mirror/record.h"
+
+namespace ashlar::cli::mirror {
+
+/// Returns the name under which the note of a table is stored, in place of the name of a target.
+std::string note_name(const std::string& table_id);
+/// Returns the note for a table that has these records, which must not be empty, just before its promotion.
+Record promotion_note(std::vector<Record> records, const TableState& target);
+/// Returns when the tables of a new mirror parted, according to the latest note that either cluster has about them.
+std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own);
+
+}  // namespace ashlar::cli::mirror

@@ -1,0 +1,65 @@
+#include "mirror/witness.h"
+
+#include "kit/context.h"
+#include "mirror/difference.h"
+#include "mirror/link.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// The witnesses are part of the mirror's record, which is rewritten often.
+constexpr std::size_t witnesses_most = 8, witness_bytes_most = 600;
+
+struct OpenedContext {
+    View causal;
+    std::int64_t stamp_us = 0;  ///< only where the latest write wins
+};
+
+/// See client_context.h in the kernel for the formats.
+std::optional<OpenedContext> opened_context(View context) {
+    constexpr std::size_t head_bytes = 1 + 4 + 4 + 8, stamp_bytes = 8, checksum_bytes = 8;
+    const bool is_stamped = context.starts_with('\4');
+    const std::size_t start = head_bytes + (is_stamped ? stamp_bytes : 0);
+    if ((!is_stamped && !context.starts_with('\3')) || context.size() <= start + checksum_bytes) return std::nullopt;
+    return OpenedContext{context.substr(start, context.size() - start - checksum_bytes),
+                         is_stamped ? kit::load<std::int64_t>(context.data() + head_bytes) : 0};
+}
+
+/// The context of a serial table has one dot, whose counter is the time of the write.
+std::uint64_t serial_time_in(View causal) {
+    kit::Reader in(causal);
+    kit::ContextCursor at(in);
+    return at.next() ? std::max(at.base(), at.dot()) : 0;
+}
+
+}  // namespace
+
+void note_witnesses(std::vector<Witness>& witnesses, std::span<const Entry> changes, bool is_in_snapshot,
+                    std::int64_t clock_us) {
+    for (const Entry& change : changes) {
+        std::int64_t changed_us = is_in_snapshot ? 0 : clock_us;
+        if (const auto known = std::ranges::find(witnesses, change.key, &Witness::key); known != witnesses.end()) {
+            changed_us = std::max(changed_us, known->changed_us);
+            witnesses.erase(known);
+        }
+        if (!has_lasting_value(change, clock_us) || change.key.size() + change.context.size() > witness_bytes_most)
+            continue;
+        const auto& latest = *std::ranges::max_element(change.values, {}, &thrift::VersionValue::written_us);
+        witnesses.push_back({change.key, change.context, std::max(changed_us, latest.written_us), latest.expires_us});
+        if (witnesses.size() > witnesses_most)
+            witnesses.erase(std::ranges::min_element(witnesses, {}, &Witness::changed_us));
+    }
+}
+
+bool has_gone_back(const Witness& witness, const Entry& now, client::TableKind kind, std::int64_t clock_us) {
+    const auto was = opened_context(witness.context), is = opened_context(now.context);
+    const bool has_expired = witness.expires_us != 0 && witness.expires_us - clock_tolerance_us <= clock_us;
+    if (!was || !is || !has_history(now) || has_expired) return false;
+    // A removal changes the context, and a touch does not.
+    if (now.context == witness.context) return now.values.empty() && witness.expires_us != 0;
+    if (kind == client::TableKind::serial) return serial_time_in(is->causal) < serial_time_in(was->causal);
+    if (was->stamp_us != 0) return is->stamp_us != 0 && is->stamp_us < was->stamp_us;
+    return kit::context_includes(was->causal, is->causal) && !kit::context_includes(is->causal, was->causal);
+}
+
+}  // namespace ashlar::cli::mirror
