@@ -78,7 +78,8 @@ void leave_note(Session& session, const MirrorsSeen& seen) {
                     : earlier.failure();
         if (stored && *stored) return;
         if (!stored) why = stored.failure();
-    } while (mirror::may_pass(why) && backoff.wait());
+        if (!stored && !mirror::may_pass(why)) break;
+    } while (backoff.wait());
     session.out.remark("(the recovery point could not be stored, so a failback will question every changed key: " +
                        why.sentence + ")");
 }

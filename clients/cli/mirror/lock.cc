@@ -170,8 +170,10 @@ Result<Done> Lock::renew() {
 }
 
 Result<Done> Lock::keep_alive() {
-    if (!is_held_ || !(has_news_ || link_.host.now() >= renewed_ + std::chrono::milliseconds(own_.lease_ms / 5)))
-        return Done{};
+    // A failback questions every write after the stored recovery point, and a problem may be the start of a failover.
+    const bool is_urgent = has_news_ || (covers_new_writes_ && !link_.status.problem().empty());
+    const std::chrono::milliseconds interval(own_.lease_ms / (covers_new_writes_ ? 20 : 5));
+    if (!is_held_ || (!is_urgent && link_.host.now() < renewed_ + interval)) return Done{};
     const auto done = store_own(wanted_.holder);
     return done || may_pass(done.failure()) ? Result<Done>(Done{}) : at_side(Side::target, done.failure());
 }
@@ -195,8 +197,7 @@ Result<Done> Lock::release() {
 Result<Done> Lock::store_own(const std::string& holder) {
     own_.holder = holder;
     while (is_held_) {
-        const std::int64_t failures = link_.target_failures();
-        if (has_unsaved_writes_ && failures != failures_seen_) rewind();
+        if (has_unsaved_writes_ && link_.target_failures() != failures_seen_) rewind();
         const Time began = link_.host.now();
         if (synced_) {
             own_.progress.synced_us = std::max<std::int64_t>(link_.clock_at(clock_of_records(link_), *synced_), 1);
@@ -205,13 +206,11 @@ Result<Done> Lock::store_own(const std::string& holder) {
         ++own_.sequence;
         const auto is_stored = store(own_, may_protect_ && !holder.empty() && !link_.state(Side::target).is_target);
         if (!is_stored) return is_stored.failure();
-        // This very request may have found a new connection.
-        if (*is_stored && has_unsaved_writes_ && failures != link_.target_failures()) continue;
         if (*is_stored) {
             checkpoint_ = {own_.progress, synced_, cursor_};
             has_unsaved_writes_ = false;
             renewed_ = began;
-            has_news_ = false;
+            has_news_ = covers_new_writes_ = false;
             failures_seen_ = link_.target_failures();
             acknowledged_ = {own_.generation, own_.sequence};
             return Done{};
@@ -264,7 +263,6 @@ void Lock::rewind() {
     progress.source_synced_us = saved.source_synced_us;
     progress.is_incomplete = progress.is_incomplete || saved.is_incomplete;
     progress.is_repairing = progress.is_repairing || saved.is_repairing;
-    has_unsaved_writes_ = false;
     is_rewound_ = saves_next_page_ = true;
     link_.status.synced = progress.is_incomplete ? std::nullopt : synced_;
     link_.status.is_level = false;
@@ -277,6 +275,7 @@ Fence Lock::fence() const {
 }
 
 void Lock::set_synced(Time time) {
+    covers_new_writes_ = std::exchange(has_uncovered_writes_, false) || covers_new_writes_;
     has_news_ = has_news_ || !synced_ || own_.progress.is_incomplete;
     synced_ = own_.progress.is_incomplete ? time : std::max(synced_.value_or(time), time);
     own_.progress.is_incomplete = false;

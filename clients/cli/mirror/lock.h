@@ -42,7 +42,7 @@ public:
     /// Call this when all changes before the position are applied.
     void advance(const std::string& position);
     /// Call this before each write to the target.
-    void note_write() { has_unsaved_writes_ = true; }
+    void note_write() { has_unsaved_writes_ = has_uncovered_writes_ = true; }
     /// Whether the cursor has been moved back since the last call of end_rewind(). The page in hand must not count
     /// then.
     bool is_rewound() const { return is_rewound_; }
@@ -81,6 +81,8 @@ private:
         std::optional<Time> synced;
         std::optional<std::string> cursor;
     } checkpoint_;
+    bool has_uncovered_writes_ = false;  ///< There have been writes since the last recovery point.
+    bool covers_new_writes_ = false;     ///< The recovery point covers writes that the stored one does not.
     bool has_unsaved_writes_ = false, is_rewound_ = false;
     bool saves_next_page_ = false;    ///< Otherwise frequent interruptions could undo all progress.
     Time renewed_;                    ///< when the last successful write of the record began

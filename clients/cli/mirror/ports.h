@@ -78,7 +78,8 @@ public:
 
     virtual Result<std::vector<Entry>> read() = 0;
     /// Returns the new context, or nothing if the key no longer has the `expected` one. `protects` asks the cluster to
-    /// make the table a mirror target first.
+    /// make the table a mirror target first. The request is not sent on a new connection, because the cluster may have
+    /// gone back in time since the value was made. The result is nothing then too.
     virtual Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
                                                      const std::string& expected, std::int32_t term, bool protects) = 0;
 };

@@ -210,7 +210,14 @@ Result<std::optional<std::string>> RemoteRecords::store(const std::string& key, 
     request.__set_options(table.options);
     request.options.__set_mirror_term(term);
     if (protects) request.options.__set_mirror_protects(true);
-    const auto answer = table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::put_if, request);
+    const std::int64_t connections = table.connections();
+    const auto answer = table.session.data.ask(Repeat::elsewhere, [&](thrift::AshlarClient& connected) {
+        thrift::PutIfResponse out;
+        out.status = client::api.STATUS_OK;
+        out.stored = false;
+        if (table.connections() == connections) connected.put_if(out, request);
+        return out;
+    });
     if (!answer) return answer.failure();
     return answer->stored ? std::optional(answer->context) : std::nullopt;
 }

@@ -117,7 +117,9 @@ public:
     }
     Result<std::optional<std::string>> store(const std::string& key, const std::string& value,
                                              const std::string& expected, std::int32_t term, bool protects) override {
+        const std::int64_t restarts = world.target_.restarts;
         if (auto reached = reach(world.target_); !reached) return reached.failure();
+        if (restarts != world.target_.restarts) return std::optional<std::string>();
         if (refuses(term)) return refusal_with(client::api.ERROR_CONFLICT);
         if (protects) world.target_.state.is_target = true;
         if (expected != (world.record_ ? world.record_->context : "")) return std::optional<std::string>();
