@@ -262,6 +262,7 @@ void Lock::rewind() {
     progress.synced_us = saved.synced_us;
     progress.source_synced_us = saved.source_synced_us;
     progress.is_incomplete = progress.is_incomplete || saved.is_incomplete;
+    progress.is_settling = progress.is_settling || saved.is_settling;
     progress.is_repairing = progress.is_repairing || saved.is_repairing;
     is_rewound_ = saves_next_page_ = true;
     link_.status.synced = progress.is_incomplete ? std::nullopt : synced_;

@@ -77,6 +77,7 @@ private:
         accepted_recoveries_ =
             is_first && plan_.task == Task::accept_loss ? std::optional(lock_.record().stop.recoveries) : std::nullopt;
         has_snapshot_begun_ = false;
+        settled_from_ = link_.host.now();
         if (accepted_recoveries_) {
             // A supervisor that repeats this command line must not accept whatever is lost by then.
             lock_.record().stop.id = new_stop_id();
@@ -208,6 +209,9 @@ private:
     }
 
     void set_synced(Time time, std::int64_t source_clock_us) {
+        // A key that was removed before a snapshot and written again during it keeps its old value until that write.
+        if (progress().is_settling && time < settled_from_) return;
+        progress().is_settling = false;
         lock_.set_synced(time);
         if (link_.check_clocks())
             progress().source_synced_us = std::max(source_clock_us, link_.clock_at(Side::source, time));
@@ -309,6 +313,8 @@ private:
         accepted_recoveries_.reset();
         progress().may_replace = progress().is_forked = progress().is_repairing = false;
         lock_.record().stop = {};
+        progress().is_settling = true;
+        settled_from_ = link_.host.now();
     }
 
     /// Removes the keys of the share that the source does not have. Asking the source for each key takes no memory, and
@@ -338,6 +344,7 @@ private:
     /// stored, so an interrupted run leaves the mirror stopped.
     std::optional<std::int32_t> accepted_recoveries_;
     Time next_room_search_;
+    Time settled_from_;  ///< The last snapshot had ended by then.
 };
 
 }  // namespace

@@ -57,6 +57,7 @@ std::optional<Record> parse_record(const Entry& entry) try {
     if (object.contains("recoveries")) out.progress.recoveries = small("recoveries");
     out.progress.source_synced_us = number("source_synced_us");
     out.progress.is_forked = flag("forked");
+    out.progress.is_settling = flag("settling");
     out.progress.is_repairing = flag("repairing");
     out.stop.recoveries = small("stop_recoveries");
     if (const auto* counts = object.if_contains("stop_counts"))
@@ -103,6 +104,7 @@ std::string Record::text() const {
     out["lost_nodes"] = progress.lost_nodes;
     out["source_synced_us"] = progress.source_synced_us;
     out["forked"] = progress.is_forked;
+    out["settling"] = progress.is_settling;
     out["repairing"] = progress.is_repairing;
     out["stop_counts"] = boost::json::value_from(stop.counts);
     out["stop_recoveries"] = stop.recoveries;

@@ -23,6 +23,7 @@ struct Progress {
     std::int32_t lost_nodes = 0;             ///< of the target, when that was last looked at
     bool is_forked = false;                  ///< No snapshot has ended since the record's fork.
     bool is_repairing = false;               ///< The present snapshot was begun because the target may be damaged.
+    bool is_settling = false;                ///< There has been no recovery point since the last snapshot ended.
     std::vector<Witness> witnesses;
 };
 
