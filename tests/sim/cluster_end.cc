@@ -64,7 +64,10 @@ void Cluster::heal() {
     start_all();
     quiet_since_ = agenda_.now();
     if (wrong() || !settle()) return;
-    if (serial_ && feed_) judge_feed();
+    if (serial_ && feed_) {
+        agenda_.run(std::max(agenda_.now(), serial_->last_late_try()));
+        judge_feed();
+    }
     if (wrong()) return;
     if (serial_ && plan_.quotas) check_quotas();
     if (serial_) return judge_serial();

@@ -91,6 +91,7 @@ void SerialClients::act(std::size_t home) {
     if (random_.below(100) >= held_up_) return attempt(effort);
     // Whatever it is answered, the history says what the later tries were.
     const Duration late = up_to(random_.one_in(2) ? seconds(1) : seconds(40));
+    last_late_try_ = std::max(last_late_try_, town_.agenda.now() + late);
     town_.agenda.in(late, [this, order = effort->order] {
         town_.trace.note(town_.agenda.now(), "seats: ", order.item.key, " gets the late first try of ",
                          order.item.value);

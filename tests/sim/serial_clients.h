@@ -33,6 +33,8 @@ public:
     void check_service(const Machine& machine, const std::function<OwnedAnswer(const OwnedOrder&)>& ask);
     std::uint64_t acked() const { return acked_; }
     std::uint64_t keys() const { return keys_.size(); }
+    /// When the last of the delayed first tries is sent. It may still write, although all clients have stopped.
+    Instant last_late_try() const { return last_late_try_; }
 
 private:
     struct Key {
@@ -84,6 +86,7 @@ private:
     // Drawn for the seed; of 100.
     Duration think_, patience_;
     std::uint64_t gets_, removes_, with_ttl_, held_up_, abandons_, in_haste_;
+    Instant last_late_try_{0};
 };
 
 }  // namespace ashlar::sim
