@@ -45,9 +45,12 @@ std::optional<ShareProgress> parse_progress(View record) {
     out.term = number("term");
     out.generation = number("generation");
     out.lost_nodes = number("lost_nodes");
-    if (number("synced_us") != 0 && !record_member(record, "incomplete").starts_with("true"))
-        out.synced = WallTime{number("synced_us")};
-    out.stored_lag = Duration{number("lag_us")};
+    const auto flag = [record](View name) { return record_member(record, name).starts_with("true"); };
+    // In a chain of mirrors, the source was itself behind.
+    const std::int64_t upstream_lag_us = number("upstream_lag_us");
+    if (number("synced_us") != 0 && !flag("incomplete") && !flag("upstream_unknown"))
+        out.synced = WallTime{number("synced_us") - upstream_lag_us};
+    out.stored_lag = Duration{number("lag_us") + upstream_lag_us};
     out.is_stopped = !record_string(record, "stop").empty();
     return out;
 }

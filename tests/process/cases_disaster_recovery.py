@@ -8,6 +8,7 @@ import shutil
 import signal
 import threading
 import time
+import types
 import unittest
 
 from cases_feed import fill
@@ -161,6 +162,43 @@ class TwoSites(unittest.TestCase):
             ok(cli, *line.split(), "-t", table)
 
 
+class Chain(TwoSites):
+    def test_the_recovery_point_is_that_of_the_whole_chain(self):
+        self.start()
+        ok(self.source, "table", "create", "a", "--changes", "1h")
+        ok(self.target, "table", "create", "b", "--changes", "1h")
+        onward = ("follow", "b", *into(self.east), "--into-table", "c")
+        mirror = Background(self, self.target, *onward, *REPORTS)
+
+        def wait_point(what, condition):
+            mirror.wait_report(what, lambda report: report["state"] == "following" and condition(report["recovery_point_us"]))
+        wait_point("a source without a mirror", bool)
+        self.mirror("a", "--into-table", "b", "--share", "1/2")
+        wait_point("an incomplete source", lambda point: point is None)
+        self.mirror("a", "--into-table", "b", "--share", "2/2")
+        wait_point("a complete source", bool)
+        self.assertEqual(mirror.stop()[0], 143)
+
+        missed = time.time()
+        ok(self.source, "put", "missed", "1", "-t", "a")
+        self.assertLess(json.loads(ok(self.target, *onward, "--until-caught-up", "--json").splitlines()[-1])["recovery_point_us"], missed * 1e6)
+        began = time.time()
+        self.assertGreater(json.loads(ok(self.source, "table", "promote", "c", "--json"))["lag_ms"], (began - missed) * 1000)
+
+        ok(self.source, "table", "demote", "c")
+        mirror = Background(self, self.target, *onward, *REPORTS)
+        wait_point("the old recovery point", lambda point: point and point < missed * 1e6)
+        ok(self.target, "table", "promote", "b")
+        wait_point("a promoted source", lambda point: point and point > began * 1e6)
+        ok(self.target, "table", "demote", "b")
+        mirror.wait_report("a demoted source", lambda report: (report.get("upstream_lag_ms") or 0) > 500 and report["recovery_point_us"] > began * 1e6)
+        self.assertEqual(mirror.stop()[0], 143)
+        ok(self.target, *onward, "--until-caught-up")
+        ok(self.source, "table", "promote", "c")
+        notes = exported(self.source, "ashlar-mirrors").values()
+        self.assertEqual([json.loads(note["value"])["fork_lossless"] for note in notes], [True])
+
+
 class Failback(TwoSites):
     def reverse(self):
         self.east, self.west, self.source, self.target = self.west, self.east, self.target, self.source
@@ -198,6 +236,17 @@ class Failback(TwoSites):
             self.run_all(self.source, "t", "update n --increment -1", *lines)
             self.mirror("t")
             self.assertEqual(exported(self.target, "t"), exported(self.source, "t"))
+
+    def test_a_crdt_that_never_reached_the_copy_is_rescued(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
+        self.run_all(self.source, "t", "update n --increment 1", "update s --add a --add b")
+        self.mirror("t")
+        self.run_all(self.source, "t", "update n --increment 2", "update s --remove a")
+        self.fail_over("t")
+        self.mirror("t", code=6)
+        self.mirror("t", "--copy-back")
+        self.assertEqual([ok(self.source, "get", key, "-t", "t").strip() for key in "ns"], ["3", '["b"]'])
 
 
 class LostData(TwoSites):
@@ -237,6 +286,48 @@ class LostData(TwoSites):
                 self.assertEqual((exported(self.source, table), exported(self.target, table)), (kept, kept))
                 self.mirror(table)
 
+    def test_sets_and_maps_are_restored_and_merged_only_on_request(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")
+        keys = ("set", "added", "removed", "map", "grown")
+        self.run_all(self.source, "t", *("update %s --add a --add z" % key for key in keys[:3]),
+                     *("update %s --field n --increment 1" % key for key in keys[3:]))
+        with self.source_going_back():
+            time.sleep(1.5)  # A write just before the recovery point could still be on its way.
+            self.run_all(self.source, "t", "update set --add b --remove z", "update added --add b", "update removed --add b",
+                         "update map --field n --increment 50", "update grown --field m --increment 7")
+            self.mirror("t")
+        self.run_all(self.source, "t", "update added --add c", "update removed --remove z", "update grown --field s --add c")
+
+        def values(cli):
+            return [json.loads(ok(cli, "get", key, "-t", "t")) for key in keys]
+        self.mirror("t", code=6)
+        self.assertRegex(self.mirror("t", "--copy-back", code=6), "(?s)copied 2 keys back.*Run --copy-back again")
+        self.assertEqual(values(self.source), [["a", "b"], ["a", "c", "z"], ["a"], {"counters": {"n": 51}}, {"counters": {"n": 1}, "sets": {"s": ["c"]}}])
+        self.assertIn("copied 3 keys back", self.mirror("t", "--copy-back"))
+        merged = [["a", "b"], ["a", "b", "c", "z"], ["a", "b", "z"], {"counters": {"n": 51}}, {"counters": {"m": 7, "n": 1}, "sets": {"s": ["c"]}}]
+        self.assertEqual((values(self.source), values(self.target)), (merged, merged))
+
+    def test_copying_back_does_not_replace_a_concurrent_write(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "last_write_wins")
+        with self.source_going_back():
+            ok(self.source, "put", "a", "the lost value", "-t", "t")
+            self.mirror("t")
+        self.mirror("t", code=6)
+        source = self.source
+
+        class Overtaken(Cable):
+            def copy(self, sender, sink):
+                def receive(size):
+                    piece = sender.recv(size)
+                    if b"the lost value" in piece:
+                        ok(source, "put", "a", "new", "-t", "t")
+                    return piece
+                super().copy(types.SimpleNamespace(recv=receive), sink)
+        self.mirror("t", "--copy-back", "-e", Overtaken(self, self.east).endpoint, code=6)
+        self.assertEqual([ok(cli, "get", "a", "-t", "t") for cli in (self.source, self.target)], ["new", "the lost value"])
+
     def test_each_loss_must_be_accepted_by_itself(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h")
@@ -248,6 +339,7 @@ class LostData(TwoSites):
             ids.append(stop_id(self.mirror("t", code=6)))
             if key == "first":
                 wait_until("the status", lambda: b"the mirror into table 't' has stopped" in self.target("status").stdout)
+                self.assertRegex(self.target("status").stdout, b"^Warning: ")
                 self.assertEqual(metrics(self.west)["ashlar_mirror_stopped", 'table="t"'], 1)
             else:
                 self.assertIn("is wrong or has been used", self.mirror("t", "--accept-loss", ids[0], code=6))

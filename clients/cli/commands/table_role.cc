@@ -135,7 +135,9 @@ Exit run(const TablePromotion& wanted, Session& session) {
         session.out.remark("warning: the table was not a complete copy, so keys of any age may be missing");
     }
     if (seen) {
-        if (std::ranges::any_of(seen->records, [](const mirror::Record& one) { return !one.upstream.empty(); }))
+        // A mirror of version 0.11.0 does not count the lag of the mirrors before it.
+        if (std::ranges::any_of(seen->records,
+                                [](const mirror::Record& one) { return one.generation == 0 && !one.upstream.empty(); }))
             session.out.remark(
                 "warning: the source was itself a mirror's target, so the writes within that mirror's lag are "
                 "missing too");

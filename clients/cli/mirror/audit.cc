@@ -1,5 +1,6 @@
 #include "mirror/audit.h"
 
+#include "mirror/crdts.h"
 #include "mirror/writer.h"
 #include "output/byte_text.h"
 
@@ -70,6 +71,13 @@ Result<Done> each_difference(Link& link, Lock& lock, const TakePair& take, const
     });
 }
 
+/// Returns what the source lacks of a set or a map that it may have changed since the loss.
+std::optional<Gap> gap_to_merge(const Entry& source, const Entry& target, Difference difference) {
+    const bool may_have_changed =
+        difference == Difference::shrunk || difference == Difference::rewritten || difference == Difference::contested;
+    return may_have_changed ? gap_between(source, target) : std::nullopt;
+}
+
 }  // namespace
 
 void Findings::add(Difference difference, const std::string& key) {
@@ -133,10 +141,13 @@ std::string Findings::text(bool with_rewritten) const {
            in_sentence(parts, " and ");
 }
 
-Result<Findings> audit(Link& link, Lock& lock) {
+Result<Findings> audit(Link& link, Lock& lock, bool has_merged) {
     Findings out;
-    const auto take = [&out](Entry&, Entry& target, Difference difference) {
+    const auto take = [&](Entry& source, Entry& target, Difference difference) {
         if (difference != Difference::revived) ++out.keys;
+        const auto gap = gap_to_merge(source, target, difference);
+        if (gap && gap->is_empty() && has_merged) return;
+        if (gap && !gap->missing.empty()) ++out.mergeable;
         if (difference != Difference::harmless) out.add(difference, target.key);
     };
     const auto done = each_difference(link, lock, take, [] { return Done{}; });
@@ -157,10 +168,19 @@ Result<bool> ask_witnesses(Link& link, Lock& lock) {
     return false;
 }
 
-Result<std::int64_t> copy_back(Link& link, Lock& lock, bool restores_removed) {
+Result<std::int64_t> copy_back(Link& link, Lock& lock) {
+    const bool restores_removed = lock.record().stop.is_for_removals, merges = lock.record().stop.offers_merge;
     std::int64_t copied = 0;
     std::map<std::string, Entry> chosen;
     const auto take = [&](Entry& source, Entry& target, Difference difference) {
+        if (const auto gap = merges ? gap_to_merge(source, target, difference) : std::nullopt) {
+            if (gap->missing.empty()) return;
+            // Without a context, the operations only add.
+            target.context.clear();
+            target.values.front().value = gap->missing;
+            chosen[target.key] = target;
+            return;
+        }
         const bool is_revived = difference == Difference::revived;
         if (!is_revived && difference != Difference::lost && difference != Difference::older &&
             difference != Difference::recreated && (difference != Difference::removed || !restores_removed))

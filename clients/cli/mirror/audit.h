@@ -26,19 +26,20 @@ struct Findings {
         std::int64_t count = 0;
         std::string example;
     };
-    std::int64_t keys = 0;  ///< of the target
+    std::int64_t keys = 0;       ///< of the target
+    std::int64_t mergeable = 0;  ///< changed sets and maps in which the source lacks elements or fields
     std::map<Difference, Keys> by_difference;
 };
 
-/// Changes neither table.
-Result<Findings> audit(Link& link, Lock& lock);
+/// Changes neither table. After a merge, a set or a map is harmless if the source has all that the target has.
+Result<Findings> audit(Link& link, Lock& lock, bool has_merged = false);
 
 /// Whether one of the record's witnesses shows that the source has gone back in time.
 Result<bool> ask_witnesses(Link& link, Lock& lock);
 
-/// Gives the source the target's state of the keys that are lost, older, revived or recreated, and with
-/// `restores_removed` also of those that were removed. A concurrent write at the source is not replaced. Returns the
-/// number of keys.
-Result<std::int64_t> copy_back(Link& link, Lock& lock, bool restores_removed);
+/// Gives the source the target's state of the keys that are lost, older, revived or recreated. Depending on the stop,
+/// it also restores the removed keys, or adds to the sets and maps that may have changed. A concurrent write at the
+/// source is not replaced. Returns the number of keys.
+Result<std::int64_t> copy_back(Link& link, Lock& lock);
 
 }  // namespace ashlar::cli::mirror

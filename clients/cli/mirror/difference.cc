@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "mirror/context.h"
+#include "mirror/crdts.h"
 #include "mirror/link.h"
 
 namespace ashlar::cli::mirror {
@@ -34,6 +36,14 @@ std::optional<std::int64_t> counter_in(const Versions& values) {
     return sum;
 }
 
+/// Whether a demoted table may have an operation that was never mirrored, although its write time is an early one.
+bool may_hide_write(const Entry& source, const Entry& target, const Fork& fork) {
+    if (fork.is_lossless || !has_several_writers(target) || latest_write_us(target.values) >= fork.ended_us)
+        return false;
+    const auto gap = gap_between(source, target);
+    return !gap || !gap->is_empty();
+}
+
 }  // namespace
 
 std::string crdt_kind(const thrift::VersionValue& version) {
@@ -49,10 +59,8 @@ bool has_expiry(const Entry& entry) {
 }
 
 bool has_history(const Entry& entry) {
-    // The format, the table, the resolver, the hash of the key, no actors and a checksum (client_context.h in the
-    // kernel).
-    constexpr std::size_t empty_context_bytes = 1 + 4 + 4 + 8 + 1 + 8;
-    return entry.context.size() > empty_context_bytes;
+    const auto context = opened_context(entry.context);
+    return context && context->has_history();
 }
 
 std::string context_to_replace(const Entry& found, client::TableKind kind) {
@@ -97,7 +105,9 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
             return one.written_us >= fork->target_us && one.written_us < fork->ended_us && is_at_stake(one);
         });
     if (source.values.empty() && !has_history(source)) return Difference::lost;
-    if (source.values.empty()) return is_unmirrored ? Difference::recreated : Difference::removed;
+    if (source.values.empty() && is_unmirrored) return Difference::recreated;
+    const bool may_be_unmirrored = is_unmirrored || (fork && may_hide_write(source, target, *fork));
+    if (source.values.empty()) return may_be_unmirrored ? Difference::contested : Difference::removed;
 
     // Outside of a failback, the target's write time is that of the copy. If it is the earlier one, the target is
     // merely outdated.
@@ -106,12 +116,14 @@ Difference difference_of(const Entry& source, const Entry& target, const Baselin
         fork && fork->source_us != 0
             ? written_us < fork->source_us
             : written_us < baseline.mirrored_until_us && written_us + baseline.skew_us < latest_write_us(target.values);
-    // Removing an element does not change the write time of a set or a map.
-    const auto is_collection = [](const auto& one) { return one.kind == "set" || one.kind == "map"; };
-    if (is_old && std::ranges::none_of(source.values, is_collection)) return Difference::older;
-    if (is_old && (!fork || is_unmirrored || bytes_in(source.values) >= bytes_in(target.values)))
+    // A target without CRDTs has only their text, which must not replace them.
+    if (is_old && (!is_composite(source) || (shows_last_operation(source) && target.values.front().__isset.kind)))
+        return Difference::older;
+    // In a failback, a set or a map that has merely become smaller has had elements removed since the promotion.
+    if (is_old &&
+        (!fork || may_be_unmirrored || counter_in(source.values) || bytes_in(source.values) >= bytes_in(target.values)))
         return Difference::shrunk;
-    if (fork) return is_unmirrored ? Difference::contested : Difference::harmless;
+    if (fork) return may_be_unmirrored ? Difference::contested : Difference::harmless;
     // An increment gives a lost counter a new write time.
     const auto is = counter_in(source.values), was = counter_in(target.values);
     return is && was && *was > 0 && *is < *was ? Difference::shrunk : Difference::rewritten;

@@ -29,7 +29,7 @@ enum class Difference : std::uint8_t {
     removed,    ///< a value that the source has a tombstone for
     lost,       ///< a value of which the source has no trace
     older,      ///< a value that is newer than the one at the source
-    shrunk,     ///< a CRDT that has either gone back, or has had something taken away
+    shrunk,     ///< a CRDT that has either gone back, or has had a change that its write time does not show
     revived,    ///< the removal of a value that the source has again
     recreated,  ///< a value that may never have reached the source, which has a tombstone of unknown age
     contested,  ///< a value that may never have reached the source, where the key has been written too
@@ -39,6 +39,7 @@ enum class Difference : std::uint8_t {
 struct Fork {
     std::int64_t source_us = 0, target_us = 0;  ///< each by the clock of its own cluster
     std::int64_t ended_us = 0;                  ///< From this time on, only mirrors have written to the target.
+    bool is_lossless = false;  ///< The target had been demoted before its time, so it has no later writes.
 };
 
 struct Baseline {

@@ -33,6 +33,11 @@ Side clock_of_records(const Link& link) {
     return link.skew_us() > clock_tolerance_us ? Side::source : Side::target;
 }
 
+std::optional<Time> point_of_chain(std::optional<Time> synced, const Progress& progress) {
+    if (!synced || progress.is_upstream_unknown) return std::nullopt;
+    return *synced - std::chrono::microseconds(progress.upstream_lag_us);
+}
+
 }  // namespace
 
 Lock::Lock(Link& link, Record own) : link_(link), wanted_(own), own_(std::move(own)) {}
@@ -117,6 +122,8 @@ Record Lock::inherit(const std::vector<Record>& records) const {
     if (latest == nullptr || latest->generation == 0) {
         out.progress.started_us = target.clock_us;
         out.progress.may_replace = out.is_forced && !was_complete;
+        out.progress.upstream_term = wanted_.progress.upstream_term;
+        out.progress.is_upstream_unknown = out.progress.upstream_term.has_value();
     }
     out.progress.has_expiries = has_expiries;
     if (latest == nullptr) out.progress.is_forked = out.fork && !has_ended_fork(share, records);
@@ -264,8 +271,11 @@ void Lock::rewind() {
     progress.is_incomplete = progress.is_incomplete || saved.is_incomplete;
     progress.is_settling = progress.is_settling || saved.is_settling;
     progress.is_repairing = progress.is_repairing || saved.is_repairing;
+    progress.upstream_lag_us = saved.upstream_lag_us;
+    progress.is_upstream_unknown = progress.is_upstream_unknown || saved.is_upstream_unknown;
+    progress.closed_term = saved.closed_term;
     is_rewound_ = saves_next_page_ = true;
-    link_.status.synced = progress.is_incomplete ? std::nullopt : synced_;
+    show_synced(progress, progress.is_incomplete);
     link_.status.is_level = false;
     link_.publish();
 }
@@ -275,12 +285,25 @@ Fence Lock::fence() const {
     return {wanted_.term, link_.clock_at(Side::target, renewed_) + own_.lease_ms * 1000};
 }
 
-void Lock::set_synced(Time time) {
+std::optional<Time> Lock::recovery_point() const {
+    return point_of_chain(synced_, own_.progress);
+}
+
+void Lock::set_synced(Time time, std::optional<Time> limit) {
+    Progress& progress = own_.progress;
     covers_new_writes_ = std::exchange(has_uncovered_writes_, false) || covers_new_writes_;
-    has_news_ = has_news_ || !synced_ || own_.progress.is_incomplete;
-    synced_ = own_.progress.is_incomplete ? time : std::max(synced_.value_or(time), time);
-    own_.progress.is_incomplete = false;
-    link_.status.synced = synced_;
+    has_news_ = has_news_ || !synced_ || progress.is_incomplete || progress.is_upstream_unknown != !limit;
+    synced_ = progress.is_incomplete ? time : std::max(synced_.value_or(time), time);
+    progress.is_incomplete = false;
+    progress.is_upstream_unknown = !limit;
+    progress.upstream_lag_us = limit && *limit < *synced_ ? microseconds_between(*limit, *synced_) : 0;
+    show_synced(progress, false);
+}
+
+void Lock::doubt_upstream() {
+    has_news_ = own_.progress.is_upstream_unknown = true;
+    show_synced(own_.progress, true);
+    link_.publish();
 }
 
 void Lock::doubt_target() {
@@ -298,9 +321,16 @@ void Lock::load_synced(const Record& record) {
         std::max(link_.latest_clock_at(clock_of_records(link_), now) - progress.synced_us, progress.lag_us);
     synced_ = progress.synced_us == 0 ? std::nullopt : std::optional(now - std::chrono::microseconds(lag_us));
     const bool is_doubted = progress.is_incomplete || has_gone_back_ || progress.lost_nodes < target.lost_nodes;
-    link_.status.synced = is_doubted ? std::nullopt : synced_;
+    show_synced(progress, is_doubted);
     link_.status.is_level = false;
     link_.publish();
+}
+
+void Lock::show_synced(const Progress& progress, bool is_doubted) {
+    link_.status.synced = is_doubted ? std::nullopt : point_of_chain(synced_, progress);
+    link_.status.is_source_closed = progress.closed_term.has_value();
+    link_.status.upstream_lag_us =
+        progress.is_upstream_unknown ? std::nullopt : std::optional(progress.upstream_lag_us);
 }
 
 }  // namespace ashlar::cli::mirror

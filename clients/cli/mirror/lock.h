@@ -48,9 +48,14 @@ public:
     bool is_rewound() const { return is_rewound_; }
     bool end_rewind() { return std::exchange(is_rewound_, false); }
     Fence fence() const;
-    /// The last recovery point, even if the target has lost data since.
+    /// When the target last had all that the source had, even if it has lost data since.
     std::optional<Time> synced() const { return synced_; }
-    void set_synced(Time time);
+    /// The same for the first source in a chain of mirrors.
+    std::optional<Time> recovery_point() const;
+    /// `limit` is the recovery point that the source itself had before `time`, if any.
+    void set_synced(Time time, std::optional<Time> limit);
+    /// Makes the lag unknown until the next call of set_synced().
+    void doubt_upstream();
     /// Makes the lag unknown until a new snapshot has ended.
     void doubt_target();
 
@@ -69,6 +74,7 @@ private:
     /// Pauses, or frees the rival's lock if its lease is over.
     Result<Done> outwait(Record rival);
     void load_synced(const Record& record);
+    void show_synced(const Progress& progress, bool is_doubted);
 
     Link& link_;
     const Record wanted_;

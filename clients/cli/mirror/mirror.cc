@@ -1,6 +1,7 @@
 #include "mirror/mirror.h"
 
 #include "mirror/audit.h"
+#include "mirror/upstream.h"
 #include "mirror/writer.h"
 #include "output/byte_text.h"
 
@@ -11,7 +12,20 @@ constexpr std::int64_t first_delay_ms = 50, longest_delay_ms = 1000;
 /// While the target is full, the mirror looks this often for keys that it can remove ahead of the feed.
 constexpr std::chrono::seconds room_search_pause(30);
 
+/// Says why --copy-back has not ended a stop.
+Failure remaining_failure(const Stop& stop) {
+    return needs_operator(
+        "the mirror stays stopped, because some keys may have changed at the source since the loss, and were not "
+        "copied back. " +
+        stop.reason + ". List them with --compare, and export the target if you need their values. " +
+        (stop.offers_merge ? "Run --copy-back again to add to the source's sets and maps what only the target's "
+                             "have, which includes the elements that were removed since the loss. Or run"
+                           : "Then run") +
+        " the command once with --accept-loss " + stop.id);
+}
+
 Failure stop_failure(const Record& record) {
+    if (record.stop.offers_merge) return remaining_failure(record.stop);
     return needs_operator(
         "the mirror has stopped, because the target may hold the last copy of some data. " + record.stop.reason +
         ". Add --compare to the command to list the keys. Then run it once with --copy-back to copy the " +
@@ -21,7 +35,8 @@ Failure stop_failure(const Record& record) {
 
 class Mirror {
 public:
-    Mirror(Link& link, const Plan& plan) : link_(link), plan_(plan), lock_(link, plan.own), writer_(link, lock_) {}
+    Mirror(Link& link, const Plan& plan)
+        : link_(link), plan_(plan), lock_(link, plan.own), writer_(link, lock_), upstream_(link, lock_) {}
 
     Result<Done> run() {
         link_.term = plan_.own.term;
@@ -73,6 +88,7 @@ private:
         // Two mirrors in opposite directions may have started together. Each has stored its record by now.
         if (auto checked = plan_.check_direction(); !checked) return checked;
         if (auto fresh = refresh(); !fresh) return fresh;
+        if (auto started = upstream_.start(); !started) return started;
         const bool is_first = !std::exchange(has_begun_, true);
         accepted_recoveries_ =
             is_first && plan_.task == Task::accept_loss ? std::optional(lock_.record().stop.recoveries) : std::nullopt;
@@ -88,7 +104,8 @@ private:
                 "(the target cannot refuse other writers or a forgotten mirror until all its nodes and "
                 "mirrors run version 0.12.0 or later)");
         if (is_first && plan_.task == Task::copy_back) {
-            const auto copied = copy_back(link_, lock_, lock_.record().stop.is_for_removals);
+            has_merged_ = lock_.record().stop.offers_merge;
+            const auto copied = copy_back(link_, lock_);
             if (!copied && !link_.check_clocks()) return failed("cannot copy back " + copied.failure().sentence);
             if (!copied) return copied.failure();
             link_.host.remark("copied " + counted(static_cast<std::size_t>(*copied), "key") + " back to the source");
@@ -146,6 +163,7 @@ private:
     Result<Done> step() {
         link_.trust_clocks();
         const bool waits = std::exchange(may_wait_, false);
+        if (auto looked = waits ? Done{} : upstream_.look_if_due(); !looked) return looked;
         const Time began = link_.host.now();
         const std::int64_t source_clock_us = link_.state(Side::source).clock_us;
         auto page = link_.feed.next(lock_.cursor(), waits ? plan_.wait_ms : 0);
@@ -200,7 +218,7 @@ private:
         }
         if (page.caught_up) {
             set_synced(began, source_clock_us);
-            link_.status.is_level = was_empty;
+            link_.status.is_level = was_empty && link_.status.upstream_lag_us == 0;
             may_wait_ = plan_.task == Task::follow;
             ++caught_up_pages_;
         } else if (page.unreachable == 0 && page.lag_us > 0) {
@@ -212,7 +230,7 @@ private:
         // A key that was removed before a snapshot and written again during it keeps its old value until that write.
         if (progress().is_settling && time < settled_from_) return;
         progress().is_settling = false;
-        lock_.set_synced(time);
+        upstream_.set_synced(time);
         if (link_.check_clocks())
             progress().source_synced_us = std::max(source_clock_us, link_.clock_at(Side::source, time));
     }
@@ -234,7 +252,7 @@ private:
         const auto is_witnessed = ask_witnesses(link_, lock_);
         if (!is_witnessed) return is_witnessed.failure();
         has_gone_back_ = has_gone_back_ || *is_witnessed;
-        const auto findings = audit(link_, lock_);
+        const auto findings = audit(link_, lock_, has_merged_);
         if (!findings) return findings.failure();
         const Record& record = lock_.record();
         const bool has_lost_data = has_recovered || has_gone_back_ || findings->show_loss() ||
@@ -265,16 +283,11 @@ private:
         record.stop.id = new_stop_id();
         record.stop.is_for_removals =
             !findings.show_loss() && !(has_lost_data && findings.count(Difference::rewritten) != 0);
+        const bool has_copied = plan_.task == Task::copy_back && !record.stop.is_for_removals;
+        record.stop.offers_merge = has_copied && findings.mergeable != 0;
         link_.set_phase(Phase::stopped);
         if (auto saved = lock_.save(); !saved) return saved.failure();
-        if (plan_.task != Task::copy_back || record.stop.is_for_removals) return stop_failure(record);
-        return needs_operator(
-            "the mirror stays stopped, because some keys may have changed at the source since the loss, and were "
-            "not copied back. " +
-            record.stop.reason +
-            ". List them with --compare, and export the target if you need their values. Then run "
-            "the command once with --accept-loss " +
-            record.stop.id);
+        return has_copied ? remaining_failure(record.stop) : stop_failure(record);
     }
 
     /// Stops the mirror instead of removing a key of which the source has no trace.
@@ -311,6 +324,7 @@ private:
     void end_snapshot() {
         if (accepted_recoveries_) progress().recoveries = std::max(progress().recoveries, accepted_recoveries_);
         accepted_recoveries_.reset();
+        has_merged_ = false;
         progress().may_replace = progress().is_forked = progress().is_repairing = false;
         lock_.record().stop = {};
         progress().is_settling = true;
@@ -335,7 +349,9 @@ private:
     const Plan& plan_;
     Lock lock_;
     Writer writer_;
-    bool has_begun_ = false;  ///< The lock has been taken at least once.
+    Upstream upstream_;
+    bool has_merged_ = false;  ///< This process has added to the source's sets and maps.
+    bool has_begun_ = false;   ///< The lock has been taken at least once.
     bool has_snapshot_begun_ = false;
     bool has_gone_back_ = false;  ///< The feed or a witness has shown that, and no audit has passed since.
     bool may_wait_ = false;

@@ -69,6 +69,8 @@ public:
     /// Returns the page after a position, or the beginning of a snapshot if there is none.
     virtual Result<thrift::ChangesResponse> next(const std::optional<std::string>& position, std::int32_t wait_ms) = 0;
     virtual bool is_in_share(const std::string& key) const = 0;
+    /// Returns the records of the mirrors into the source table.
+    virtual Result<std::vector<Entry>> source_records() = 0;
 };
 
 /// The records of the mirrors into the target, as keys of a serial table.
@@ -93,9 +95,13 @@ struct Status {
     std::string holder;    ///< while waiting: the process that has the lock
     std::string retrying;  ///< why the current request is being retried, or empty
     std::string delay;     ///< why the last page could not be fetched or applied, or empty
-    /// The recovery point: the target has all writes that the source had acknowledged at this time.
+    /// The recovery point: the target has all writes that the source had acknowledged at this time. In a chain of
+    /// mirrors, this refers to the first source.
     std::optional<Time> synced;
-    bool is_level = false;  ///< At that time, the source had nothing that was not already at the target.
+    /// The part of the lag that is due to the mirrors into the source. It is unset if they have no recovery point.
+    std::optional<std::int64_t> upstream_lag_us = 0;
+    bool is_source_closed = false;  ///< It has been demoted, and no mirror writes to it.
+    bool is_level = false;          ///< At that time, the source had nothing that was not already at the target.
     std::int32_t snapshot_milli = 0, unreachable = 0;
     std::int64_t written = 0, removed = 0, unchanged = 0;  ///< keys, since the process started
 };

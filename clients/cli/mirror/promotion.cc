@@ -16,9 +16,13 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     for (Record& record : records) {
         // A mirror of version 0.11.0 knew only the clock of its own machine.
         if (record.generation != 0) record.progress.synced_us = record.progress.source_synced_us;
-        record.progress.lag_us = 0;
+        record.progress.lag_us = record.progress.upstream_lag_us = 0;
+        record.progress.is_upstream_unknown = false;
     }
     out.fork = Fork{later.clock_us - lag_us_of(records, later).value_or(later.clock_us), target.clock_us, 0};
+    out.fork->is_lossless = out.fork->source_us != 0 && std::ranges::all_of(records, [](const Record& one) {
+                                return one.progress.closed_term.has_value();
+                            });
     return out;
 }
 
@@ -30,6 +34,7 @@ std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& ow
         if (!note.fork || (!is_forward && !is_reverse)) continue;
         Fork fork = *note.fork;
         if (is_reverse) std::swap(fork.source_us, fork.target_us);
+        fork.is_lossless = fork.is_lossless && is_reverse;
         if (!out || fork.source_us + fork.target_us > out->source_us + out->target_us) out = fork;
     }
     return out;

@@ -59,11 +59,17 @@ std::optional<Record> parse_record(const Entry& entry) try {
     out.progress.is_forked = flag("forked");
     out.progress.is_settling = flag("settling");
     out.progress.is_repairing = flag("repairing");
+    if (object.contains("upstream_term")) out.progress.upstream_term = small("upstream_term");
+    out.progress.upstream_lag_us = number("upstream_lag_us");
+    out.progress.is_upstream_unknown = flag("upstream_unknown");
+    if (object.contains("closed_term")) out.progress.closed_term = small("closed_term");
+    out.stop.offers_merge = flag("stop_offers_merge");
     out.stop.recoveries = small("stop_recoveries");
     if (const auto* counts = object.if_contains("stop_counts"))
         for (const auto& count : counts->as_array()) out.stop.counts.push_back(bounded_number(count));
     if (const auto* fork = object.if_contains("fork"))
-        out.fork = Fork{bounded_number(fork->at(0)), bounded_number(fork->at(1)), bounded_number(fork->at(2))};
+        out.fork = Fork{bounded_number(fork->at(0)), bounded_number(fork->at(1)), bounded_number(fork->at(2)),
+                        flag("fork_lossless")};
     if (const auto* witnesses = object.if_contains("witnesses"))
         for (const auto& one : witnesses->as_array()) out.progress.witnesses.push_back(parse_witness(one));
     out.context = entry.context;
@@ -106,9 +112,15 @@ std::string Record::text() const {
     out["forked"] = progress.is_forked;
     out["settling"] = progress.is_settling;
     out["repairing"] = progress.is_repairing;
+    if (progress.upstream_term) out["upstream_term"] = *progress.upstream_term;
+    out["upstream_lag_us"] = progress.upstream_lag_us;
+    out["upstream_unknown"] = progress.is_upstream_unknown;
+    if (progress.closed_term) out["closed_term"] = *progress.closed_term;
+    out["stop_offers_merge"] = stop.offers_merge;
     out["stop_counts"] = boost::json::value_from(stop.counts);
     out["stop_recoveries"] = stop.recoveries;
     if (fork) out["fork"] = boost::json::array{fork->source_us, fork->target_us, fork->ended_us};
+    if (fork) out["fork_lossless"] = fork->is_lossless;
     auto& witnesses = out["witnesses"].emplace_array();
     for (const Witness& one : progress.witnesses)
         witnesses.push_back(

@@ -25,6 +25,13 @@ struct Progress {
     bool is_repairing = false;               ///< The present snapshot was begun because the target may be damaged.
     bool is_settling = false;                ///< There has been no recovery point since the last snapshot ended.
     std::vector<Witness> witnesses;
+
+    // In a chain of mirrors, the members above describe only the last step (upstream.h).
+    std::optional<std::int32_t> upstream_term;  ///< the source's term, if it has had a mirror's record in that term
+    std::int64_t upstream_lag_us = 0;           ///< how much earlier the recovery point of the whole chain is
+    bool is_upstream_unknown = false;           ///< The chain has no recovery point.
+    /// The source's term, if it has no mirror and was demoted before the recovery point.
+    std::optional<std::int32_t> closed_term;
 };
 
 /// Why a mirror waits for an operator.
@@ -32,6 +39,7 @@ struct Stop {
     std::string reason;            ///< empty if the mirror has not stopped
     std::string id;                ///< names the stop in --accept-loss, and is valid for one attempt
     bool is_for_removals = false;  ///< The only reason is that keys have been removed.
+    bool offers_merge = false;     ///< --copy-back has left sets or maps, and adds to them if it is run again.
     /// What the operator has been told, and so can accept: the number of keys for each Difference, and the source's
     /// recoveries.
     std::vector<std::int64_t> counts;

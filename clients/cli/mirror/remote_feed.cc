@@ -1,6 +1,7 @@
 #include "mirror/remote_feed.h"
 
 #include "common/signals.h"
+#include "mirror/link.h"
 #include "output/byte_text.h"
 
 namespace ashlar::cli::mirror {
@@ -35,6 +36,14 @@ Result<Done> RemoteFeed::check() {
 
 bool RemoteFeed::is_in_share(const std::string& key) const {
     return share_.count == 1 || share_.contains(follow::token_of(key, partitioner_, group_by_).value_or(0));
+}
+
+Result<std::vector<Entry>> RemoteFeed::source_records() {
+    auto entries = records_.read();
+    if (entries || may_pass(entries.failure()) || records_.table.id.empty()) return entries;
+    // The table of the records may have been dropped, or created again.
+    records_.table.id.clear();
+    return records_.read();
 }
 
 Result<thrift::ChangesResponse> RemoteFeed::ask(thrift::ChangesRequest request) try {

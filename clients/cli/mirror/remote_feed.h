@@ -9,7 +9,8 @@ namespace ashlar::cli::mirror {
 
 class RemoteFeed final : public Feed {
 public:
-    RemoteFeed(RemoteTable& source, Share share) : source_(source), share_(share) {}
+    RemoteFeed(RemoteTable& source, Share share)
+        : source_(source), share_(share), records_(source.session, source.name) {}
 
     /// Learns how the source assigns keys to shares. Call this after the source has been identified.
     Result<Done> open();
@@ -18,6 +19,7 @@ public:
 
     Result<thrift::ChangesResponse> next(const std::optional<std::string>& position, std::int32_t wait_ms) override;
     bool is_in_share(const std::string& key) const override;
+    Result<std::vector<Entry>> source_records() override;
 
 private:
     Result<thrift::ChangesResponse> ask(thrift::ChangesRequest request);
@@ -26,6 +28,7 @@ private:
 
     RemoteTable& source_;
     const Share share_;
+    RemoteRecords records_;
     std::string partitioner_, group_by_;
     std::optional<client::PatientChannel> channel_;
     std::optional<Time> lacking_since_;

@@ -5,6 +5,7 @@
 #include "client/pages.h"
 #include "import/batch.h"
 #include "kit/table_settings.h"
+#include "mirror/context.h"
 #include "mirror/link.h"
 #include "mirror/remote_writes.h"
 #include "output/byte_text.h"
@@ -16,10 +17,9 @@ constexpr std::int32_t api_version_of_states = 10;
 /// A little less than a node accepts in one operation of a mirror.
 constexpr std::size_t whole_crdt_bytes_max = 4'000'000;
 
-/// Every causal context names its table and its resolver (see client_context.h in the kernel), so each read proves
-/// which table it came from.
+/// Every causal context names its table, so each read proves which table it came from.
 std::string table_id_in(const std::string& context) {
-    return context.size() < 9 ? "" : context.substr(1, 4);
+    return std::string(opened_context(context).value_or(OpenedContext{}).table_id);
 }
 
 std::string table_id_in(const thrift::MirrorState& state) {
@@ -74,7 +74,7 @@ Result<Done> RemoteTable::identify() {
     table_id_ = table_id_in(found->context);
     if (table_id_.empty()) return failed("the node's response does not identify table " + escape(name));
     id = cluster_id_ + ":" + kit::hex(table_id_);
-    resolver_tag = found->context.substr(5, 4);
+    resolver_tag = opened_context(found->context)->resolver_tag;
     using client::TableKind;
     kind = found->serial ? TableKind::serial : found->latest_wins ? TableKind::latest_wins : TableKind::keeps_siblings;
     return Done{};
@@ -96,6 +96,7 @@ Result<thrift::MultiGetResponse> RemoteTable::multi_get(std::vector<std::string>
         return failed("the node returned a different number of keys than requested");
     reports_state_ = answer->__isset.mirror;
     if (reports_state_ && table_id_in(answer->mirror) != table_id_) return replaced();
+    is_promoted_ = reports_state_ && answer->mirror.is_promoted;
     return answer;
 }
 
@@ -162,10 +163,14 @@ Result<Outcomes> RemoteTable::write(std::span<const Entry> entries, const std::o
                                     const std::string& request_id) {
     WriteRules rules{name, options, request_id, kind == client::TableKind::serial, holds_crdts, entry_bytes_max_, 0};
     rules.options.__isset.mirror_term = false;
+    // Where the latest write wins, a context does not protect what was written after the read.
+    rules.is_conditional = !fence && kind == client::TableKind::latest_wins;
+    // An interrupted rescue must not leave a tombstone, which a failback would take for a removal.
+    if (is_promoted_) rules.replacement_bytes_max = entry_bytes_max_;
     if (fence) rules.options.__set_mirror_term(fence->term);
     if (fence && fence->until_us) {
         rules.options.__set_mirror_until_us(*fence->until_us);
-        // Only a cluster whose nodes all know the operation `replace` has mirror targets.
+        // Only a cluster whose nodes all know the operation `replace` has mirror targets or promoted tables.
         rules.replacement_bytes_max = std::min(frame_bytes_max_ / 2, whole_crdt_bytes_max);
     }
     return write_entries(session, rules, entries);

@@ -8,14 +8,16 @@
 namespace ashlar::cli::mirror {
 namespace {
 
+using Life = import::Life;
+
 /// The number of requests that are sent before their responses are read.
 constexpr std::size_t writes_in_flight = 200;
 
 struct KeyWrite {
-    enum class Kind : std::uint8_t { remove, put, create, operation };
+    enum class Kind : std::uint8_t { remove, put, put_if, operation };
     Kind kind = Kind::remove;
     std::string value = {};
-    import::Life life = {0, {}};
+    Life life = {0, {}};
 };
 
 /// The writes of one entry. Each is sent after the one before it has been acknowledged.
@@ -26,9 +28,10 @@ struct KeyWrites {
     std::size_t next = 0;
 };
 
-import::Life life_of_version(const thrift::VersionValue& version){if (!version.__isset.expires_us) return {0, {}};
-return {import::seconds_left(version.expires_us, import::now_us()), version.expires_us};
-}  // namespace
+Life life_of_version(const thrift::VersionValue& version) {
+    if (!version.__isset.expires_us) return {0, {}};
+    return {import::seconds_left(version.expires_us, import::now_us()), version.expires_us};
+}
 
 /// Returns the operations that store the entry's CRDTs. `replaces` selects one operation for each of them.
 Result<std::vector<KeyWrite>> crdt_writes(const WriteRules& rules, const Entry& entry, bool replaces) {
@@ -58,7 +61,8 @@ Result<std::vector<KeyWrite>> writes_of(const WriteRules& rules, const Entry& en
     if (!out) return out;
     Versions values = entry.values;
     std::ranges::stable_sort(values, {}, &thrift::VersionValue::written_us);
-    const auto kind = rules.is_serial && entry.context.empty() ? KeyWrite::Kind::create : KeyWrite::Kind::put;
+    const bool is_conditional = rules.is_conditional || (rules.is_serial && entry.context.empty());
+    const auto kind = is_conditional ? KeyWrite::Kind::put_if : KeyWrite::Kind::put;
     for (thrift::VersionValue& version : values)
         if (!rules.holds_crdts || crdt_kind(version).empty())
             out->push_back({kind, std::move(version.value), life_of_version(version)});
@@ -87,10 +91,11 @@ void send_write(thrift::AshlarClient& client, const WriteRules& rules, const Key
         address(request);
         request.__set_context(one.context);
         client.send_remove(request);
-    } else if (write.kind == KeyWrite::Kind::create) {
+    } else if (write.kind == KeyWrite::Kind::put_if) {
         thrift::PutIfRequest request;
         address(request);
         request.__set_value(write.value);
+        request.__set_expected(one.context);
         write.life.set(request);
         client.send_put_if(request);
     } else {
@@ -110,10 +115,10 @@ Result<Done> receive_write(thrift::AshlarClient& client, KeyWrites& one) try {
         thrift::RemoveResponse answer;
         client.recv_remove(answer);
         one.context = answer.context;
-    } else if (kind == KeyWrite::Kind::create) {
+    } else if (kind == KeyWrite::Kind::put_if) {
         thrift::PutIfResponse answer;
         client.recv_put_if(answer);
-        Failure exists = failed("the key has been created since it was read");
+        Failure exists = failed("the key has been written since it was read");
         exists.error_code = client::api.ERROR_CONFLICT;
         if (!answer.stored) return exists;
     } else {
@@ -163,7 +168,7 @@ Result<Done> send_as_batch(Session& session, const WriteRules& rules, std::vecto
     return Done{};
 }
 
-}  // namespace ashlar::cli::mirror
+}  // namespace
 
 Result<Outcomes> write_entries(Session& session, const WriteRules& rules, std::span<const Entry> entries) {
     Outcomes out(entries.size(), Done{});

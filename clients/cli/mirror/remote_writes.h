@@ -18,6 +18,7 @@ struct WriteRules {
     std::size_t entry_bytes_max = 0;
     /// A larger CRDT is removed and then built again, in steps that readers can see.
     std::size_t replacement_bytes_max = 0;
+    bool is_conditional = false;  ///< A value is stored only if the key still has the entry's context.
 };
 
 /// Returns the failure of one item of a multi_get or a multi_put.

@@ -41,6 +41,8 @@ std::string report_json(const Status& status, Time moment) {
     out["recovery_point_us"] = nullptr;
     if (const auto lag = lag_ms_at(status, moment)) out["lag_ms"] = *lag;
     if (status.synced) out["recovery_point_us"] = wall_us - microseconds_between(*status.synced, now);
+    if (!status.upstream_lag_us) out["upstream_lag_ms"] = nullptr;
+    if (status.upstream_lag_us > 0) out["upstream_lag_ms"] = (*status.upstream_lag_us + 999) / 1000;
     out["written"] = status.written;
     out["removed"] = status.removed;
     out["unchanged"] = status.unchanged;
@@ -63,6 +65,12 @@ std::string report_text(const Status& status, Time moment) {
     std::string out = phases.at(static_cast<std::size_t>(status.phase)) + ": lag " +
                       (lag ? lag_text(*lag * 1000) : "unknown") + "; " + grouped(status.written) + " written, " +
                       grouped(status.removed) + " removed, " + grouped(status.unchanged) + " unchanged";
+    if (status.is_source_closed)
+        out += "; the target has every write of the source, which was demoted and has no mirror";
+    else if (!status.upstream_lag_us)
+        out += "; the source is a mirror target whose own lag is unknown";
+    else if (status.upstream_lag_us > 0)
+        out += "; the source is itself " + lag_text(*status.upstream_lag_us) + " behind";
     if (status.unreachable > 0)
         out += "; " + counted(static_cast<std::size_t>(status.unreachable), "source node") + " unreachable";
     return status.problem().empty() ? out : out + "; retrying " + escape(status.problem());

@@ -141,7 +141,7 @@ Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
     if (!done && done.failure().error_code == client::api.ERROR_NOT_AUTHORIZED) {
         remotes.may_read_source_records = false;
         link.host.remark(
-            "(cannot check whether the source is itself a mirror of the target, without the read "
+            "(cannot check whether the source is itself a mirror, and how far behind, without the read "
             "permission for its table " +
             remotes.source_records.table.name + ")");
         return upstream;
@@ -189,6 +189,7 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     if (!done) return done.failure();
     const auto upstream = check_upstream(remotes, link);
     if (!upstream) return upstream.failure();
+    const std::int32_t upstream_term = link.state(Side::source).term;
 
     const auto records = read_records(link);
     if (!records) return records.failure();
@@ -220,8 +221,10 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
         if (!fork) return fork.failure();
         own.fork = *fork;
     }
-    if (!upstream->empty())
-        link.host.remark("(the source is itself a mirror's target, so add the lag of that mirror to this one's)");
+    if (!upstream->empty()) {
+        own.progress.upstream_term = upstream_term;
+        link.host.remark("(the source is itself a mirror's target, so the lag includes that of its mirror)");
+    }
     done = check_same_link(*records, own, state);
     if (done && records_table.id.empty())
         done = create_at_target(link, records_table, {records_table.name, {{"resolver", "serial"}}, true},

@@ -1,6 +1,6 @@
 #include "mirror/witness.h"
 
-#include "kit/context.h"
+#include "mirror/context.h"
 #include "mirror/difference.h"
 #include "mirror/link.h"
 
@@ -9,21 +9,6 @@ namespace {
 
 /// The witnesses are part of the mirror's record, which is rewritten often.
 constexpr std::size_t witnesses_most = 8, witness_bytes_most = 600;
-
-struct OpenedContext {
-    View causal;
-    std::int64_t stamp_us = 0;  ///< only where the latest write wins
-};
-
-/// See client_context.h in the kernel for the formats.
-std::optional<OpenedContext> opened_context(View context) {
-    constexpr std::size_t head_bytes = 1 + 4 + 4 + 8, stamp_bytes = 8, checksum_bytes = 8;
-    const bool is_stamped = context.starts_with('\4');
-    const std::size_t start = head_bytes + (is_stamped ? stamp_bytes : 0);
-    if ((!is_stamped && !context.starts_with('\3')) || context.size() <= start + checksum_bytes) return std::nullopt;
-    return OpenedContext{context.substr(start, context.size() - start - checksum_bytes),
-                         is_stamped ? kit::load<std::int64_t>(context.data() + head_bytes) : 0};
-}
 
 /// The context of a serial table has one dot, whose counter is the time of the write.
 std::uint64_t serial_time_in(View causal) {

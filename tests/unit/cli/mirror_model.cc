@@ -19,7 +19,9 @@ World::World(std::uint64_t seed, Bug bug)
     : random_(seed),
       bug_(bug),
       kind_(seed % 2 == 0 ? client::TableKind::serial : client::TableKind::latest_wins),
-      has_sound_target_(seed % 3 == 0) {
+      has_sound_target_(seed % 3 == 0),
+      is_chained_(seed % 5 == 0) {
+    source_.state.is_target = is_chained_;
     source_.state.is_reported = target_.state.is_reported = true;
     may_promote_ = chance(4);
 }
@@ -48,11 +50,47 @@ void World::tick(Process& process) {
         const std::string key = kit::text("k", below(model_keys));
         const bool removes = chance(5);
         // The application leaves most lost keys alone, as it would in a large table.
-        if (!last_copies_.contains(key) || chance(10))
-            write_at_source(key, removes ? std::nullopt : std::optional(std::to_string(versions_)),
-                            !removes && chance(3) ? now_us_ + hour_us : 0);
+        if (!last_copies_.contains(key) || chance(10)) {
+            const Cell cell{removes ? std::nullopt : std::optional(std::to_string(++versions_)), now_us_,
+                            !removes && chance(3) ? now_us_ + hour_us : 0};
+            if (is_chained_)
+                upstream_writes_.emplace_back(key, cell);
+            else
+                write_at_source(key, cell.value, cell.expires_us);
+        }
     }
+    if (is_chained_) run_upstream();
     if (chance(40)) start_fault(process);
+}
+
+void World::run_upstream() {
+    if (chance(1000)) {
+        // The operator gives up the writes that have not arrived.
+        ++events["promoted source"];
+        is_chained_ = source_.state.is_target = false;
+        source_.state.is_promoted = true;
+        ++source_.state.term;
+        deliveries_.clear();
+        return;
+    }
+    if (chance(150)) {
+        ++events["dead upstream mirror"];
+        upstream_down_until_us_ = now_us_ + below(10 * second_us);
+        if (chance(3)) upstream_record_.reset();
+    }
+    if (now_us_ < upstream_down_until_us_ || !chance(10)) return;
+    for (const auto& [key, cell] : std::exchange(upstream_writes_, {}))
+        write_at_source(key, cell.value, cell.expires_us);
+    deliveries_.push_back(++now_us_);
+    Record record;
+    record.table = "t";
+    record.generation = 1;
+    record.progress.synced_us = now_us_;
+    record.progress.is_incomplete = chance(20);
+    Entry& entry = upstream_record_.emplace();
+    entry.key = record.key();
+    entry.values.emplace_back().value = record.text();
+    entry.context = std::to_string(++versions_);
 }
 
 void World::start_fault(Process& process) {
@@ -166,7 +204,13 @@ void World::revert_target() {
 }
 
 void World::check_recovery_point(Time synced) {
-    const std::int64_t synced_us = microseconds_between({}, synced);
+    std::int64_t synced_us = microseconds_between({}, synced);
+    if (is_chained_) {
+        const auto delivery = std::ranges::lower_bound(deliveries_, synced_us);
+        if (delivery == deliveries_.end()) return violate("the lag covers writes that have not reached the source");
+        ++events["recovery point of a chain"];
+        synced_us = *delivery;
+    }
     if (synced_us <= target_damaged_us_) return;
     ++events["recovery point"];
     for (const auto& [key, cells] : history_) {
@@ -191,6 +235,7 @@ Result<Done> World::run_process(Task task, const std::string& accepted_stop) {
     plan.own.table = "t";
     plan.own.holder = process.new_request_id();
     plan.own.lease_ms = model_lease_ms;
+    if (is_chained_ && bug_ != Bug::hides_upstream) plan.own.progress.upstream_term = source_.state.term;
     ++running_;
     auto done = run_mirror(link, plan);
     --running_;

@@ -25,6 +25,7 @@ enum class Bug : std::uint8_t {
     hides_lost_nodes,
     hides_connections,
     hides_removals,
+    hides_upstream,
 };
 
 struct Cell {
@@ -61,6 +62,8 @@ private:
     void tick(Process& process);
     void start_fault(Process& process);
     void write_at_source(const std::string& key, std::optional<std::string> value, std::int64_t expires_us);
+    /// Does what the mirror into the source does, and lets it fail.
+    void run_upstream();
     void lose_source_data(bool recovers);
     void lose_target_data(bool all);
     void revert_target();
@@ -90,6 +93,13 @@ private:
     std::vector<std::pair<std::string, std::int64_t>> log_;  ///< the changed keys, with their times
     std::int64_t log_generation_ = 0;                        ///< A position of an earlier one leads to a snapshot.
     std::int64_t cut_off_until_us_ = 0;
+
+    // In a chain, the application writes to a third cluster, and another mirror brings its writes to the source.
+    bool is_chained_;
+    std::vector<std::pair<std::string, Cell>> upstream_writes_;  ///< those that the source does not have yet
+    std::vector<std::int64_t> deliveries_;                       ///< when the source had all of them
+    std::optional<Entry> upstream_record_;
+    std::int64_t upstream_down_until_us_ = 0;
 
     std::map<std::string, std::vector<Cell>> history_;  ///< of each key, since the source last lost it
     std::set<std::string> last_copies_;

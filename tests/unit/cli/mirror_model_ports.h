@@ -23,6 +23,11 @@ inline std::string context_with(std::int64_t stamp) {
     return out;
 }
 
+/// The context of a key that was never written.
+inline std::string context_of_nothing() {
+    return '\3' + std::string(25, '\0');
+}
+
 class World::Process final : public Host, public Feed, public RecordStore {
 public:
     explicit Process(World& world) : world(world), calls_left(world.has_faults_ ? 20 + world.below(400) : 20'000) {}
@@ -40,10 +45,11 @@ public:
     Entry entry_of(const Cluster& cluster, const std::string& key, std::int64_t clock_us) const {
         Entry out;
         out.key = key;
-        out.context.assign(26, '-');
+        out.context = context_of_nothing();
         const auto found = cluster.cells.find(key);
         if (found == cluster.cells.end()) {
-            if (world.bug_ == Bug::invents_tombstones && &cluster == &world.source_) out.context += "0";
+            if (world.bug_ == Bug::invents_tombstones && &cluster == &world.source_)
+                out.context = context_with(INT64_MAX);
             return out;
         }
         const Cell& cell = found->second;
@@ -72,6 +78,11 @@ public:
     }
 
     bool is_in_share(const std::string&) const override { return true; }
+    Result<std::vector<Entry>> source_records() override {
+        if (auto reached = reach(world.source_); !reached) return reached.failure();
+        if (!world.upstream_record_ || world.bug_ == Bug::hides_upstream) return std::vector<Entry>();
+        return std::vector{*world.upstream_record_};
+    }
     Result<thrift::ChangesResponse> next(const std::optional<std::string>& position, std::int32_t wait_ms) override {
         if (auto reached = reach(world.source_); !reached) return reached.failure();
         thrift::ChangesResponse page;

@@ -4,7 +4,9 @@
 
 #include <cstdlib>
 
+#include "kit/context.h"
 #include "mirror/audit.h"
+#include "mirror/crdts.h"
 #include "mirror_model_ports.h"
 
 namespace ashlar::cli::mirror {
@@ -23,14 +25,15 @@ TEST(MirrorModel, KeepsLastCopiesAndReportsTheTrueRecoveryPoint) {
     }
     for (const char* name :
          {"accepted loss", "copied back", "emptied target", "lost removal", "lost target node", "promotion", "recovery",
-          "recovery point", "reverted target", "silent loss", "stop", "takeover", "wrong clock"})
+          "recovery point", "reverted target", "silent loss", "stop", "takeover", "wrong clock", "dead upstream mirror",
+          "promoted source", "recovery point of a chain"})
         EXPECT_GT(events[name], 10) << name;
 }
 
 TEST(MirrorModel, FindsEachPlantedBug) {
     for (const Bug bug : {Bug::ignores_leases, Bug::ignores_promotions, Bug::is_always_caught_up, Bug::hides_recoveries,
                           Bug::invents_tombstones, Bug::hides_clocks, Bug::hides_lost_nodes, Bug::hides_connections,
-                          Bug::hides_removals}) {
+                          Bug::hides_removals, Bug::hides_upstream}) {
         std::uint64_t seed = 1;
         while (seed <= 1000 && World(seed, bug).run().empty()) ++seed;
         EXPECT_LE(seed, 1000u) << "bug " << static_cast<int>(bug);
@@ -52,8 +55,8 @@ TEST(MirrorDifference, TellsLostDataFromNewWrites) {
         return difference_of(source, target, until_100_s);
     };
     Entry unknown, removed, expiring = entry_with("a", 50);
-    unknown.context.assign(26, '-');
-    removed.context.assign(40, '-');
+    unknown.context = model::context_of_nothing();
+    removed.context = model::context_with(1);
     expiring.values.front().__set_expires_us(210'000'000);
     EXPECT_EQ(judge(unknown, entry_with("a", 50)), Difference::lost);
     EXPECT_EQ(judge(removed, entry_with("a", 50)), Difference::removed);
@@ -72,7 +75,7 @@ TEST(MirrorDifference, AFailbackQuestionsOnlyWhatMayNotHaveBeenCopied) {
         return difference_of(source, target, failback);
     };
     Entry removed;
-    removed.context.assign(40, '-');
+    removed.context = model::context_with(1);
     EXPECT_EQ(judge(entry_with("new", 120), entry_with("copied", 99)), Difference::harmless);
     EXPECT_EQ(judge(entry_with("newer", 170), entry_with("new", 160)), Difference::harmless);
     EXPECT_EQ(judge(entry_with("new", 120), entry_with("paid", 101)), Difference::contested);
@@ -84,6 +87,55 @@ TEST(MirrorDifference, AFailbackQuestionsOnlyWhatMayNotHaveBeenCopied) {
     EXPECT_EQ(judge(entry_with("[1,2]", 95, "set"), entry_with("[1]", 90, "set")), Difference::shrunk);
     EXPECT_TRUE(is_revived(entry_with("copied", 95), failback));
     EXPECT_FALSE(is_revived(entry_with("new", 120), failback));
+}
+
+/// Returns a CRDT that shows the write time of the fifth operation of node 9. `last` has the nodes' last operations.
+Entry crdt_with(const char* kind, const std::string& value, std::int64_t written_s,
+                const std::map<std::uint64_t, std::uint64_t>& last = {{9, 5}}) {
+    Entry out = entry_with(value, written_s);
+    out.values.front().__set_kind(kind);
+    out.values.front().dot = "0000000000000009:1:5";
+    kit::CausalContext seen;
+    for (const auto& [node, counter] : last) seen.raise({NodeId{node}, 1, 0}, counter);
+    out.context = '\3' + std::string(16, '\0') + seen.encoded() + std::string(8, '\0');
+    return out;
+}
+
+TEST(MirrorDifference, ACrdtIsOlderOnlyIfNoOperationCanHaveFollowedItsWriteTime) {
+    const Baseline until_100_s{200'000'000, 0, 100'000'000};
+    for (const char* kind : {"counter", "set", "map"}) {
+        const Entry copy = crdt_with(kind, "7", 50);
+        EXPECT_EQ(difference_of(crdt_with(kind, "5", 40), copy, until_100_s), Difference::older);
+        EXPECT_EQ(difference_of(crdt_with(kind, "5", 40, {{9, 6}}), copy, until_100_s), Difference::shrunk);
+        EXPECT_EQ(difference_of(crdt_with(kind, "9", 40, {{2, 1}, {9, 5}}), copy, until_100_s), Difference::shrunk);
+        EXPECT_EQ(difference_of(crdt_with(kind, "5", 40), entry_with("7", 50), until_100_s), Difference::shrunk);
+    }
+}
+
+TEST(MirrorDifference, AFailbackDoesNotTrustTheWriteTimeOfACrdtWithSeveralWriters) {
+    Baseline failback{200'000'000, 0, 150'000'000, Fork{110'000'000, 100'000'000, 150'000'000}};
+    const Entry counter = crdt_with("counter", "7", 90, {{2, 1}, {9, 5}});
+    const Entry set = crdt_with("set", R"(["a","b"])", 90, {{2, 1}, {9, 5}});
+    EXPECT_EQ(difference_of(crdt_with("counter", "8", 120), counter, failback), Difference::contested);
+    EXPECT_EQ(difference_of(crdt_with("set", R"(["a","c"])", 120), set, failback), Difference::contested);
+    EXPECT_EQ(difference_of(crdt_with("set", R"(["a","b","c"])", 120), set, failback), Difference::harmless);
+    failback.fork->is_lossless = true;
+    EXPECT_EQ(difference_of(crdt_with("counter", "8", 120), counter, failback), Difference::harmless);
+}
+
+TEST(MirrorCrdts, TheGapOfAMapHasOnlyWhatIsMissing) {
+    const Entry whole = crdt_with(
+        "map",
+        R"({"counters":{"m":1,"n":2},"maps":{"in":{"sets":{"s":["a",{"base64":"/w=="}]}}},"registers":{"r":"x"}})", 0);
+    const auto gap =
+        gap_between(crdt_with("map", R"({"counters":{"n":3},"maps":{"in":{"sets":{"s":["a","z"]}}}})", 0), whole);
+    ASSERT_TRUE(gap);
+    EXPECT_EQ(gap->missing,
+              R"({"counters":{"m":1},"maps":{"in":{"sets":{"s":[{"base64":"/w=="}]}}},"registers":{"r":"x"}})");
+    EXPECT_TRUE(gap->has_other_values);
+    EXPECT_TRUE(gap_between(whole, whole).value().is_empty());
+    EXPECT_FALSE(gap_between(crdt_with("set", "[]", 0), whole));
+    EXPECT_FALSE(gap_between(crdt_with("map", "[]", 0), whole));
 }
 
 TEST(MirrorDifference, ALostTouchIsAnOlderValue) {

@@ -1,7 +1,9 @@
 // Who may write to a mirror's target, and how its lag follows from the records of its shares.
 #include <gtest/gtest.h>
 
+#include "clients/cli/mirror/context.h"
 #include "request/admin/mirror_role.h"
+#include "request/versions/client_context.h"
 #include "server/mirrors/table_lag.h"
 #include "test_cluster.h"
 
@@ -89,6 +91,34 @@ TEST(MirrorLag, IgnoresARecordThatItsPartsHaveReplaced) {
 
 TEST(MirrorLag, GrowsEvenIfTheRecordIsFromTheFuture) {
     EXPECT_EQ(lag_s_at_100({share_at("1/1", 2000, 1, ",\"lag_us\":2000000")}, 30), 32);
+}
+
+TEST(MirrorLag, IncludesThatOfTheMirrorsBeforeIt) {
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"upstream_lag_us\":15000000")}), 17);
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 2000, 1, ",\"upstream_lag_us\":15000000")}, 30), 45);
+    EXPECT_EQ(lag_s_at_100({share_at("1/1", 98, 1, ",\"upstream_unknown\":true")}), -1);
+}
+
+TEST(MirrorContext, ReadsWhatTheKernelEncodes) {
+    const Dot dot{{NodeId{7}, 1, 0}, 5};
+    kit::CausalContext written;
+    written.add(dot);
+    for (const Bytes& causal : {Bytes(), kit::CausalContext().encoded(), written.encoded()}) {
+        for (const std::int64_t stamp_us : {0, 99}) {
+            Bytes context;
+            request::wrap_context({TableId{0x64636261}, 0x68676665, "key"}, {causal, WallTime{stamp_us}}, context);
+            const auto opened = cli::mirror::opened_context(context);
+            ASSERT_TRUE(opened);
+            const bool is_written = !request::saw_nothing(causal);
+            EXPECT_EQ(opened->has_history(), is_written || stamp_us != 0);
+            EXPECT_EQ(opened->last_dots(), is_written ? std::vector{dot} : std::vector<Dot>());
+            EXPECT_EQ(opened->table_id, "abcd");
+            EXPECT_EQ(opened->resolver_tag, "efgh");
+            EXPECT_EQ(opened->stamp_us, stamp_us);
+        }
+    }
+    for (const View damaged : {"", "\3short", "-a context of an unknown format-"})
+        EXPECT_FALSE(cli::mirror::opened_context(damaged));
 }
 
 TEST(MirrorLag, ShowsAStopAndRejectsOtherText) {

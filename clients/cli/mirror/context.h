@@ -1,0 +1,53 @@
+// Reads the causal contexts that nodes give to clients. Only this file of the mirror knows their format, which
+// client_context.h in the kernel describes. tests/unit/server/mirrors checks it against the real encoder. Pure.
+#pragma once
+
+#include <optional>
+
+#include "kit/context.h"
+
+namespace ashlar::cli::mirror {
+
+/// The parts of a context. It borrows the bytes.
+struct OpenedContext {
+    /// Whether anything was ever written to the key, as far as its replicas remember.
+    bool has_history() const {
+        kit::Reader in(causal);
+        return stamp_us != 0 || kit::ContextCursor(in).next();
+    }
+
+    /// Returns the highest dot of each actor, in the order of the actors. Those that stand for past epochs are left
+    /// out.
+    std::vector<Dot> last_dots() const {
+        std::vector<Dot> out;
+        kit::Reader in(causal);
+        for (kit::ContextCursor at(in); at.next();) {
+            Dot last{at.actor(), at.base()};
+            while (const std::uint64_t counter = at.dot()) last.counter = counter;
+            if (last.actor.node != kit::past_actor.node) out.push_back(last);
+        }
+        return out;
+    }
+
+    View table_id, resolver_tag;
+    View causal;
+    std::int64_t stamp_us = 0;  ///< only where the latest write wins
+};
+
+/// Returns nothing if the format is unknown.
+inline std::optional<OpenedContext> opened_context(View context) {
+    constexpr std::uint8_t plain = 1, stamped = 2, of_key = 3, of_key_stamped = 4;
+    constexpr std::size_t checksum_bytes = sizeof(std::uint64_t);
+    kit::Reader in(context);
+    const std::uint8_t format = in.u8();
+    OpenedContext out;
+    out.table_id = in.bytes(sizeof(std::uint32_t));
+    out.resolver_tag = in.bytes(sizeof(std::uint32_t));
+    if (format >= of_key) in.u64();
+    if (format == stamped || format == of_key_stamped) out.stamp_us = in.i64();
+    if (in.bad() || format < plain || format > of_key_stamped || in.left() < checksum_bytes) return std::nullopt;
+    out.causal = in.bytes(in.left() - checksum_bytes);
+    return out;
+}
+
+}  // namespace ashlar::cli::mirror

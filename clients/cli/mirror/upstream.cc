@@ -1,0 +1,87 @@
+#include "mirror/upstream.h"
+
+namespace ashlar::cli::mirror {
+namespace {
+
+/// A table that is not a mirror target is looked at too, because version 0.11.0 does not mark its targets.
+constexpr std::chrono::seconds chain_look_pause(1), origin_look_pause(30);
+
+}  // namespace
+
+Result<Done> Upstream::start() {
+    Result<std::vector<Entry>> entries = std::vector<Entry>();
+    const auto done = link_.persist(Side::source, [&]() -> Result<Done> {
+        entries = link_.feed.source_records();
+        return entries || !may_pass(entries.failure()) ? Result<Done>(Done{}) : entries.failure();
+    });
+    return done ? take(entries) : done;
+}
+
+Result<Done> Upstream::look_if_due() {
+    return is_due_ ? take(link_.feed.source_records()) : Done{};
+}
+
+Result<Done> Upstream::take(const Result<std::vector<Entry>>& entries) {
+    const std::int64_t connections = link_.source.connections();
+    // A table is promoted before its records are removed, so its state is read after them.
+    if (auto fresh = link_.refresh(Side::source); !fresh) return fresh;
+    state_ = link_.state(Side::source);
+    connections_ = connections;
+    seen_ = link_.host.now();
+    is_due_ = false;
+
+    Record& own = lock_.record();
+    auto records = entries ? parse_records(*entries) : entries.failure();
+    if (records)
+        std::erase_if(*records, [&](const Record& one) { return one.target != own.source || one.is_void(state_); });
+    const bool was_chained = own.progress.upstream_term == state_.term;
+    if (!records && (state_.is_target || was_chained)) {
+        point_ = may_pass(records.failure()) ? lock_.recovery_point() : std::nullopt;
+    } else if (records && !records->empty()) {
+        // The recovery point so far took no account of this mirror.
+        if (!was_chained) lock_.doubt_upstream();
+        own.progress.upstream_term = state_.term;
+        point_ = point_in(std::move(*records));
+    } else {
+        // A mirror target without records has either lost them, or has been demoted and has no mirror yet.
+        point_ = state_.is_target && was_chained ? std::nullopt : std::optional(Time::max());
+    }
+    next_look_ = seen_ + (is_origin() && !state_.is_target ? origin_look_pause : chain_look_pause);
+    return Done{};
+}
+
+std::optional<Time> Upstream::point_in(std::vector<Record> records) {
+    // The lag of a dead mirror grows even if the source's clock is set back.
+    const auto earlier = std::exchange(first_seen_, {});
+    for (Record& record : records) {
+        const auto known = earlier.find(record.context);
+        const Time since = first_seen_[record.context] = known != earlier.end() ? known->second : seen_;
+        record.progress.lag_us += microseconds_between(since, seen_);
+    }
+    TableState source = state_;
+    source.clock_us = link_.latest_clock_at(Side::source, seen_);
+    const auto lag_us = lag_us_of(records, source);
+    return lag_us ? std::optional(seen_ - std::chrono::microseconds(*lag_us)) : std::nullopt;
+}
+
+bool Upstream::is_current() const {
+    const TableState& now = link_.state(Side::source);
+    if (now.term != state_.term || now.is_target != state_.is_target) return false;
+    return is_origin() || (now.lost_nodes == state_.lost_nodes && now.recoveries == state_.recoveries &&
+                           link_.source.connections() == connections_);
+}
+
+void Upstream::set_synced(Time time) {
+    Progress& progress = lock_.record().progress;
+    const bool was_origin = !progress.upstream_term && !progress.is_upstream_unknown && progress.upstream_lag_us == 0;
+    const bool applies = is_current() && (time >= seen_ || (is_origin() && was_origin));
+    if (applies && is_origin()) progress.upstream_term.reset();
+    // After a demotion, applications write to a table of which the source learns nothing, so the lag must grow.
+    const bool is_closed = is_current() && is_origin() && state_.is_target;
+    const bool stays_closed = is_closed && progress.closed_term == state_.term && lock_.recovery_point();
+    progress.closed_term = stays_closed || (is_closed && time >= seen_) ? std::optional(state_.term) : std::nullopt;
+    lock_.set_synced(time, applies && !stays_closed ? point_ : lock_.recovery_point());
+    is_due_ = !is_current() || (applies && link_.host.now() >= next_look_);
+}
+
+}  // namespace ashlar::cli::mirror
