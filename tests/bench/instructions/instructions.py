@@ -4,9 +4,10 @@
     tests/bench/instructions/instructions.py [--build DIR] [--nodes 1|3] [--feed] [--renew] [--keep FOLDER]
 
 An update names the context of the last write of its key; a put replaces whatever is stored. Real daemons run under valgrind,
-and one client sends one request after the other, so other load changes the counts by less than a hundredth. Ends with 1 if
-one has grown by more than 5 %. --renew records the figures of this build; --keep leaves callgrind's profiles in a folder.
-With --nodes 3 the sum of all is printed and not compared: what nodes tell each other by the clock changes it by a tenth.
+and one client sends one request after the other. The daemons do not see real time pass (counted_clock.c), because on a busy
+machine their timers and their search for stalls would add to each request. Ends with 1 if a count has grown by more than 5 %.
+--renew records the figures of this build; --keep leaves callgrind's profiles in a folder.
+With --nodes 3 the sum of all is printed and not compared, because it depends on the order in which messages arrive.
 --feed gives the table a change feed, and also only prints the figures.
 """
 
@@ -28,8 +29,6 @@ SKIPPED = 77  # what Meson takes for a test that could not be run
 KEYS = 100
 VALUE = b"v" * 1000
 ROUNDS = 5
-# A node under load asks them once a millisecond, so what they add to a request depends on the speed of the machine.
-RESTING_TIMERS = "ashlar::node::Node::Components::*_resting(*"
 # glibc has a memcpy for each kind of processor: without these features all take the same.
 ONE_PROCESSOR = "glibc.cpu.hwcaps=-AVX,-AVX2,-AVX512F,-AVX512VL,-AVX512BW,-ERMS,-FSRM,-BMI2,-SSSE3,-SSE4_1,-SSE4_2,-AVX_Fast_Unaligned_Load"
 
@@ -48,18 +47,29 @@ def built_with(build: str) -> str:
 class Counted:
     """Daemons under callgrind, which tells what they did between two moments."""
 
-    def __init__(self, daemons: list[Any], folder: str) -> None:
+    def __init__(self, daemons: list[Any], folder: str, scratch: str) -> None:
         self.daemons, self.folder = daemons, folder
+        self.clock_switch, library = os.path.join(scratch, "counted_clock"), os.path.join(scratch, "counted_clock.so")
+        with open(self.clock_switch, "wb") as switch:
+            switch.write(b"\0")
+        subprocess.run(["cc", "-O1", "-shared", "-fPIC", "-o", library, os.path.join(HERE, "counted_clock.c")], check=True)
         for daemon in daemons:
             # What comes before the first count runs four times faster when it is not counted.
             daemon.command = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--separate-threads=yes",
-                              "--toggle-collect=" + RESTING_TIMERS, "--collect-atstart=yes",
+                              "--toggle-collect=await_events", "--collect-atstart=yes",
                               "--callgrind-out-file=" + os.path.join(folder, daemon.name), *daemon.command]
-            daemon.environment["GLIBC_TUNABLES"] = ONE_PROCESSOR
+            daemon.environment.update(GLIBC_TUNABLES=ONE_PROCESSOR, LD_PRELOAD=library, COUNTED_CLOCK=self.clock_switch)
+
+    def begin(self) -> None:
+        """From now on instructions are counted, and real time no longer passes for the daemons."""
+        with open(self.clock_switch, "r+b") as switch:
+            switch.write(b"\1")
+        self.tell("instrumentation", "on")
 
     def tell(self, *words: str) -> None:
         for daemon in self.daemons:
-            subprocess.run(["vgdb", "--pid=%d" % daemon.process.pid, *words], check=True, capture_output=True, timeout=60)
+            # Otherwise vgdb would interrupt a node that is slow to respond, and the interruption would be counted.
+            subprocess.run(["vgdb", "--max-invoke-ms=0", "--pid=%d" % daemon.process.pid, *words], check=True, capture_output=True, timeout=120)
 
     def count(self, work: Callable[[], None]) -> int:
         """Instructions of all nodes and threads."""
@@ -87,7 +97,7 @@ def measure(nodes: int, folder: str, verbose: bool, has_feed: bool) -> dict[str,
     options = client.RequestOptions(consistency=client.Consistency(level=client.constants.LEVEL_COUNT, replicas=min(nodes, 2)), timeout_ms=20_000)
     with Workspace() as workspace:
         cluster = Cluster(workspace, nodes, **settings)
-        counted = Counted(cluster.daemons, folder)
+        counted = Counted(cluster.daemons, folder, workspace.path)
         cluster.start()
         # Under valgrind on a busy machine, many requests would be recorded as slow. Builds before 0.10.0 reject this setting.
         Cli(cluster.daemons[0])("table", "alter", "default", "--slow-ms", "3600000", *(["--changes", "1h"] if has_feed else []))
@@ -109,11 +119,11 @@ def measure(nodes: int, folder: str, verbose: bool, has_feed: bool) -> dict[str,
                     contexts[key] = store.put(request).context
 
             put()
-            counted.tell("instrumentation", "on")
+            counted.begin()
             found = {}
             for work in (get, update, put):
                 work()
-                # Timers only ever add to a round.
+                # Background work only ever adds to a round.
                 rounds = sorted(counted.count(work) // KEYS for _ in range(ROUNDS))
                 found[work.__name__] = rounds[0]
                 if verbose:
