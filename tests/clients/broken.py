@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 import run as suite
-from trial import run
+from trial import TOO_BUSY, run
 
 CASES = suite.all_cases()
 LIBRARY = pathlib.Path(__file__).resolve().parents[2] / "clients/python"
@@ -261,6 +261,8 @@ def missed(name: str) -> str:
         program = "program_aio.py" if ASYNC in patches else "program.py"
         # Where the fault is that a call never ends well, nobody need wait long for it.
         word, why, _ = run([sys.executable, "-B", str(copy / "tests" / program)], CASES[name], timeout_ms=2000)
+        if why == TOO_BUSY:
+            return why
         return "" if word == "failed" else f"the case {word}: it does not see the fault {patches[-1][2].strip()!r}"
 
 
@@ -270,12 +272,16 @@ def main() -> int:
         print(f"1..{len(wanted)}")
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         said = pool.map(missed, wanted)
-        wrong = 0
+        wrong = skipped = 0
         for at, (name, why) in enumerate(zip(wanted, said), 1):
+            if why == TOO_BUSY:
+                skipped += 1
+                print(f"ok {at} {name} # SKIP {why}", flush=True)
+                continue
             wrong += bool(why)
             if tap or why:
                 print(f"{'not ok' if why else 'ok'} {at} {name}" + (f"\n#   {why}" if why else ""), flush=True)
-    print(f"# {len(wanted) - wrong} faults are found, {wrong} are not")
+    print(f"# {len(wanted) - wrong - skipped} faults are found, {wrong} are not")
     return 1 if wrong else 0
 
 

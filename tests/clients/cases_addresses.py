@@ -3,10 +3,11 @@ import contextlib
 import socket
 import time
 from collections.abc import Iterator
+from typing import Any
 
 import scripted_node
 from scripted_node import Node, answer
-from trial import Trial, case, dead_address, expect
+from trial import Trial, attempts, case, dead_address, expect
 
 TWO = "127.0.0.1 localhost\n127.0.0.1 ashlar.test\n127.0.0.2 ashlar.test\n"
 
@@ -35,6 +36,11 @@ def connect(t: Trial, node: str) -> None:
 
 def tries_at(t: Trial, addresses: list[str]) -> int:
     return sum(one["node"] in addresses for one in t.ask("events"))
+
+
+def has_failed(event: dict[str, Any]) -> bool:
+    """The event of a successful attempt has no error code, except in Python, where it has the code 0."""
+    return bool(event.get("error", event.get("code")) != (0 if "seconds" in event else None))
 
 
 @case(may_skip=True, hosts=TWO, timeout_ms=8000)
@@ -66,9 +72,12 @@ def one_of_the_addresses_of_a_node_is_off(t: Trial) -> None:
         port = int(node.address.rpartition(":")[2])
         t.nodes[0].ring = node.ring = scripted_node.ring([f"ashlar.test:{port}"])
         with full(off, port):
-            connect(t, t.nodes[0].address)
-            for _ in range(4):
-                t.ask("get", key="a")
+            for _ in attempts(1, stall_s=0.5):  # A node that responds late is left alone for a long time.
+                connect(t, t.nodes[0].address)
+                said = [t.told({"do": "get", "key": "a"}) for _ in range(4)]
+                if node.calls("get") and all("ok" in one for one in said):
+                    break
+        expect(all("ok" in one for one in said), f"not all calls succeeded: {said}")
         expect(node.calls("get"), f"it never came to the node at {well}, since {off} was tried first")
         node.close()
 
@@ -110,12 +119,20 @@ def addresses_out_of_reach(t: Trial) -> None:
     """Behind published ports or a load balancer the nodes' own addresses lead nowhere: they are not tried again and again."""
     kept, silent = zip(*(silent_address() for _ in range(3)))
     t.nodes[0].ring = scripted_node.ring(list(silent), [(at << 62, at) for at in range(3)])
-    end = time.monotonic() + 12
+    said, end = [], time.monotonic() + 12
     while time.monotonic() < end:
-        for at in range(4):
-            t.ask("get", key=f"key-{at}")
+        said += [t.told({"do": "get", "key": f"key-{at}"}) for at in range(4)]
         time.sleep(0.1)
-    tries = tries_at(t, list(silent))
+    # On a busy machine the one node within reach may be late. Until it responds again, the library is right to try the others.
+    tries, is_late, was_late = 0, False, False
+    for one in t.ask("events"):
+        if one["node"] in silent:
+            tries += not is_late
+        else:
+            is_late = has_failed(one)
+            was_late = was_late or is_late
+    failed = [one for one in said if "ok" not in one]
+    expect(not failed or was_late and len(failed) < len(said), f"{len(failed)} of {len(said)} calls failed: {failed[:1]}")
     expect(tries <= 4, f"in 12 s three addresses that have never answered were tried {tries} times")
     for one in kept:
         one.close()
@@ -126,10 +143,13 @@ def one_silent_address_is_enough(t: Trial) -> None:
     """A call waits a quarter of its time for an answer. The second and the third address, which never answered either, cost no such time."""
     kept, silent = zip(*(silent_address() for _ in range(3)))
     t.nodes[0].ring = scripted_node.ring(list(silent), [(at << 62, at) for at in range(3)])
-    began = time.monotonic()
-    for at in range(12):
-        t.ask("get", key=f"key-{at}")
-    took = time.monotonic() - began
+    for _ in attempts(1, stall_s=0.25):
+        began = time.monotonic()
+        for at in range(12):
+            t.ask("get", key=f"key-{at}")
+        if (took := time.monotonic() - began) < 8:
+            break
+        t.ask("connect", **t.options)
     expect(took < 8, f"the first calls took {took:.0f} s, and 4 s are enough to find out that the nodes' own addresses lead nowhere")
     for one in kept:
         one.close()

@@ -6,7 +6,7 @@ import ssl
 import subprocess
 import time
 
-from trial import Skipped, Trial, case, expect
+from trial import TIMEOUT_MS, Skipped, Trial, case, expect
 
 NODE = "subjectAltName=IP:127.0.0.1\n"
 AUTHORITY = "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign\n"
@@ -50,7 +50,7 @@ def certificates_are_renewed(t: Trial) -> None:
     give(folder, "old", "old-client", folder / "keys")
     serve(t, folder, "old-node", "old")
     t.ask("connect", **t.options, tls=str(folder / "keys"))
-    t.ask("get", key="a")
+    t.ask("get", key="a", timeout_ms=TIMEOUT_MS)
     serve(t, folder, "new-node", "new")
     t.nodes[0].close_connections()
     t.ask("get", key="a", fails="unavailable")

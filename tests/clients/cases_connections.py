@@ -3,7 +3,7 @@ import time
 from typing import Any
 
 from scripted_node import answer, hang
-from trial import Trial, case, expect
+from trial import Trial, attempts, case, expect
 
 
 @case()
@@ -19,7 +19,7 @@ def answers_take_most_of_a_call(t: Trial) -> None:
     """Over a long line, too. A connection whose answer came too late serves the next call."""
     late = answer(after=0.3)
     t.nodes[0].does(hello=[late], ring=[late], get=[late])
-    expect(any(all("ok" in t.told({"do": "get", "key": "a", "timeout_ms": 500}) for _ in range(3)) for _ in range(20)),
+    expect(any(all("ok" in t.told({"do": "get", "key": "a", "timeout_ms": 500}) for _ in range(3)) for _ in attempts(20, stall_s=0.04)),
            "calls of 500 ms never succeed three times running, though each answer takes 300 ms")
 
 

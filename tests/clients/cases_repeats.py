@@ -2,7 +2,7 @@
 import time
 from typing import Any
 
-from scripted_node import answer, by_key, echo, error, hang, held
+from scripted_node import Node, answer, by_key, echo, error, hang, held
 from trial import TIMEOUT_MS, Trial, case, dead_address, expect
 
 
@@ -195,16 +195,17 @@ def cancelled(t: Trial) -> None:
 @case(may_skip=True, connections=2)
 def no_connection_free(t: Trial) -> None:
     for unit in (0.25, 2):  # a busy machine may need more time for the first two
-        options: dict[str, Any] = {**t.options, "timeout_ms": int(16000 * unit)}
+        node = Node()  # The store of the first round keeps its connections.
+        t.nodes.append(node)
+        options: dict[str, Any] = {**t.options, "nodes": [node.address], "timeout_ms": int(16000 * unit)}
         t.ask("connect", **options)
         # They are still in their first try when the third has waited in vain.
-        t.nodes[0].does(get=[answer(after=3 * unit)])
+        node.does(get=[answer(after=3 * unit)])
         answers = t.ask("many", calls=[{"do": "get", "key": "a"}] * 2 + [
             {"do": "get", "key": "a", "after_ms": int(1000 * unit), "timeout_ms": int(1200 * unit)}])
-        expect(t.nodes[0].most <= 2, f"{t.nodes[0].most} connections at once")
+        expect(node.most <= 2, f"{node.most} connections at once")
         if all("ok" in one for one in answers[:2]) and "connections" in answers[2].get("detail", ""):
             break
-        t.nodes[0].close_connections()
     expect(answers[2].get("error") == "unavailable", f"it is not `unavailable`: {answers}")
     expect("connections" in answers[2]["detail"] and "2" in answers[2]["detail"], f"the error does not name the limit: {answers[2]}")
 

@@ -18,7 +18,8 @@ def nodes_asked(t: Trial, keys: list[str]) -> list[int]:
     """For each key the node that gets it, by its place."""
     for node in t.nodes:
         node.does(get=[echo])
-    answers = t.ask("many", calls=[{"do": "get", "key": key} for key in keys])
+    # Only a few go at once, because a call that waits too long in the queue of a busy machine is sent to another node.
+    answers = [one for at in range(0, len(keys), 8) for one in t.ask("many", calls=[{"do": "get", "key": key} for key in keys[at:at + 8]])]
     expect([one.get("ok", {}).get("value") for one in answers] == keys, "not every key got its answer")
     at = {one.request["key"].decode("latin-1"): place for place, node in enumerate(t.nodes) for one in node.calls("get")}
     return [at[key] for key in keys]

@@ -9,7 +9,7 @@ import contract
 import scripted_node
 from scripted_node import Arrival, answer, cut, error, hang, in_turn, value
 from scripted_serial import Serial, forgotten
-from trial import Trial, case, expect
+from trial import Trial, attempts, case, expect
 
 
 def ids(arrivals: list[Arrival]) -> list[bytes]:
@@ -114,9 +114,14 @@ def updates_of_one_store_take_turns(t: Trial) -> None:
         time.sleep(0.005)
         return table.serves(arrival)
     table.fates(put_if=[slowly])
-    told = t.ask("many", calls=[{"do": "update", "key": "a", "add": "!"}] * 32)
-    expect(all("ok" in one for one in told) and table.values[b"a"].data == b"!" * 32, f"some failed: {[one for one in told if 'ok' not in one]}")
-    expect(len(t.calls("put_if")) < 48, f"32 updates took {len(t.calls('put_if'))} tries")
+    for at, _ in enumerate(attempts(1, stall_s=0.1)):
+        key, before = f"key-{at}", len(t.calls("put_if"))
+        told = t.ask("many", calls=[{"do": "update", "key": key, "add": "!"}] * 32)
+        expect(all("ok" in one for one in told) and table.values[key.encode()].data == b"!" * 32,
+               f"some failed: {[one for one in told if 'ok' not in one]}")
+        if (tries := len(t.calls("put_if")) - before) < 48:
+            return
+    expect(False, f"32 updates took {tries} tries")
 
 
 @case(values="text")

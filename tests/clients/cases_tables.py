@@ -4,7 +4,7 @@ from __future__ import annotations
 from typing import Any
 
 from scripted_node import Node, answer, cut, error, hang, value
-from trial import Trial, case, dead_address, expect
+from trial import TIMEOUT_MS, Trial, case, dead_address, expect
 
 BOTH = [value("new", written_us=1_700_000_000_000_002), value("old", written_us=1_700_000_000_000_001)]
 
@@ -37,7 +37,7 @@ def default_where_nothing_is(t: Trial) -> None:
 
 @case(timeout_ms=4000)
 def ping(t: Trial) -> None:
-    t.ask("ping")
+    t.ask("ping", timeout_ms=TIMEOUT_MS)
     t.nodes[0].does(hello=[hang])
     t.nodes[0].close_connections()
     t.ask("ping", fails="unavailable")

@@ -6,7 +6,7 @@ from typing import Any
 
 import contract
 from scripted_node import Arrival, answer, cut, echo, error, hang, in_turn, value
-from trial import Trial, case, expect
+from trial import TIMEOUT_MS, Trial, case, expect
 
 
 @case()
@@ -44,7 +44,7 @@ def write_lost_is_repeated_as_it_was(t: Trial) -> None:
 
 @case(nodes=2, timeout_ms=6000)
 def write_with_unknown_outcome(t: Trial) -> None:
-    t.ask("get", key="a")
+    t.ask("get", key="a", timeout_ms=TIMEOUT_MS)
     for node in t.nodes:
         node.does(put=[cut])
     t.ask("put", key="a", value="new", fails="outcome_unknown")

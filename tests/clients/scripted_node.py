@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import select
 import socket
 import ssl
 import struct
@@ -193,13 +194,13 @@ def value(data: str | bytes, **more: Any) -> dict[str, Any]:
 
 
 def is_open(plug: socket.socket) -> bool:
-    """Whether the client has not closed it. The thread that serves it may not know yet."""
+    """Whether the client has not closed it. The thread that serves it may not know yet, and may not have read its last request."""
+    closing = select.poll()
     try:
-        return bool(plug.recv(1, socket.MSG_PEEK | socket.MSG_DONTWAIT))
-    except (BlockingIOError, ValueError):  # under TLS nobody can look
-        return True
-    except OSError:
+        closing.register(plug, select.POLLRDHUP)
+    except ValueError:  # The node has closed it.
         return False
+    return not closing.poll(0)
 
 
 # The steps.

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 import scripted_node
@@ -22,6 +22,7 @@ PATIENCE_PER_CALL = 0.25  # further seconds for each call of a `many`, which a b
 # The deadline of calls where a case says nothing of it. A library gives a node a quarter of it to answer, and asks another one then:
 # a busy machine must not be taken for a node that hangs.
 TIMEOUT_MS = 30_000
+TOO_BUSY = "the machine was too busy for the scripted nodes to keep their times"
 
 
 class Failed(Exception):
@@ -29,7 +30,7 @@ class Failed(Exception):
 
 
 class Skipped(Exception):
-    """The program says that its language has no such thing."""
+    """The program says that its language has no such thing, or the case cannot be run on this machine."""
 
 
 class Case(NamedTuple):
@@ -65,6 +66,30 @@ def until(what: str, holds: Callable[[], object], seconds: float = PATIENCE) -> 
     while not holds() and time.monotonic() < end:
         time.sleep(0.05)
     expect(holds(), what)
+
+
+def attempts(count: int, stall_s: float) -> Iterator[None]:
+    """Yields `count` times, for a case that needs punctual nodes and returns at its first success.
+
+    An attempt does not count if this process, and so every scripted node, was held up for `stall_s`. If that is still happening
+    after PATIENCE seconds, the case has shown nothing about the library, and is skipped."""
+    ticks, is_over = [time.monotonic()], threading.Event()
+
+    def tick() -> None:
+        while not is_over.wait(0.01):
+            ticks.append(time.monotonic())
+    threading.Thread(target=tick, daemon=True).start()
+    try:
+        while count:
+            first = len(ticks) - 1
+            yield
+            during = [*ticks[first:], time.monotonic()]
+            if all(later - earlier < stall_s for earlier, later in zip(during, during[1:])):
+                count -= 1
+            elif during[-1] > ticks[0] + PATIENCE:
+                raise Skipped(TOO_BUSY)
+    finally:
+        is_over.set()
 
 
 class Program:
