@@ -14,7 +14,7 @@ import subprocess
 import time
 import unittest
 
-from certificates import Authority, client_context, read
+from certificates import SLOW_HANDSHAKES, Authority, client_context, read
 from client import GetRequest, Operator, Store, admin
 from harness import BUILD, PATIENCE_S, Cli, Workspace, clean_environment, command_of, wait_until
 from network import Network
@@ -33,7 +33,7 @@ class Certificates(unittest.TestCase):
         return done.stdout.decode()
 
     def node(self, **settings):
-        return self.workspace.daemon(security__mode="required", **settings)
+        return self.workspace.daemon(security__mode="required", **SLOW_HANDSHAKES, **settings)
 
     def serial(self, daemon, tls):
         """Of the certificate that a node shows to whoever comes now."""
@@ -118,8 +118,7 @@ class Revocation(Certificates):
         with Store(daemon.client_port, tls=stolen) as open_one, Operator(daemon.admin_port, tls=stolen) as operator:
             open_one.get(GetRequest(table="default", key=b"k"))
             new.bundle(path=bundle)
-            wait_until("the new authority", lambda: "certificates from the CA 'ashlar authority'" in daemon.log())
-            self.assertIn("are no longer accepted", daemon.log())
+            daemon.wait_told("certificates from the CA 'ashlar authority'", "are no longer accepted")
             for ask in (lambda: open_one.get(GetRequest(table="default", key=b"k")), lambda: operator.status(admin.StatusRequest())):
                 with self.assertRaisesRegex(Exception, "this node now trusts a different CA"):
                     ask()

@@ -11,15 +11,32 @@ import time
 
 from cases_rights import WithUsers, refusal_of
 from cases_tls_nodes import SETTINGS, SecureCluster
-from certificates import Authority, read, serial_of
+from certificates import SLOW_HANDSHAKES, Authority, read, serial_of
 from client import *  # noqa: F403
 from harness import PATIENCE_S, wait_until
 
 GET = GetRequest(table="default", key=b"k")
 
 
+def date_at(moment):
+    return time.strftime("%Y%m%d%H%M%SZ", time.gmtime(moment))
+
+
 def date_in(seconds):
-    return time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + seconds))
+    return date_at(time.time() + seconds)
+
+
+def before_expiry(prepare, *margins_s):
+    """Calls `prepare` with a moment that lies the first margin ahead, and returns that moment and the result.
+
+    If it fails because a busy machine has let the moment pass, it is called again with the next margin."""
+    for margin_s in margins_s:
+        moment = int(time.time()) + margin_s
+        try:
+            return moment, prepare(moment)
+        except Exception:
+            if time.time() < moment or margin_s == margins_s[-1]:
+                raise
 
 
 def console_status(daemon, tls, ticket):
@@ -37,7 +54,8 @@ class WithCompanyCa(WithUsers):
 
     def start(self, authority=None, mode="required"):
         bundle = (authority or self.root).bundle(path=self.workspace.file("keys/node-node1.pem"))
-        self.daemon = self.workspace.daemon(security__mode=mode, security__bundle=bundle, listen__http="127.0.0.1:0").start()
+        self.daemon = self.workspace.daemon(security__mode=mode, security__bundle=bundle, listen__http="127.0.0.1:0",
+                                            **SLOW_HANDSHAKES).start()
 
     def intermediate(self, name, issuer=None, **more):
         return Authority(self.workspace.file(name), name, issuer or self.root, **more)
@@ -116,7 +134,7 @@ class Chains(WithCompanyCa):
         bundle = self.root.bundle()
         with open(bundle, "a", encoding="ascii") as out:
             out.write(read(upper.certificate) + read(lower.certificate))
-        self.daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle).start()
+        self.daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle, **SLOW_HANDSHAKES).start()
         files = lower.issue("ann")
         self.assertIsNone(self.refusal(files))
         self.revoke("--certificate " + upper.certificate)
@@ -150,34 +168,46 @@ class Expiry(WithCompanyCa):
     def test_of_a_certificate_or_its_ca_ends_open_connections_and_console_links(self):
         self.start()
         other = self.root.issue("ann")
-        ends = date_in(8)
-        brief = self.intermediate("brief", ends=ends)
-        both = {"late": self.root.issue("late", ends=ends), "brief issuer": brief.with_chain(brief.issue("below"))}
-        with contextlib.ExitStack() as stack:
-            connections = {name: stack.enter_context(self.on_all_ports(files)) for name, files in both.items()}
+
+        def connect(moment):
+            shutil.rmtree(self.workspace.file("brief"), ignore_errors=True)
+            brief = self.intermediate("brief", ends=date_at(moment))
+            both = {"late": self.root.issue("late", ends=date_at(moment)), "brief issuer": brief.with_chain(brief.issue("below"))}
+            connections = {name: self.enterContext(self.on_all_ports(files)) for name, files in both.items()}
             tickets = [self.ticket(files) for files in both.values()]
             for refusals in connections.values():
                 self.assertEqual(refusals(), [None] * 3)
-            wait_until("the end", lambda: date_in(-1) >= ends)
-            for name, refusals in connections.items():
-                for why in refusals():
-                    self.assertIn("the certificate '%s' expired on" % name, why)
+            return connections, tickets
+        # With more than a minute, the node would close the idle connections in advance.
+        moment, (connections, tickets) = before_expiry(connect, 8, 55)
+        wait_until("the end", lambda: time.time() >= moment + 1)
+        for name, refusals in connections.items():
+            for why in refusals():
+                self.assertIn("the certificate '%s' expired on" % name, why)
         self.assertEqual([console_status(self.daemon, self.root.context(other), ticket) for ticket in tickets], [403, 403])
 
     def test_in_mode_both_leaves_a_connection_without_its_name(self):
         self.start(mode="both")
-        with Store(self.daemon.client_port, tls=self.root.context(self.root.issue("late", ends=date_in(5)))) as store:
+
+        def connect(moment):
+            store = self.enterContext(Store(self.daemon.client_port, tls=self.root.context(self.root.issue("late", ends=date_at(moment)))))
             self.assertEqual(store.hello(HelloRequest()).user, "late")
-            wait_until("no name", lambda: store.hello(HelloRequest()).user == "")
+            return store
+        _, store = before_expiry(connect, 5, 20, 55)
+        wait_until("no name", lambda: store.hello(HelloRequest()).user == "")
 
     def test_is_preceded_by_closing_an_idle_connection_so_that_renewed_files_are_read(self):
         self.start()
-        ends = date_in(65)
-        files = self.root.issue("web", ends=ends)
-        with Store(self.daemon.client_port, tls=self.root.context(files)) as store:
+
+        def connect(last_minute):
+            files = self.root.issue("web", ends=date_at(last_minute + 60))
+            store = self.enterContext(Store(self.daemon.client_port, tls=self.root.context(files)))
             store.get(GET)
-            wait_until("the end of the connection", lambda: select.select([store.socket.handle], [], [], 0)[0])
-            self.assertEqual(store.socket.handle.recv(1), b"")
+            self.assertLess(time.time(), last_minute)
+            return files, store
+        _, (files, store) = before_expiry(connect, 5, 20, 80)
+        wait_until("the end of the connection", lambda: select.select([store.socket.handle], [], [], 0)[0])
+        self.assertEqual(store.socket.handle.recv(1), b"")
         self.assertIsNone(self.refusal(files))
 
     def test_of_a_node_ends_its_open_connections_after_fourteen_days(self):
@@ -188,11 +218,14 @@ class Expiry(WithCompanyCa):
             root.bundle(daemon.name, self.workspace.file("keys/node-%s.pem" % daemon.name))
         cluster.tls = root.context(root.issue("admin"))
         cluster.start()
-        cluster.kill(2)
-        wait_until("n3 to be down", lambda: cluster.standing(0, 2).state == "down")
-        root.bundle("n3", self.workspace.file("keys/node-n3.pem"), ends=date_in(10 - 14 * 86400))
-        cluster.daemons[2].start()
-        wait_until("n3 to be back", lambda: cluster.standing(0, 2).state == "alive")
+
+        def restart(moment):
+            cluster.kill(2)
+            wait_until("n3 to be down", lambda: cluster.standing(0, 2).state == "down")
+            root.bundle("n3", self.workspace.file("keys/node-n3.pem"), ends=date_at(moment - 14 * 86400))
+            cluster.daemons[2].start()
+            wait_until("n3 to be back", lambda: cluster.standing(0, 2).state == "alive", moment - time.time())
+        before_expiry(restart, 12, 40, 100)
         wait_until("n3 to be down, though it runs", lambda: all(cluster.standing(at, 2).state == "down" for at in (0, 1)))
 
     def test_of_trust_in_a_ca_ends_console_links(self):
@@ -201,7 +234,8 @@ class Expiry(WithCompanyCa):
         without_old = read(bundle)
         with open(bundle, "a", encoding="ascii") as out:
             out.write(read(old.certificate))
-        self.daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle, listen__http="127.0.0.1:0").start()
+        self.daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle, listen__http="127.0.0.1:0",
+                                            **SLOW_HANDSHAKES).start()
         ticket, other = self.ticket(old.issue("thief")), self.root.context(self.root.issue("ann"))
         self.assertEqual(console_status(self.daemon, other, ticket), 200)
         with open(bundle, "w", encoding="ascii") as out:

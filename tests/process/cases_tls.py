@@ -1,5 +1,6 @@
 """TLS on the ports for clients, operators and monitoring: who gets in, and what those hear who do not."""
 
+import concurrent.futures
 import contextlib
 import os
 import re
@@ -9,11 +10,10 @@ import socket
 import ssl
 import struct
 import subprocess
-import threading
 import time
 import unittest
 
-from certificates import Authority, openssl
+from certificates import SLOW_HANDSHAKES, Authority, openssl
 from client import *  # noqa: F403
 from harness import PATIENCE_S, Workspace, clean_environment, wait_until
 from monitoring import ask, samples_of
@@ -44,7 +44,7 @@ class Required(unittest.TestCase):
         cls.authority = Authority(cls.workspace.file("keys"))
         cls.shop = cls.authority.issue("shop")
         cls.daemon = cls.workspace.daemon(security__mode="required", security__bundle=cls.authority.bundle(),
-                                          listen__http="127.0.0.1:0").start()
+                                          listen__http="127.0.0.1:0", **SLOW_HANDSHAKES).start()
 
     def refusal(self, **connection):
         """What the first call of a client that does not get in fails with."""
@@ -124,8 +124,8 @@ class Required(unittest.TestCase):
 
     def test_sslscan_finds_nothing_weak(self):
         for port in self.daemon.client_port, self.daemon.admin_port, self.daemon.http_port:
-            found = subprocess.run(["sslscan", "--no-colour", "--show-sigs", "127.0.0.1:%d" % port], capture_output=True, text=True,
-                                   timeout=PATIENCE_S, check=True).stdout
+            found = subprocess.run(["sslscan", "--no-colour", "--show-sigs", "--timeout=%d" % PATIENCE_S, "127.0.0.1:%d" % port],
+                                   capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
             self.assertEqual(re.findall(r"^(\S+) +enabled$", found, re.M), ["TLSv1.2", "TLSv1.3"], found)
             self.assertRegex(found, r"TLSv1\.3 .*ecdsa_secp256r1_sha256")
             self.assertNotRegex(found, r"(?i)sha1\b|sha224|md5|\bany\b|\brc4|\bdes\b|cbc|null|export|(?<!not )vulnerable to|renegotiation supported")
@@ -208,6 +208,9 @@ class Modes(unittest.TestCase):
         self.authority = Authority(self.workspace.file("keys"))
         self.shop = self.authority.context(self.authority.issue("shop"))
 
+    def node(self, **settings):
+        return self.workspace.daemon(**{**SLOW_HANDSHAKES, **settings})
+
     def reload(self, daemon, expected):
         """Sends SIGHUP and waits for what the log says of it."""
         daemon.write_config()
@@ -215,23 +218,27 @@ class Modes(unittest.TestCase):
         daemon.process.send_signal(signal.SIGHUP)
         wait_until(expected, lambda: re.search(expected, daemon.log()[before:]))
 
+    def allow_for_handshakes(self, daemon, timeout):
+        daemon.settings["limits.handshake_timeout"] = timeout
+        self.reload(daemon, "the configuration was reloaded")
+
     def test_in_mode_both_each_client_chooses(self):
-        daemon = self.workspace.daemon(security__mode="both", security__bundle=self.authority.bundle(),
-                                       listen__http="127.0.0.1:0").start()
+        daemon = self.node(security__mode="both", security__bundle=self.authority.bundle(),
+                           listen__http="127.0.0.1:0").start()
         for tls in None, self.authority.context(), self.shop:
             with Store(daemon.client_port, tls=tls) as store:
                 read_key(store)
             self.assertEqual(ask(daemon.http_port, "/metrics", tls=tls)[0], 200)
 
     def test_in_mode_off_a_client_with_tls_gets_an_alert_and_the_log_names_the_setting(self):
-        daemon = self.workspace.daemon().start()
+        daemon = self.node().start()
         for port in daemon.client_port, daemon.admin_port:
             with self.assertRaisesRegex(ssl.SSLError, "(?i)alert protocol version"):
                 self.shop.wrap_socket(raw_connection(port), server_hostname="localhost")
         wait_until("a line that names the setting", lambda: "security.mode is off" in daemon.log())
 
     def test_a_reload_takes_modes_and_keys(self):
-        daemon = self.workspace.daemon().start()
+        daemon = self.node().start()
         daemon.settings.update({"security.mode": "both", "security.bundle": self.authority.bundle()})
         with Store(daemon.client_port) as plain, Operator(daemon.admin_port) as operator:
             read_key(plain)
@@ -249,7 +256,12 @@ class Modes(unittest.TestCase):
                         ask_it()
                     self.assertIn(reason, refused.exception.detail)
                 read_key(proven)
-                wait_until("the end of the plain connections", lambda: self.status(daemon).security.plain_connections == 0)
+                # The node ends a refused connection after that time. The operator has connected before it becomes short.
+                with Operator(daemon.admin_port, tls=self.shop) as watching:
+                    watching.status(admin.StatusRequest())
+                    self.allow_for_handshakes(daemon, "500 ms")
+                    wait_until("the end of the plain connections", lambda: watching.status(admin.StatusRequest()).security.plain_connections == 0)
+        self.allow_for_handshakes(daemon, "1 h")
         with Store(daemon.client_port, tls=self.shop) as open_one:
             serial = open_one.socket.handle.getpeercert()["serialNumber"]
             self.authority.bundle()
@@ -261,7 +273,7 @@ class Modes(unittest.TestCase):
 
     def test_a_bad_file_changes_nothing(self):
         bundle = self.authority.bundle()
-        daemon = self.workspace.daemon(security__mode="required", security__bundle=bundle).start()
+        daemon = self.node(security__mode="required", security__bundle=bundle).start()
         shutil.copyfile(self.authority.bundle("node2"), bundle)
         self.reload(daemon, "the configuration could not be reloaded, so nothing was changed: .*the certificate is for node 'node2'")
         with open(bundle, "w", encoding="ascii") as out:
@@ -273,7 +285,7 @@ class Modes(unittest.TestCase):
     def test_status_warns_of_a_certificate_that_ends(self):
         soon = time.time() + 20 * 24 * 3600
         bundle = self.authority.bundle(ends=time.strftime("%Y%m%d%H%M%SZ", time.gmtime(soon)))
-        daemon = self.workspace.daemon(security__mode="both", security__bundle=bundle).start()
+        daemon = self.node(security__mode="both", security__bundle=bundle).start()
         with Operator(daemon.admin_port) as operator, Store(daemon.client_port, tls=self.shop):
             wait_until("the handshake to be counted", lambda: operator.status(admin.StatusRequest()).security.tls_connections)
             status = operator.status(admin.StatusRequest())
@@ -299,7 +311,7 @@ class Modes(unittest.TestCase):
     def test_a_credential_of_systemd_is_found_by_its_name(self):
         os.rename(self.authority.bundle(), self.workspace.file("node.pem"))
         os.chmod(self.workspace.file("node.pem"), 0o440)
-        daemon = self.workspace.daemon(security__mode="required", security__bundle="node.pem")
+        daemon = self.node(security__mode="required", security__bundle="node.pem")
         code, log = daemon.refuses()
         self.assertEqual(code, 2)
         self.assertIn("LoadCredential=", log)
@@ -308,7 +320,7 @@ class Modes(unittest.TestCase):
             read_key(store)
 
     def test_a_request_under_way_is_answered_before_its_connection_is_refused(self):
-        daemon = self.workspace.daemon(security__mode="both", security__bundle=self.authority.bundle()).start()
+        daemon = self.node(security__mode="both", security__bundle=self.authority.bundle()).start()
         with Store(daemon.client_port) as busy:
             daemon.settings["security.mode"] = "required"
             daemon.write_config()
@@ -328,14 +340,14 @@ class Modes(unittest.TestCase):
                 self.assertEqual(bool(found), number < stored, "what was refused did not run")
 
     def test_keys_can_be_checked_where_only_the_service_sees_them(self):
-        daemon = self.workspace.daemon(security__mode="required", security__bundle="node.pem")
+        daemon = self.node(security__mode="required", security__bundle="node.pem")
         daemon.write_config()
         done = subprocess.run([*daemon.command, "--check-config"], capture_output=True, text=True, env=clean_environment(), check=False)
         self.assertEqual((done.returncode, done.stdout), (0, "ok\n"), done.stderr)
         self.assertIn("node.pem: not checked, because it is a systemd credential that only the service can read", done.stderr)
 
     def test_the_log_names_a_client_whose_certificate_ends_soon_once(self):
-        daemon = self.workspace.daemon(security__mode="required", security__bundle=self.authority.bundle()).start()
+        daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         soon = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + 20 * 24 * 3600))
         ending = self.authority.context(self.authority.issue("cart", ends=soon))
         for tls in ending, ending, self.shop:
@@ -354,8 +366,8 @@ class Modes(unittest.TestCase):
         return wait_until("a handshake in time", served)
 
     def test_who_has_proven_who_it_is_never_makes_room_for_who_has_not(self):
-        daemon = self.workspace.daemon(security__mode="required", security__bundle=self.authority.bundle(),
-                                       limits__connections=32, limits__handshake_timeout="500 ms").start()
+        daemon = self.node(security__mode="required", security__bundle=self.authority.bundle(),
+                           limits__connections=32, limits__handshake_timeout="500 ms").start()
         proven = [self.let_in(daemon) for _ in range(30)]
         strangers = [raw_connection(daemon.client_port) for _ in range(40)]
         # Idle for longer than any newcomer needs, they are all still there.
@@ -377,13 +389,13 @@ class Modes(unittest.TestCase):
             connection.close()
 
     def test_a_storm_of_handshakes_is_served_beside_open_connections(self):
-        daemon = self.workspace.daemon(security__mode="required", security__bundle=self.authority.bundle()).start()
-        crowd = [threading.Thread(target=self.reconnect, args=(daemon, 20)) for _ in range(16)]
-        with Store(daemon.client_port, tls=self.shop) as open_one:
-            for thread in crowd:
-                thread.start()
-            while any(thread.is_alive() for thread in crowd):
+        daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
+        with Store(daemon.client_port, tls=self.shop) as open_one, concurrent.futures.ThreadPoolExecutor(16) as threads:
+            crowd = [threads.submit(self.reconnect, daemon, 20) for _ in range(16)]
+            while concurrent.futures.wait(crowd, timeout=0.001).not_done:
                 read_key(open_one)
+            for one in crowd:
+                one.result()
 
             def counted():
                 counters = {fact.name: int(fact.text) for fact in self.status(daemon, counters=True).counters}
@@ -400,18 +412,28 @@ class Modes(unittest.TestCase):
             return operator.status(admin.StatusRequest(**wanted))
 
     def test_half_a_handshake_ends_in_time_and_keeps_nobody_out(self):
-        daemon = self.workspace.daemon(security__mode="required", security__bundle=self.authority.bundle()).start()
+        daemon = self.node(security__mode="required", security__bundle=self.authority.bundle()).start()
         hello = client_hello(self.authority)
         # More than may be under way at once from one address.
         halves = [raw_connection(daemon.client_port) for _ in range(200)]
         for number, connection in enumerate(halves):
             connection.sendall(hello if number % 2 else hello[:50])
-        for _ in range(5):
-            with Store(daemon.client_port, tls=self.shop) as store:
-                read_key(store)
+        # No half times out yet, so these clients get in only because the node makes room for them.
+        served = stalled = 0
+        while served < 5:
+            began = time.monotonic()
+            try:
+                self.reconnect(daemon, 1)
+                served += 1
+            except (OSError, TTransport.TTransportException):
+                # A client that a busy machine holds up for a second loses its place, as the halves do.
+                stalled += 1
+                if time.monotonic() - began < 1 or stalled > 20:
+                    raise
+        self.allow_for_handshakes(daemon, "500 ms")
         for connection in halves:
-            connection.settimeout(PATIENCE_S)
             read_all(connection)
             connection.close()
+        self.allow_for_handshakes(daemon, "1 h")
         counters = {fact.name: int(fact.text) for fact in self.status(daemon, counters=True).counters}
-        self.assertEqual(counters["front_clients_closed_handshake_timeout"] + counters["front_clients_closed_tls_failed"], 200)
+        self.assertEqual(counters["front_clients_closed_handshake_timeout"] + counters["front_clients_closed_tls_failed"], 200 + stalled)

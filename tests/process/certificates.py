@@ -6,6 +6,9 @@ import subprocess
 
 CLUSTER = "ashlar"
 
+# For nodes in cases that are not about this limit. A client on a busy machine may need more than the usual five seconds.
+SLOW_HANDSHAKES = {"limits__handshake_timeout": "1 h"}
+
 
 def openssl(*arguments):
     done = subprocess.run(["openssl", *arguments], capture_output=True, text=True, check=False)
