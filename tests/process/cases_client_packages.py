@@ -21,6 +21,8 @@ TYPES = [one for one in (os.path.join(MODULES, "@types"), "/usr/share/nodejs/@ty
 TSC = shutil.which("tsc", path=os.path.join(MODULES, ".bin")) or shutil.which("tsc")
 with open(os.path.join(CLIENTS, "go", "go.mod"), encoding="utf-8") as go_mod:
     GO_PATH = go_mod.read().split()[1]
+# Even `npm pack` would ask the registry for a newer npm.
+NPM_ALONE = {"npm_config_offline": "true", "npm_config_update_notifier": "false"}
 
 
 def needs(package):
@@ -214,7 +216,7 @@ func main() {
 class Project(unittest.TestCase):
     def run_in(self, folder, *words, **environment):
         done = subprocess.run(words, cwd=folder, capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
-                              env=clean_environment(ASHLAR_ENDPOINTS=self.daemon.endpoint, HOME=self.workspace.path, **environment))
+                              env=clean_environment(ASHLAR_ENDPOINTS=self.daemon.endpoint, HOME=self.workspace.path, **NPM_ALONE, **environment))
         self.assertEqual(done.returncode, 0, "%s\n%s%s" % (" ".join(words), done.stdout, done.stderr))
         return done.stdout
 
@@ -233,8 +235,9 @@ class Project(unittest.TestCase):
 
 
 def go_alone():
+    """Settings with which any Go since 1.19 downloads nothing, and ignores the choices of whoever runs the tests."""
     cache = subprocess.run(["go", "env", "GOCACHE"], capture_output=True, text=True, check=True).stdout.strip()
-    return {"GOFLAGS": "-mod=mod", "GOPROXY": "off", "GOCACHE": cache}
+    return {"GOFLAGS": "-mod=mod", "GOPROXY": "off", "GOTOOLCHAIN": "local", "GOWORK": "off", "GOCACHE": cache}
 
 
 class Packages(Project):

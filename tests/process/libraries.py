@@ -5,6 +5,7 @@ import subprocess
 import sys
 import unittest
 
+from cases_client_packages import go_alone
 from cases_libraries import Program, programs
 from cluster import QUICK, Cluster
 from harness import ROOT, Cli, Workspace, clean_environment
@@ -23,7 +24,7 @@ def released_programs(workspace):
         yield "node", [workspace.file("clients/node/test/suite.js")]
     if shutil.which("go"):
         subprocess.run(["go", "build", "-o", workspace.file("go"), "./internal/suite"], cwd=workspace.file("clients/go"), check=True,
-                       env={"HOME": workspace.path, **clean_environment()})
+                       env=clean_environment(HOME=workspace.path, **go_alone()))
         yield "go", [workspace.file("go")]
 
 
