@@ -243,6 +243,7 @@ export const changes = {
               {
                 name: 'action',
                 init: action,
+                live: action, // Until somebody chooses, it depends on whether a node is waiting.
                 onchange: (/** @type {any} */ event) => {
                   state.action = event.target.value;
                   state.plan = state.command = null;
