@@ -2,18 +2,33 @@
 
 import base64
 import json
+import re
 import shutil
 import subprocess
 import time
 import urllib.error
 import urllib.request
 
-from harness import PATIENCE_S
+from harness import PATIENCE_S, wait_until
 
 ENTER, RIGHT = "\ue007", "\ue014"
 
 # Of an element that the page draws anew, or moves, at that moment: a person tries again.
 MOVED = ("stale element reference", "no such element", "element click intercepted", "element not interactable")
+
+# The page repeats what it polls, but reports the failure of anything that was asked for by a click, and a node allows itself only
+# seconds for that. This does what a person would do on a busy machine: it waits, and asks again.
+PATIENT_CLICKS = """{
+  const ask = window.fetch;
+  window.fetch = async (url, asked) => {
+    if (asked?.method !== 'POST') return ask(url, asked);
+    for (;;) {
+      const answer = await ask(url, {...asked, signal: undefined});
+      if (answer.status !== 429 && answer.status !== 503) return answer;
+      await new Promise(resolve => setTimeout(resolve, 200));
+    }
+  };
+}"""
 
 
 def is_installed():
@@ -29,15 +44,17 @@ class Browser:
         port = next(line.rstrip(". \n").split()[-1] for line in self.driver.stdout if "successfully on port" in line)
         self.at = "http://127.0.0.1:" + port
         options = {"args": ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-background-networking",
-                            "--window-size=%d,%d" % (width, height)]}
-        wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"}}
+                            "--disable-component-update", "--window-size=%d,%d" % (width, height)]}
+        wanted = {"browserName": "chrome", "goog:chromeOptions": options, "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"},
+                  "timeouts": {"script": PATIENCE_S * 1000}}
         self.at += "/session/" + self.call("POST", "/session", {"capabilities": {"alwaysMatch": wanted}})["sessionId"]
+        self.chrome("Page.addScriptToEvaluateOnNewDocument", source=PATIENT_CLICKS)
         self.size(width, height, phone)
 
     def call(self, method, path, body=None):
         data = json.dumps(body or {}).encode() if method == "POST" else None
         request = urllib.request.Request(self.at + path, data, {"Content-Type": "application/json"}, method=method)
-        with urllib.request.urlopen(request, timeout=120) as answer:
+        with urllib.request.urlopen(request, timeout=2 * PATIENCE_S) as answer:
             return json.load(answer)["value"]
 
     def chrome(self, command, **given):
@@ -88,18 +105,17 @@ class Browser:
         return self.run("const found = document.querySelector(%s); return found?.innerText ?? found?.textContent ?? ''" % json.dumps(css))
 
     def until(self, wanted, css="main", patience_s=PATIENCE_S):
-        end = time.monotonic() + patience_s
-        while wanted not in self.text(css):
-            if time.monotonic() > end:
-                raise AssertionError("no %r in %s: %r" % (wanted, css, self.text(css)[:500]))
-            time.sleep(.1)
+        self.expect("%r in %s" % (wanted, css), lambda: wanted in self.text(css), css, patience_s)
 
     def wait(self, script):
-        end = time.monotonic() + PATIENCE_S
-        while not self.run("return Boolean(%s)" % script):
-            if time.monotonic() > end:
-                raise AssertionError("never true: %s\nthe browser logged: %s" % (script, self.errors()))
-            time.sleep(.1)
+        self.expect(script, lambda: self.run("return Boolean(%s)" % script))
+
+    def expect(self, what, condition, css="main", patience_s=PATIENCE_S):
+        """Waits for the condition. If it never holds, the failure has the text of the page and the browser's errors."""
+        try:
+            wait_until(what, condition, patience_s)
+        except AssertionError as vain:
+            raise AssertionError("%s\nthe page shows: %r\nthe browser logged: %s" % (vain, self.text(css)[:500], self.errors())) from None
 
     def needed_width(self):
         """Of the page: what main cuts off counts, too."""
@@ -111,8 +127,9 @@ class Browser:
             return width""")
 
     def errors(self):
-        """What its console has complained of since the last call."""
-        return [line["message"] for line in self.call("POST", "/se/log", {"type": "browser"}) if line["level"] == "SEVERE"]
+        """What its console has complained of since the last call, except that a busy node has told it to ask again."""
+        return [line["message"] for line in self.call("POST", "/se/log", {"type": "browser"})
+                if line["level"] == "SEVERE" and not re.search("/api/v1/.* status of (429|503)", line["message"])]
 
     def requests(self):
         """The addresses that its pages have asked for since the last call."""

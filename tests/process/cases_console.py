@@ -12,7 +12,7 @@ from cases_playground import Playing
 from cases_groups import create, fill, listed
 from client import PutRequest
 from cluster import WholeCluster
-from harness import PATIENCE_S, WAS_PAUSED, Cli, Workspace, wait_until
+from harness import PATIENCE_S, Cli, Workspace, wait_until
 
 PAGES = ["overview", "nodes", "tables", "slow", "keys", "changes", "rights", "nodes/n1"]
 # Where pictures of the pages go, for people to look at; none without it.
@@ -24,7 +24,7 @@ def ask(port, path, body=None, **headers):
     sent = {name.replace("_", "-"): value for name, value in headers.items()}
     request = urllib.request.Request("http://127.0.0.1:%d%s" % (port, path), body, sent)
     try:
-        with urllib.request.urlopen(request, timeout=30) as answer:
+        with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
             return answer.status, answer.read().decode()
     except urllib.error.HTTPError as refused:
         return refused.code, refused.read().decode()
@@ -37,25 +37,32 @@ class Console(WholeCluster):
         self.cli = Cli(self.cluster.daemons[0])
 
     def api(self, route, body=None, **headers):
-        """Asks again, as the page does, where it came too soon behind others or as the node did not run for a moment."""
+        """Asks again, as the page does, if the request came too soon after others or the node could not serve it in time."""
         if body is not None:
             headers.setdefault("Content_Type", "application/json")
         end = time.monotonic() + PATIENCE_S
         while True:
             status, text = ask(self.port, "/api/v1/" + route, None if body is None else json.dumps(body).encode(), **headers)
-            if (status != 429 and WAS_PAUSED not in text) or time.monotonic() > end:
+            if status not in (429, 503) or time.monotonic() > end:
                 return status, json.loads(text)
             time.sleep(0.1)
 
     def ticket(self):
         return self.cli.json("console")[1]["link"].split("=")[1]
 
+    def healthy_overview(self):
+        """On a busy machine a node may be suspected at any moment, so callers use the very response that was healthy."""
+        def healthy():
+            status, seen = self.api("overview")
+            self.assertEqual(status, 200, seen)
+            return seen["health"] == "good" and seen
+        return wait_until("a cluster without a fault", healthy)
+
 
 class Routes(Console):
     def test_figures_are_for_whoever_reaches_the_port(self):
-        wait_until("a cluster without a fault", lambda: self.api("overview")[1]["health"] == "good")
-        status, seen = self.api("overview")
-        self.assertEqual((status, seen["cluster"], seen["node"]), (200, "play", "n1"))
+        seen = self.healthy_overview()
+        self.assertEqual((seen["cluster"], seen["node"]), ("play", "n1"))
         self.assertEqual(seen["may_lose"]["nodes"], 1)
         self.assertEqual(seen["login"]["rights"], ["status"])
         status, ring = self.api("ring")
@@ -126,10 +133,28 @@ class Browsed(Console):
 
     def nothing_odd(self):
         """No error but refusals, and no request that leaves the node."""
-        errors = [line for line in self.browser.errors() if "status of 4" not in line and "status of 503" not in line]
+        errors = [line for line in self.browser.errors() if "status of 4" not in line]
         self.assertEqual(errors, [])
         strangers = [url for url in self.browser.requests() if not url.startswith((self.site, "about:", "data:", "chrome"))]
         self.assertEqual(strangers, [])
+
+    def paste_ticket(self):
+        """Pastes a ticket into the address of the open page, which takes it a moment later."""
+        ticket = self.ticket()
+        self.browser.run("location.hash = 'ticket=%s'" % ticket)
+        self.browser.wait("sessionStorage.getItem('ticket') === '%s'" % ticket)
+        self.browser.until("The cluster is healthy", "h1")
+
+    def looked_up(self, wanted, css="main", again=None):
+        """A lookup shows what the replicas have said within two seconds, so it is repeated if one of them was late."""
+        def is_shown():
+            is_over = "Querying the replicas" not in self.browser.text()
+            if wanted in self.browser.text(css):
+                return True
+            if is_over:
+                again() if again else self.browser.click("form button")
+            return False
+        self.browser.expect("%r in %s" % (wanted, css), is_shown)
 
 
 class Looking(Browsed):
@@ -145,7 +170,7 @@ class Looking(Browsed):
         browser.until("Available, with ", "h1")
         browser.until("No further node")
         browser.wait("document.title.startsWith('!')")
-        browser.click(".warnings a")
+        browser.click(".warnings a[href='#/nodes/n2']")
         browser.until("n2 down", "h1")
         browser.until("No live node can reach this node")
         browser.until("sudo systemctl start ashlard")
@@ -182,20 +207,19 @@ class Looking(Browsed):
                 store.put(PutRequest(table=name, key=markup.encode(), value=value))
         browser.open(self.site + "#/tables")
         browser.until(name, "tbody")
-        browser.run("location.hash = 'ticket=%s'" % self.ticket())  # as pasted into the address of an open page
-        browser.until("The cluster is healthy", "h1")
+        self.paste_ticket()
         self.assertNotIn("ticket", browser.run("return location.href"))
         browser.open(self.site + "#/keys?table=" + name)
         browser.until("Look up")
         browser.type("input[name=key]", markup + ENTER)
-        browser.until("2 siblings")
-        browser.until("<script>alert(1)</script>", ".versions")
-        browser.until("two cups", ".versions")
+        self.looked_up("2 siblings")
+        self.looked_up("<script>alert(1)</script>", ".versions")
+        self.looked_up("two cups", ".versions")
         browser.until(markup, "h2.key")
         self.assertNotIn("7", browser.run("return decodeURIComponent(location.hash)"), "keys stay out of addresses")
         self.assertEqual(self.cli("remove", markup, "-t", name).returncode, 0)
         browser.click("form button")
-        browser.until("The key was removed", ".lead")
+        self.looked_up("The key was removed", ".lead")
 
     def test_a_group_is_listed_counted_and_removed(self):
         create(self.cluster, "carts", "--group-by", "/")
@@ -210,8 +234,7 @@ class Looking(Browsed):
             browser.wait(button)
             browser.run(button + ".click()")
         browser.open(self.site)
-        browser.run("location.hash = 'ticket=%s'" % self.ticket())
-        browser.until("The cluster is healthy", "h1")
+        self.paste_ticket()
         browser.open(self.site + "#/keys?table=carts")
         browser.until("List keys")
         browser.type("input[name=prefix]", "ann/" + ENTER)
@@ -219,7 +242,7 @@ class Looking(Browsed):
         click("Show more")
         browser.until("ann/069", "#list")
         click("ann/069")
-        browser.until("One value")
+        self.looked_up("One value", again=lambda: click("ann/069"))
         click("Count")
         browser.until("70 keys.", "#list")
         click("Remove all")
@@ -293,7 +316,7 @@ class Looking(Browsed):
 
     def test_sentences_are_true_of_what_the_node_answers(self):
         self.browser.open(self.site)
-        overview = self.api("overview")[1]
+        overview = self.healthy_overview()
 
         def node(**differs):
             answer = self.api("nodes?name=n3")[1]
@@ -335,18 +358,31 @@ class Looking(Browsed):
                           state={"plan": plan, "planned": {"action": "join", "node": "n4"}})
         self.assertIn("n2 is already down", text)
 
+    def test_the_form_for_a_plan_shows_the_action_that_it_would_plan(self):
+        self.browser.open(self.site)
+        self.browser.run("""
+            Promise.all([import('/js/dom.js'), import('/js/pages/changes.js')]).then(([{patch}, {changes}]) => {
+              const into = document.createElement('div'), view = {state: {}, may: () => true};
+              window.offered = [[], ['n4'], []].map(waiting => {
+                const change = {waiting, advice: [], members: [{name: 'n1', state: 'alive'}]};
+                patch(into, changes.draw({overview: {move: null}, change}, view).flat(Infinity).filter(Boolean));
+                return [...into.querySelectorAll('select')].map(select => select.value).join(' ');
+              });
+            })""")
+        self.browser.wait("window.offered")
+        self.assertEqual(self.browser.run("return window.offered"), ["leave n1", "join n4", "leave n1"])
+
     def test_three_siblings_are_three(self):
         browser = self.browser
         with self.cluster.store(0) as store:
             for value in (b"tea", b"milk", b"honey"):
                 store.put(PutRequest(table="default", key=b"three", value=value))
         browser.open(self.site)
-        browser.run("location.hash = 'ticket=%s'" % self.ticket())
-        browser.until("The cluster is healthy", "h1")
+        self.paste_ticket()
         browser.open(self.site + "#/keys?table=default")
         browser.until("Look up")
         browser.type("input[name=key]", "three" + ENTER)
-        browser.until("3 siblings")
+        self.looked_up("3 siblings")
         browser.until("Ashlar keeps all 3 so that no write is lost")
 
     def test_names_that_are_markup_are_shown_as_text(self):
@@ -390,6 +426,8 @@ class Changing(Browsed):
         browser.until("The cluster is healthy", "h1")
         browser.open(self.site + "#/changes")
         browser.until("n4 is waiting to join")
+        # Unless an action is chosen, the form offers to remove a node whenever the cluster does not report the newcomer.
+        browser.run("const action = document.querySelector('select[name=action]'); action.value = 'join'; action.onchange({target: action})")
         browser.click("form button.main")
         browser.until("The cluster stays available")
         # An order that gets no answer says so, and can be given again.
@@ -421,12 +459,12 @@ class Visiting(unittest.TestCase):
 
     def visit(self, *words):
         """The playground, a browser, and the link that is open in it."""
+        browser = Browser()  # It may take long to start, and the playground's load would change the cluster meanwhile.
+        self.addCleanup(browser.close)
         workspace = self.enterContext(Workspace())
         playing = self.enterContext(Playing(workspace, "--open", "--json", *words))
         playing.document()
         link = playing.document()["console"]
-        browser = Browser()
-        self.addCleanup(browser.close)
         browser.open(link)
         return playing, browser, link
 
@@ -451,14 +489,15 @@ class Visiting(unittest.TestCase):
             ends = browser.run("return [...document.querySelectorAll('nav a')].map(tab => tab.getBoundingClientRect().right)")
             self.assertEqual((len(ends), max(ends) <= width - 3), (8, True), ends)
         browser.size(1280, 900)
-        self.assertIn("% of the capacity of 3 nodes", browser.text(".wall"))
-        # Without an answer of the playground a click is answered, too.
-        browser.run("""
+        browser.until("% of the capacity of 3 nodes", ".wall")
+        # Without an answer of the playground a click is answered, too. The page says so for ten seconds only.
+        said = browser.run("""
             const ask = window.fetch;
             window.fetch = (url, asked) => (asked?.method === 'POST' ? new Promise(() => {}) : ask(url, asked));
             document.querySelector('.orders button:last-child').click();
-            window.fetch = ask""")
-        browser.until("Killing n", ".lead")
+            window.fetch = ask;
+            return document.querySelector('.lead').innerText""")
+        self.assertIn("Killing n", said)
         # Before the page has heard of the first click.
         browser.run("for (let i = 0; i < 2; ++i) document.querySelector('#stone-n2').dispatchEvent(new MouseEvent('click', {detail: 1}))")
         browser.until("n2 is down. The other nodes keep serving requests")
@@ -474,7 +513,7 @@ class Visiting(unittest.TestCase):
         browser.until("3 nodes serving", "h1")
         browser.open(link.replace("playground", "keys"))
         browser.until("Look up")
-        self.assertEqual([line for line in browser.errors() if "status of 503" not in line], [])
+        self.assertEqual(browser.errors(), [])
         code, out, words = playing.end()
         self.assertEqual(code, 0, out + words)
 

@@ -15,6 +15,7 @@ import unittest
 from browser import Browser, is_installed
 from cases_console import SHOTS
 from cases_rights import WithUsers
+from certificates import SLOW_HANDSHAKES
 from harness import PATIENCE_S
 
 LONG = "spiffe-like-name-of-a-service-" + "x" * 30
@@ -24,21 +25,42 @@ class Tunnel(socketserver.ThreadingTCPServer):
     """Shows a client's certificate for the browser, which would need a store of its own for it."""
 
     daemon_threads = True
+    request_queue_size = 64
 
     def __init__(self, port, tls):
         class Relay(socketserver.BaseRequestHandler):
+            unanswered = b""  # what the browser has sent; None once the node has responded or the browser has gone
+
             def handle(self):
-                with contextlib.suppress(OSError), tls.wrap_socket(socket.create_connection(("127.0.0.1", port)), server_hostname="127.0.0.1") as node:
-                    node.settimeout(0.05)  # what is readable may be no more than a message of TLS itself
-                    while True:
-                        for end in [node] if node.pending() else select.select([node, self.request], [], [])[0]:
-                            try:
-                                piece = end.recv(65536)
-                            except (TimeoutError, ssl.SSLWantReadError):
-                                continue
-                            if not piece:
-                                return
-                            (self.request if end is node else node).sendall(piece)
+                """The HTTP port allows five seconds for a handshake and a request, whatever the settings are. If a busy machine needs
+                longer, the request is sent again, because a page that loses one of its scripts stays empty."""
+                end = time.monotonic() + PATIENCE_S
+                while self.unanswered is not None and time.monotonic() < end:
+                    try:
+                        plain = socket.create_connection(("127.0.0.1", port))
+                    except OSError:
+                        return
+                    with contextlib.suppress(OSError), tls.wrap_socket(plain, server_hostname="127.0.0.1") as node:
+                        node.sendall(self.unanswered)
+                        self.relay(node)
+                    time.sleep(0.05)
+
+            def relay(self, node):
+                node.settimeout(0.05)  # what is readable may be no more than a message of TLS itself
+                while True:
+                    for end in [node] if node.pending() else select.select([node, self.request], [], [])[0]:
+                        try:
+                            piece = end.recv(65536)
+                        except (TimeoutError, ssl.SSLWantReadError):
+                            continue
+                        except OSError:
+                            piece = b""
+                        if self.unanswered is not None:
+                            is_over = piece if end is node else not piece
+                            self.unanswered = None if is_over else self.unanswered + piece
+                        if not piece:
+                            return
+                        (self.request if end is node else node).sendall(piece)
 
         super().__init__(("127.0.0.1", 0), Relay)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -80,7 +102,7 @@ class InABrowser(WithTickets):
         self.browser.size(1400, 900)
 
     def test_the_page_follows_a_cluster_from_open_to_closed(self):
-        self.one_node("auditor", "report", "shop", "thief", limits__handshake_timeout="1 h")
+        self.one_node("auditor", "report", "shop", "thief", **SLOW_HANDSHAKES)
         site = self.browse("auditor")
         browser = self.browser
         browser.open(site)
@@ -95,6 +117,7 @@ class InABrowser(WithTickets):
             self.does("admin", line)
         self.run_as("report", "get k")
         browser.until("report", "#unnamed")
+        browser.until("Serial number", "#revoked")  # This is the last change, and it comes in another response than the line above.
         browser.until("1 of 2 tables is restricted. The cluster is not restricted", ".lead")
         self.assertEqual(self.rows("users"), [["<i>" + LONG, "–", "carts", "–"], ["admin", "admin", "–", "–"],
                                               ["auditor", "status", "–", "–"], ["shop", "–", "carts", "carts"]])
@@ -114,10 +137,10 @@ class InABrowser(WithTickets):
         browser.until("The cluster is restricted: status, backups and changes require a grant. All tables are restricted, including new ones.",
                       ".lead")
         browser.until("None since", "#unnamed")
-        self.assertEqual([line for line in browser.errors() if "status of 429" not in line], [])
+        self.assertEqual(browser.errors(), [])
 
     def test_a_tab_with_a_revoked_ticket_says_why_its_figures_are_old(self):
-        self.one_node("ann", limits__handshake_timeout="1 h")  # The page stays empty if a starved tunnel loses one of its scripts.
+        self.one_node("ann", **SLOW_HANDSHAKES)
         site = self.browse("admin")
         self.browser.open(site + "#ticket=" + self.ticket_of("ann"))
         self.does("admin", "cert revoke ann")
@@ -140,7 +163,7 @@ class Tickets(WithTickets):
             time.sleep(0.1)
 
     def test_have_the_rights_of_their_user_at_each_use_and_die_with_a_revocation(self):
-        self.one_node("auditor", "ann")
+        self.one_node("auditor", "ann", **SLOW_HANDSHAKES)
         for line in ("cluster grant admin admin", "cluster grant auditor status", "cluster grant ann status", "put cup tea",
                      "cluster alter --restricted --tables-restricted"):
             self.does("admin", line)
