@@ -1,7 +1,9 @@
 """Who a node is: an older copy of its data directory, a clone that runs beside it, names of nodes that are gone."""
 
+import ctypes
 import os
 import shutil
+import struct
 import time
 import unittest
 
@@ -27,6 +29,17 @@ def copy_of_running(cluster, number, path):
         return shutil.copytree(cluster.daemons[number].data, path)
     finally:
         cluster.resume(number)
+
+
+def backdate(data, seconds):
+    """Makes the data directory of a cleanly stopped node look as if it had been copied that long ago."""
+    with open(os.path.join(data, "watermark"), "r+b") as file:
+        body = file.read()[:-8]
+        body = body[:-8] + struct.pack("<q", struct.unpack("<q", body[-8:])[0] - seconds * 10**6)
+        checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+        checksum.restype = ctypes.c_uint64
+        file.seek(0)
+        file.write(body + struct.pack("<Q", checksum(body, ctypes.c_size_t(len(body)))))
 
 
 def keys_of(name, count):
@@ -138,6 +151,33 @@ class OlderCopy(unittest.TestCase):
         self.assertIn("outdated copy", refusal.exception.detail)
         self.cluster.terminate(2)
         self.refused()
+
+    def test_an_old_copy_that_starts_first_after_an_outage_stays_out_until_it_is_accepted(self):
+        put(self.cluster, 2, [b"key"])
+        # Its next start is answered, so that the watermark ends with its time.
+        self.cluster.terminate(2)
+        self.cluster.restart(2)
+        self.cluster.wait_settled()
+        self.back_up()
+        backdate(self.backup, 3600)
+        self.cluster.restart(2)
+        self.cluster.wait_settled()
+        for number in (2, 1, 0):
+            self.cluster.terminate(number)
+        self.restore()
+        self.cluster.restart(2)
+        self.cluster.restart(0)
+        wait_until("it stops serving", lambda: "has stopped serving" in (self.cluster.status(2).problem or ""))
+        wait_until("the mark", lambda: os.path.exists(os.path.join(self.data, "watermark.outdated")))
+        self.cluster.terminate(0)
+        self.cluster.terminate(2)
+        self.refused()
+        os.remove(os.path.join(self.data, "watermark.outdated"))
+        for number in range(3):
+            self.cluster.restart(number)
+        self.cluster.wait_settled()
+        with self.cluster.store(2) as store:
+            self.assertEqual(lost(store, [b"key"], ALL), [])
 
     def test_on_another_machine_under_another_name_it_is_refused(self):
         self.back_up()

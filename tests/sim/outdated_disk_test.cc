@@ -159,17 +159,62 @@ TEST(QuietReplica, BringsNoPurgedKeyBackAfterAPowerFailure) {
     EXPECT_EQ(stage.trouble(), "");
 }
 
-TEST(QuietReplica, IsReportedAndDoesNotCountForReadsIfItStartsFirstAfterAPowerFailure) {
+class StartsFirstAfterAPowerFailure : public testing::TestWithParam<int> {};
+
+TEST_P(StartsFirstAfterAPowerFailure, AndBringsNoPurgedKeyBack) {
     DiskStage stage;
+    const NodeId before = stage.victim().node_id();
     stage.purge_after_an_image();
-    stage.stop_anti_entropy();
     stage.victim().roll_back();
     cut_the_power_of_all_others(stage);
-    stage.victim().start();
-    start_all_others(stage);
-    EXPECT_TRUE(stage.victim_reports_an_outdated_copy());
+    stage.wait(seconds(3600));
+    for (int start = 0; start < GetParam(); ++start) {
+        if (start != 0) stage.victim().crash(Loss::everything);
+        stage.victim().start();
+        stage.wait(seconds(5));
+        ASSERT_TRUE(stage.victim().up());
+    }
+    // One member is enough to stop it.
+    stage.at(0).start();
+    ASSERT_TRUE(stage.victim_reports_an_outdated_copy());
+    EXPECT_FALSE(stage.victim().node()->facts().serves_requests);
+
+    // It stays out after a restart, although that member has noted its new lease and is down again.
     stage.wait(seconds(1));
+    stage.at(0).crash(Loss::everything);
+    stage.victim().crash(Loss::everything);
+    stage.victim().start();
+    stage.wait(seconds(5));
+    EXPECT_FALSE(stage.victim().up());
+
+    stage.start_all();
+    stage.wait(seconds(15));
+    EXPECT_NE(stage.victim().node_id(), before);
+    EXPECT_EQ(stage.get(), Values{});
+    EXPECT_EQ(stage.trouble(), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(Starts, StartsFirstAfterAPowerFailure, testing::Values(1, 3));
+
+TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
+    DiskStage stage;
+    const NodeId before = stage.victim().node_id();
+    stage.put(0, "tea");
+    stage.wait(seconds(1));
+    stage.victim().keep_image();
+    stage.victim().crash(Loss::nothing);
+    stage.victim().start();
+    stage.wait(seconds(2));
+    cut_the_power_of_all_others(stage);
+    stage.victim().roll_back();
+    stage.wait(seconds(3600));
+    stage.stop_anti_entropy();
+    start_all_others(stage);
+    stage.victim().start();
+    ASSERT_TRUE(stage.victim_reports_an_outdated_copy());
+    EXPECT_TRUE(stage.victim().node()->facts().serves_requests);
     EXPECT_GT(stage.victim().gaps_milli(), 0u);
+    EXPECT_EQ(stage.victim().node_id(), before);
 }
 
 TEST(OneFolder, AnOutdatedEngineErasesNoValue) {

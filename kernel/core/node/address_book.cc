@@ -24,7 +24,8 @@ bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const w
         known->heartbeat = members_.heartbeat(from.node);
     }
     turn.effects.send(port::Peer{from.node, asker->background_at}, port::Channel::background,
-                      remembered(changes_.state(), known ? &*known : nullptr, *asker, members_.self()));
+                      remembered(changes_.state(), known ? &*known : nullptr, *asker, members_.self(),
+                                 note_age(from.node, turn.now.wall)));
     return true;
 }
 
@@ -67,8 +68,9 @@ void AddressBook::tell_noted(const port::Turn& turn) const {
             turn.effects.send(members_.peer(noted.node, port::Channel::background), port::Channel::background, message);
         };
         if (entry->incarnation != noted.life) tell(wire::GossipDigest{{wire::RosterMark{noted.node, noted.life, 0}}});
-        if (entry->counters != noted.counters && entry->protocol_max >= protocol_of_noted_leases)
-            tell(noted_lease(noted));
+        const bool differs = entry->counters != noted.counters || entry->incarnation < noted.life;
+        if (differs && entry->protocol_max >= protocol_of_noted_leases)
+            tell(noted_lease(noted, note_age(noted.node, turn.now.wall)));
     }
 }
 
@@ -81,6 +83,9 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
     looked_in_ = ring.epoch;
     tell_noted(turn);
     std::vector<ledger::Address> now = known(ring);
+    for (const ledger::Address& address : now)
+        if (const wire::RosterEntry* entry = members_.entry(address.node); entry && entry->incarnation == address.life)
+            heard_.insert(address.node);
     const bool all_read_records =
         !now.empty() && now.size() + 1 >= ring.members.size() &&
         std::ranges::all_of(now, [](const auto& a) { return a.protocol >= ledger::protocol_of_request_records; }) &&

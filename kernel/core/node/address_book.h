@@ -6,20 +6,22 @@
 // new leases. Incarnations and protocols are noted once every member can read such a ledger. Loop only.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
 #include "ashlar/ring.h"
 #include "ledger/changes.h"
 #include "member/members.h"
+#include "node/remembered_identity.h"
 #include "port/limits.h"
 
 namespace ashlar::node {
 
 class AddressBook {
 public:
-    AddressBook(ledger::Changes& changes, member::Members& members, const port::Limits& limits)
-        : changes_(changes), members_(members), lease_interval_{limits.tombstone_grace.us / 6} {}
+    AddressBook(ledger::Changes& changes, member::Members& members, const port::Limits& limits, const LastRun& last_run)
+        : changes_(changes), members_(members), last_run_(last_run), lease_interval_{limits.tombstone_grace.us / 6} {}
 
     /// The addresses to gossip with first: the configured seeds and those remembered here.
     static std::vector<std::string> seeds(std::vector<std::string> configured, const ledger::State& state);
@@ -32,9 +34,14 @@ public:
 private:
     std::vector<ledger::Address> known(const Ring& ring) const;
     void tell_noted(const port::Turn& turn) const;
+    Duration note_age(NodeId node, WallTime now) const {
+        return heard_.contains(node) ? Duration{0} : last_run_.note_age(now);
+    }
 
     ledger::Changes& changes_;
     member::Members& members_;
+    const LastRun last_run_;
+    std::set<NodeId> heard_;                       ///< The members whose notes are from this run.
     std::uint64_t looked_at_ = ~std::uint64_t{0};  ///< Members::changes() then
     Epoch looked_in_;
     const Duration lease_interval_;

@@ -106,7 +106,8 @@ struct Node::Components {
     balance::RingMover ring_mover;
     balance::LoadSurvey load_survey;
     SavedHashTrees saved_trees;
-    WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, works, *parts.log};
+    WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, older_copy.unanswered_start(), works,
+                               *parts.log};
     WallTime wall{0};  ///< of the present step
     feed::Feed feed;
     Meter::Counter &background_pressure, &quiet_read_p99, &quiet_write_p99;
@@ -148,9 +149,8 @@ private:
         bool each_turn = false;  ///< acts on what requests have just left; the others do so within `timers_rest`
     };
     static const Timer timers[];
-    // Not inlined: tests/bench/instructions leaves them out by their names, since they cost by time, not by request.
-    [[gnu::noinline]] void pump_resting(const Timer& timer, const port::Turn& turn);
-    [[gnu::noinline]] Instant due_of_resting() const;
+    void pump_resting(const Timer& timer, const port::Turn& turn);
+    Instant due_of_resting() const;
     consensus::Parts consensus_parts();
     request::SerialParts serial_parts();
     /// The edit, refused where some member could not read its outcome.

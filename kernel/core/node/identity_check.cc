@@ -11,8 +11,10 @@
 
 namespace ashlar::node {
 
-IdentityCheck::IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds)
-    : state_(state), self_(std::move(self)) {
+IdentityCheck::IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
+                             const LastRun& last_run, WallTime now)
+    : state_(state), self_(std::move(self)), last_run_(last_run), note_age_(last_run.note_age(now)) {
+    if (last_run_.unanswered.life != state.known_life()) last_run_.unanswered = {};
     self_.incarnation = no_incarnation;
     self_.heartbeat = 1;
     self_.epoch = state.agreed.epoch();  // a node without one looks as if it had never been in a ring
@@ -48,7 +50,7 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     const auto* delta = std::get_if<wire::GossipDelta>(&message);
     if (delta == nullptr || !speaks_as_itself(from.node, proven_name)) return {};
     if (const wire::RosterEntry* asker = asks_for_its_past(from, message); asker != nullptr && from.node != self_.node)
-        return {Letter{asker->background_at, remembered(state_, nullptr, *asker, self_)}};
+        return {Letter{asker->background_at, remembered(state_, nullptr, *asker, self_, note_age_)}};
     const bool by_itself = from.node == self_.node;
     if (announces_) {
         for (const wire::RosterEntry& entry : delta->entries)
@@ -172,6 +174,7 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     out.is_answered = !memories_.empty();
     out.wall = std::min(own_showed_, others_show_);
     out.epoch = epoch_;
+    out.last_run = last_run_;
     const Finding found = finding();
     const Memory* memory = latest();
     if (lives_elsewhere()) {
@@ -180,16 +183,14 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     }
     out.latest = memory == nullptr ? 0 : memory->entry.incarnation;
     out.is_confirmed = found == Finding::same || found == Finding::elsewhere;
-    for (const auto& [node, noted] : memories_)
-        if (noted.entry.incarnation == out.known && noted.entry.counters > out.lease)
-            out.lost_lease = std::max(out.lost_lease, noted.entry.counters);
-    const auto knows_more = [&out](const auto& one) {
-        const wire::RosterEntry& noted = one.second.entry;
-        if (noted.incarnation == out.known) return noted.counters > out.lease;
-        return noted.incarnation > out.known && noted.incarnation - out.known <= member::life_leap_max;
-    };
-    out.is_outvoted = !memories_.empty() && 2 * memories_.size() >= state_.agreed.members().size() &&
-                      std::ranges::all_of(memories_, knows_more);
+    for (const auto& [node, noted] : memories_) {
+        const wire::RosterEntry& seen = noted.entry;
+        const bool is_lost_lease = seen.incarnation == out.known && out.lacks_lease(seen.counters);
+        const bool is_lost_life = seen.incarnation > out.known && seen.incarnation - out.known <= member::life_leap_max;
+        if (is_lost_lease) out.lost_lease = std::max(out.lost_lease, seen.counters);
+        if (is_lost_lease || is_lost_life)
+            out.evidence_age = std::min(out.evidence_age.value_or(evidence_age_of(seen)), evidence_age_of(seen));
+    }
     if (found != Finding::older) return out;
     const wire::RosterEntry& entry = memory->entry;
     const std::uint32_t life = state_.known_life();

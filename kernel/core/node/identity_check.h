@@ -42,7 +42,8 @@ public:
 
     /// `self`: this node's roster entry; `seeds`: addresses beside those in its ledger. A node that is alone, or not in
     /// its ring, has nobody to ask.
-    IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds);
+    IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
+                  const LastRun& last_run = {}, WallTime now = WallTime{0});
 
     std::vector<Letter> pump(Instant now);
     /// The messages to send in response. `proven_name`: see port::Heard.
@@ -80,6 +81,8 @@ private:
 
     const ledger::State& state_;
     wire::RosterEntry self_;
+    LastRun last_run_;
+    const Duration note_age_;
     std::vector<std::string> addresses_;
     std::map<NodeId, Memory> memories_;
     std::string double_at_;  ///< where another process with this identity answered itself

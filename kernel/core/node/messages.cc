@@ -77,7 +77,7 @@ void Node::Components::hear(const port::Turn& turn, const port::Heard& heard) {
     const auto gossip = [&] { (void)members.hear(turn, sender, message); };
     const auto check_and_gossip = [&] {
         const bool was_known = older_copy.is_found();
-        if (!older_copy.hear(*catalogue.ring(), sender, message, members.self().node)) gossip();
+        if (!older_copy.hear(*catalogue.ring(), sender, message, members.self().node, turn.now.wall)) gossip();
         if (older_copy.is_found() && !was_known) feed.forget_logs();
     };
     const auto round = [&](const auto& m) { anti_entropy.hear(turn, from, m); };

@@ -100,7 +100,11 @@ void Node::step(const Now& now, const port::Event& event, port::Effects& effects
     port::Turn turn{told, effects, components.stall};
     if (const std::uint32_t life = components.members.newer_incarnation(); life != 0)
         components.quarantine.stand_as_copy(life);
-    if (components.older_copy.is_proven()) components.quarantine.stand(components.older_copy.refusal());
+    if (components.older_copy.is_proven() && !components.quarantine.stands()) {
+        components.quarantine.stand(components.older_copy.refusal());
+        // The members forget the evidence once they hear the present lease, so the next start could not ask for it.
+        components.watermarks.mark_outdated(turn);
+    }
     if (components.quarantine.stands()) return components.quarantine.step(turn, event);
     if (!components.begun) {
         components.begun = true;

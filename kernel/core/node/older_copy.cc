@@ -2,38 +2,37 @@
 
 #include <algorithm>
 
-#include "kit/text.h"
 #include "member/roster.h"
 
 namespace ashlar::node {
 
-OlderCopy::OlderCopy(const RememberedIdentity& past, std::uint32_t life, const request::DotCounters& dots,
-                     tables::MissingRanges& missing, Log& log)
-    : known_(past.known),
+OlderCopy::OlderCopy(const RememberedIdentity& past, const ledger::State& state, std::uint32_t life,
+                     const request::DotCounters& dots, Duration tombstone_grace, tables::MissingRanges& missing,
+                     Log& log)
+    : past_(past),
       life_(life),
-      is_confirmed_(past.is_confirmed),
       dots_(dots),
-      old_lease_(past.lease),
       first_lease_(dots.leased()),
+      tombstone_grace_(tombstone_grace),
       missing_(missing),
-      log_(log) {
-    if (!past.is_older()) return;
-    lost_ = std::max(past.latest, known_);
-    lost_lease_ = past.lost_lease;
-    gap_ = Gap::open;  // recorded at the start (first_start.h)
+      log_(log),
+      unanswered_(past.unanswered_start(state)) {
+    if (past.is_older()) gap_ = Gap::open;  // recorded at the start (first_start.h)
 }
 
-bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self) {
-    if (const auto* delta = std::get_if<wire::GossipDelta>(&message)) return hear_lease(ring, from.node, *delta, self);
+bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self,
+                     WallTime now) {
+    if (from.node == self) return false;
+    if (unanswered_.life != 0) note_return(ring, from.node);
+    if (const auto* delta = std::get_if<wire::GossipDelta>(&message))
+        return hear_entry(ring, from.node, *delta, self, now);
     const auto* digest = std::get_if<wire::GossipDigest>(&message);
-    if (digest == nullptr || from.node == self) return false;
+    if (digest == nullptr) return false;
     const bool is_told = digest->marks.size() == 1 && digest->marks.front().node == self;
-    if (known_ == 0 || gap_ != Gap::none || ring.member(from.node) == nullptr) return is_told;
+    if (past_.known == 0 || gap_ != Gap::none || ring.member(from.node) == nullptr) return is_told;
     const auto consider = [&](const auto& mark) {
-        if (mark.node != self || mark.incarnation <= known_ || mark.incarnation == life_) return;
-        // If a running member reports a later incarnation than the present one, member/duplicate_node.cc handles it.
-        const bool may_be = mark.incarnation < life_ || (!is_confirmed_ && mark.heartbeat == 0);
-        if (may_be && mark.incarnation - known_ <= member::life_leap_max) lost_ = std::max(lost_, mark.incarnation);
+        if (mark.node == self && is_lost_life(mark.incarnation, mark.heartbeat == 0))
+            past_.latest = std::max(past_.latest, mark.incarnation);
     };
     for (const wire::RosterMark& mark : digest->marks) consider(mark);
     const auto own = std::ranges::lower_bound(digest->heartbeats, self, {}, &wire::HeartbeatMark::node);
@@ -41,24 +40,43 @@ bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Mes
     return is_told;
 }
 
-bool OlderCopy::hear_lease(const Ring& ring, NodeId from, const wire::GossipDelta& delta, NodeId self) {
+/// If a running member reports a later incarnation than the present one, member/duplicate_node.cc handles it.
+bool OlderCopy::is_lost_life(std::uint32_t life, bool is_note) const {
+    if (life <= past_.known || life == life_ || life - past_.known > member::life_leap_max) return false;
+    return life < life_ || (!past_.is_confirmed && is_note);
+}
+
+void OlderCopy::note_return(const Ring& ring, NodeId from) {
+    if (ring.member(from) != nullptr) returned_.insert(from);
+    if (returned_.size() * 2 + 1 >= ring.members.size() && !is_found()) unanswered_ = {};
+}
+
+bool OlderCopy::hear_entry(const Ring& ring, NodeId from, const wire::GossipDelta& delta, NodeId self, WallTime now) {
     const auto own = std::ranges::find(delta.entries, self, &wire::RosterEntry::node);
-    if (own == delta.entries.end() || from == self) return false;
+    if (own == delta.entries.end()) return false;
     const bool is_note = own->heartbeat == 0;
-    // A node that no member answered at its start continues in the incarnation `known_`, with leases of its own.
-    const bool is_of_this_run = life_ == known_ && first_lease_ <= own->counters && own->counters <= dots_.leased();
-    const bool is_lost = known_ != 0 && own->incarnation == known_ && own->counters > old_lease_ && !is_of_this_run;
-    if (is_lost && ring.member(from) != nullptr) {
-        lost_ = std::max(lost_, known_);
-        lost_lease_ = std::max(lost_lease_, own->counters);
-        if (!is_note && !is_confirmed_) witnesses_.insert(from);
-        is_proven_ = !witnesses_.empty() && witnesses_.size() * 2 + 1 >= ring.members.size();
+    const bool is_told = is_note && delta.entries.size() == 1;
+    if (past_.known == 0 || ring.member(from) == nullptr) return is_told;
+    // A node that no member answered at its start continues in the same incarnation, with leases of its own.
+    const bool is_of_this_run =
+        life_ == past_.known && first_lease_ <= own->counters && own->counters <= dots_.leased();
+    if (own->incarnation == past_.known && past_.lacks_lease(own->counters) && !is_of_this_run) {
+        past_.lost_lease = std::max(past_.lost_lease, own->counters);
+        if (!is_note && !past_.is_confirmed) witnesses_.insert(from);
+    } else if (is_note && is_lost_life(own->incarnation, true)) {
+        past_.latest = std::max(past_.latest, own->incarnation);
+    } else {
+        return is_told;
     }
-    return is_note && delta.entries.size() == 1;
+    // If the members have confirmed this disk, the evidence comes from a clone that has run since.
+    const bool is_too_old =
+        !past_.is_confirmed && past_.may_lack_purged_tombstones(evidence_age_of(*own), now, tombstone_grace_);
+    is_proven_ = is_proven_ || is_too_old || (!witnesses_.empty() && witnesses_.size() * 2 + 1 >= ring.members.size());
+    return is_told;
 }
 
 void OlderCopy::pump(const port::Turn& turn) {
-    if (lost_ == 0 || gap_ != Gap::none) return;
+    if (!is_found() || gap_ != Gap::none) return;
     gap_ = Gap::opening;
     missing_.forget(
         turn, {TokenRange{}},
@@ -66,17 +84,11 @@ void OlderCopy::pump(const port::Turn& turn) {
             gap_ = outcome ? Gap::open : Gap::none;
             if (outcome) log_.write(LogLevel::warn, problem());
         },
-        ledger::incarnation_of(lost_));
+        ledger::incarnation_of(std::max(past_.latest, past_.known)));
 }
 
 std::string OlderCopy::problem() const {
-    if (lost_ == 0 || (gap_ == Gap::open && !missing_.any())) return {};
-    if (lost_ == known_) return older_but_serving_words(lease_text(lost_lease_, known_), std::to_string(old_lease_));
-    return older_but_serving_words("incarnation " + incarnation_text(lost_), "incarnation " + incarnation_text(known_));
-}
-
-std::string OlderCopy::refusal() const {
-    return older_copy_words(lease_text(lost_lease_, known_), std::to_string(old_lease_));
+    return !is_found() || is_proven_ || (gap_ == Gap::open && !missing_.any()) ? std::string() : past_.warning();
 }
 
 }  // namespace ashlar::node

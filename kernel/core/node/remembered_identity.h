@@ -1,19 +1,40 @@
 // What other members remember of a node. By this it knows at its start whether its disk is an older copy.
 //
-// What a member heard while it ran is proof. What it only has in its ledger is none, since all members may have been
-// restored from copies. Then it only tells which actors are used up.
+// What a member heard while it ran is proof. What it only has in its ledger, a note, is none, since all members may
+// have been restored from copies. A note tells which actors are used up. It keeps the node out only if the member's
+// own data is so much newer than the copy that tombstones may have been purged in between.
 //
 // The question is a frame without an incarnation, with a roster entry that says where to answer (identity_check.h).
 // Members answer with the node's entry from their roster or ledger, even while they start. Every release answers, since
 // a node that sends under an outdated incarnation is told the latest one. Pure.
 #pragma once
 
+#include <algorithm>
+#include <optional>
 #include <string>
 
 #include "ledger/ledger.h"
 #include "wire/message.h"
 
 namespace ashlar::node {
+
+/// A start that no member answered. The node may be running on an outdated copy, and keeps what it needs to find that
+/// out across further starts, until members have returned.
+struct UnansweredStart {
+    std::uint32_t life = 0;         ///< The incarnation in which the node continued, or 0 if there is no such start.
+    WallTime ran_until{0};          ///< LastRun::until before that start.
+    std::uint64_t lease = 0;        ///< The counter lease before that start.
+    std::uint64_t first_lease = 0;  ///< The lease that it took. The disk has never had one between the two.
+};
+
+/// What the watermark (watermark.h) says about the time before this start.
+struct LastRun {
+    WallTime until{0};  ///< The node was still running at this time. It is 0 if there is no watermark.
+    UnansweredStart unanswered{};
+
+    /// The age of the notes from that run, or 0 if it is unknown.
+    Duration note_age(WallTime now) const { return Duration{until.us <= 0 || now <= until ? 0 : now.us - until.us}; }
+};
 
 /// The result of that question.
 struct RememberedIdentity {
@@ -29,11 +50,25 @@ struct RememberedIdentity {
     Epoch epoch{};                 ///< the latest that any member had
     std::uint64_t lease = 0;       ///< the counter lease that the disk had before this start
     std::uint64_t lost_lease = 0;  ///< a higher lease that a member has noted for the incarnation `known`; 0: none
-    /// All members that answered know more of this node than the disk does, and they are most of the other members.
-    bool is_outvoted = false;
+    /// The age of the most recent evidence that the disk is outdated.
+    std::optional<Duration> evidence_age{};
+    LastRun last_run{};
+
     /// Some members know an incarnation or a lease that this disk does not: it is an older copy, or their notes are
     /// wrong.
     bool is_older() const { return known != 0 && (latest > known || lost_lease != 0); }
+    /// Whether the disk has never had this lease of the incarnation `known`.
+    bool lacks_lease(std::uint64_t noted) const;
+    /// Whether a member whose evidence has this `age` may have purged tombstones that this disk lacks.
+    bool may_lack_purged_tombstones(Duration age, WallTime now, Duration tombstone_grace) const;
+    /// Fails with conflict if that is true of a member that has answered.
+    Result<void> check_age(WallTime now, Duration tombstone_grace) const;
+    /// What to keep in the watermark after this start, which has left the node metadata in `state`.
+    UnansweredStart unanswered_start(const ledger::State& state) const;
+    /// Tells an operator that the node runs although is_older().
+    std::string warning() const;
+    /// Tells an operator that a running node has stopped serving because is_older().
+    std::string refusal() const;
 };
 
 /// The incarnation in a frame that asks for the past.
@@ -42,20 +77,23 @@ inline constexpr std::uint32_t no_incarnation = 0;
 /// The roster entry of a node that asks for its past; nullptr: the message is no such question.
 const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire::Message& message);
 /// The answer. `known`: the roster's entry of the asking node, if any. An entry that only the ledger knows has
-/// heartbeat 0. If nothing is known, the node's own entry is returned. `self` is added for its clock.
+/// heartbeat 0, and `note_age` in the field convergence_age, which every protocol has. If nothing is known, the node's
+/// own entry is returned. `self` is added for its clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
-                         const wire::RosterEntry& self);
+                         const wire::RosterEntry& self, Duration note_age);
 /// From this protocol on, a running node understands noted_lease().
 inline constexpr std::uint8_t protocol_of_noted_leases = 15;
 /// Tells a member the incarnation and the lease that this node's ledger has for it, as an entry with heartbeat 0.
-wire::Message noted_lease(const ledger::Address& noted);
+wire::Message noted_lease(const ledger::Address& noted, Duration note_age);
+/// How long ago a member last could have learned what this entry says.
+inline Duration evidence_age_of(const wire::RosterEntry& entry) {
+    return entry.heartbeat == 0 ? std::max(entry.convergence_age, Duration{0}) : Duration{0};
+}
 /// "2.5": start 5 of incarnation 2.
 std::string incarnation_text(std::uint32_t life);
 /// Tells an operator that the data directory is an older copy, what others remember, what the disk knows, and what to
 /// do.
 std::string older_copy_words(View remembered, View known);
-/// The same if it could not be proven at the start, and the node runs.
-std::string older_but_serving_words(View remembered, View known);
 /// "versions up to 1048600 of incarnation 2.5"
 std::string lease_text(std::uint64_t lease, std::uint32_t life);
 /// Whether this ledger has noted the latest incarnation of every other member. True once all can read such a ledger.

@@ -19,7 +19,7 @@ const Node::Components::Timer Node::Components::timers[] = {
     {[](Components& at, const port::Turn& turn) { at.dots.keep_ahead(turn); }, nullptr, false, true},
     {[](Components& at, const port::Turn& turn) {
          at.dots.renew_after_writes(turn, at.engine.applied(), at.parts.limits.tombstone_grace);
-         at.watermarks.pump(turn);
+         at.watermarks.pump(turn, at.parts.limits.tombstone_grace);
      },
      nullptr, false},
     {[](Components& at, const port::Turn& turn) { at.changes.pump(turn); },

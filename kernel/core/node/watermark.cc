@@ -32,7 +32,13 @@ Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
     out.varint(watermark.counter);
     out.varint(watermark.epoch.value);
     out.u8(watermark.is_final ? 1 : 0);
-    out.u64(static_cast<std::uint64_t>(watermark.written.us));
+    out.i64(watermark.written.us);
+    if (const UnansweredStart& start = watermark.unanswered; start.life != 0) {
+        out.u32(start.life);
+        out.i64(start.ran_until.us);
+        out.varint(start.lease);
+        out.varint(start.first_lease);
+    }
     out.u64(kit::checksum(bytes));
     const std::string temporary = watermark_name + ".new";
     if (auto written = base::write_whole_file(disk, temporary, bytes); !written) return written;
@@ -51,10 +57,15 @@ Result<std::optional<Watermark>> read_watermark(Disk& disk) {
     if (kit::load<std::uint64_t>(body.data() + body.size()) != kit::checksum(body)) return none;
     kit::Reader in(body);
     if (in.u64() != watermark_magic || in.u32() != watermark_format) return none;
-    const Watermark watermark{
-        NodeId{in.u64()}, std::string(in.blob()), in.varint(),  in.u32(),
-        in.varint(),      Epoch{in.varint()},     in.u8() == 1, WallTime{static_cast<std::int64_t>(in.u64())}};
+    Watermark watermark{NodeId{in.u64()}, std::string(in.blob()), in.varint(),  in.u32(),
+                        in.varint(),      Epoch{in.varint()},     in.u8() == 1, WallTime{in.i64()}};
+    if (!in.done()) watermark.unanswered = {in.u32(), WallTime{in.i64()}, in.varint(), in.varint()};
     return in.done() ? std::optional(watermark) : none;
+}
+
+bool is_marked_outdated(Disk& disk) {
+    const auto bytes = base::read_whole_file(disk, std::string(WatermarkFiles::outdated_name), watermark_bytes_max);
+    return bytes || bytes.error().code != Code::not_found;
 }
 
 bool is_ahead_of(const Watermark& watermark, const ledger::State& state) {
@@ -84,6 +95,14 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
                                   "it is older than the node's other files, so the node would reuse version numbers",
                                   mismatch_advice));
     }
+    if (!*outer && *inner && is_marked_outdated(node_files_))
+        return fail(
+            Code::conflict,
+            kit::text("the data directory is an outdated copy, as the other members told this node when it last "
+                      "ran. Starting from it could bring back deleted data. Start this node with an empty data "
+                      "directory instead; it will replace its old identity and be rebuilt from the other "
+                      "replicas. If this copy's data is needed, remove the file `",
+                      outdated_name, "` from node.data_directory to accept that risk"));
     // The outer copy is written first, so an operator has removed it in order to accept an outdated engine.
     if (!*outer) return *inner ? EngineKeeps::nothing : EngineKeeps::unproven;
     const Watermark& last = **outer;
@@ -102,20 +121,15 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
     return last.is_final && last.life == state.life() ? EngineKeeps::all : EngineKeeps::unproven;
 }
 
-Result<void> WatermarkFiles::check_age(const RememberedIdentity& past, WallTime now, Duration tombstone_grace) const {
-    if (!past.is_outvoted) return {};
+Result<LastRun> WatermarkFiles::last_run(const ledger::State& state) const {
     const auto last = read_watermark(node_files_);
     if (!last) return last.error();
-    if (!*last || now.us - tombstone_grace.us < (*last)->written.us) return {};
-    return fail(
-        Code::conflict,
-        kit::text(
-            "the data directory is an outdated copy: the other members have noted that this node ran after the "
-            "copy was taken, and the copy is older than limits.tombstone_grace. Starting from it could bring back "
-            "deleted data. Start this node with an empty data directory instead; it will replace its old identity "
-            "and be rebuilt from the other replicas. If all nodes were restored from copies and this one's data is "
-            "needed, remove the file `",
-            watermark_name, "` from node.data_directory to accept that risk"));
+    return *last && (*last)->node == state.node ? LastRun{(*last)->written, (*last)->unanswered} : LastRun{};
+}
+
+Result<void> WatermarkFiles::mark_outdated() const {
+    const auto renamed = node_files_.rename(watermark_name, std::string(outdated_name));
+    return renamed ? node_files_.sync_directory("") : renamed;
 }
 
 Result<void> WatermarkFiles::write(const Watermark& watermark) const {

@@ -30,10 +30,12 @@ struct Watermark {
     Epoch epoch;
     bool is_final = false;  ///< The node was stopping, and made no further write.
     WallTime written;
+    UnansweredStart unanswered{};
 
-    static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final,
-                        WallTime now) {
-        return {state.node, state.engine, synced, state.life(), counter, state.agreed.epoch(), is_final, now};
+    static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final, WallTime now,
+                        const UnansweredStart& unanswered = {}) {
+        return {state.node,           state.engine, synced, state.life(), counter,
+                state.agreed.epoch(), is_final,     now,    unanswered};
     }
 };
 
@@ -41,19 +43,23 @@ struct Watermark {
 class WatermarkFiles {
 public:
     static constexpr std::string_view name = "watermark";
+    static constexpr std::string_view outdated_name = "watermark.outdated";
 
     WatermarkFiles(Disk& node_files, Disk& engine_files) : node_files_(node_files), engine_files_(engine_files) {}
 
     /// Compares the watermarks with the node metadata and with a persistent engine that has just been opened. Fails
     /// with conflict if one of them is outdated, and otherwise returns what start_incarnation() may assume.
     Result<EngineKeeps> check(const ledger::State& state, const StorageEngine& engine) const;
-    /// Fails with conflict if the members' notes show that the whole directory is an outdated copy, and it is so old
-    /// that they may have purged tombstones which it lacks.
-    Result<void> check_age(const RememberedIdentity& past, WallTime now, Duration tombstone_grace) const;
+    /// Reads the copy beside the node metadata.
+    Result<LastRun> last_run(const ledger::State& state) const;
     /// Writes both copies after start_incarnation(), if the disk allows it.
-    void begin(const ledger::State& state, const StorageEngine& engine, WallTime now) const {
-        (void)write_both(Watermark::of(state, engine.synced(), state.counter_used, false, now));
+    void begin(const ledger::State& state, const StorageEngine& engine, WallTime now,
+               const RememberedIdentity& past = {}) const {
+        (void)write_both(
+            Watermark::of(state, engine.synced(), state.counter_used, false, now, past.unanswered_start(state)));
     }
+    /// Makes check() fail until an operator removes the file `outdated_name`. It needs no free space.
+    Result<void> mark_outdated() const;
     /// Replaces the copy beside the node metadata.
     Result<void> write(const Watermark& watermark) const;
     /// Replaces both copies.

@@ -1,27 +1,43 @@
 #include "node/watermark_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/work_of.h"
 
 namespace ashlar::node {
 
-void WatermarkWriter::pump(const port::Turn& turn) {
-    if (files_ == nullptr || turn.now.steady < not_before_ || engine_.synced() == written_) return;
+Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
+    return Watermark::of(changes_.state(), engine_.synced(), dots_.last(), is_final, now, unanswered_);
+}
+
+void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
+    if (files_ == nullptr || turn.now.steady < not_before_) return;
+    const bool has_writes = engine_.synced() != written_;
+    if (has_writes || idle_renewal_at_.us < 0)
+        idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);
+    if (!has_writes && turn.now.steady < idle_renewal_at_) return;
     not_before_ = port::never;
-    const Watermark watermark = Watermark::of(changes_.state(), engine_.synced(), dots_.last(), false, turn.now.wall);
+    const Watermark watermark = current(false, turn.now.wall);
     // Only the outer copy is written, so that a hung disk under engine/ cannot hold up the node metadata.
     works_.start(turn, port::WorkQueue::ledger,
                  base::work_of([files = files_, watermark] { return files->write(watermark); }),
-                 [this, synced = watermark.synced](const port::Turn& later, const Result<void>& outcome) {
+                 [this, has_writes, synced = watermark.synced](const port::Turn& later, const Result<void>& outcome) {
                      if (outcome) written_ = synced;
+                     if (outcome && !has_writes) idle_renewal_at_ = port::never;
                      not_before_ = later.now.steady + interval;
                  });
 }
 
+void WatermarkWriter::mark_outdated(const port::Turn& turn) {
+    if (files_ == nullptr) return;
+    works_.start(turn, port::WorkQueue::ledger, base::work_of([files = files_] { return files->mark_outdated(); }),
+                 [](const port::Turn&, const Result<void>&) {});
+}
+
 void WatermarkWriter::finish(const port::Turn& turn, std::function<void(const port::Turn&, bool)> then) {
     if (files_ == nullptr) return then(turn, true);
-    const Watermark watermark = Watermark::of(changes_.state(), engine_.synced(), dots_.last(), true, turn.now.wall);
+    const Watermark watermark = current(true, turn.now.wall);
     works_.start(turn, port::WorkQueue::ledger,
                  base::work_of([files = files_, watermark] { return files->write_both(watermark); }),
                  [this, then = std::move(then)](const port::Turn& later, const Result<void>& outcome) {

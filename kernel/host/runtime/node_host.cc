@@ -123,10 +123,12 @@ Result<void> NodeHost::open_engine() {
 /// Begins a new incarnation, later than any that the other members remember, and announces it.
 Result<void> NodeHost::make_node(const Start& start) {
     if (setup_.clustered) start.progress("checking this node's identity with the other nodes");
-    auto past = transports_.check_identity(ledger_.state(), clients_at_);
+    const auto last_run = watermarks_.last_run(ledger_.state());
+    if (!last_run) return last_run.error();
+    auto past = transports_.check_identity(ledger_.state(), clients_at_, *last_run, wall_now());
     if (!past) return past.error();
-    if (auto young = watermarks_.check_age(*past, wall_now(), node_limits(config_).tombstone_grace); !young)
-        return young;
+    if (auto young = past->check_age(wall_now(), node_limits(config_).tombstone_grace); !young) return young;
+    if (past->is_older()) log_.write(LogLevel::warn, past->warning());
     if (ledger_.state().agreed.members().size() == 1) past->wall = start.written;
     const node::EngineKeeps keeps = plugins_.engine_keeps();
     if (auto begun = node::start_incarnation(ledger_, engine_kept_, node::lease_block, *past); !begun)
@@ -135,7 +137,7 @@ Result<void> NodeHost::make_node(const Start& start) {
     if (keeps == node::EngineKeeps::all) {
         parts.watermarks = &watermarks_;
         // A duplicate of a running node has begun no incarnation, so its last stop still counts as clean.
-        if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now());
+        if (past->duplicate_at.empty()) watermarks_.begin(ledger_.state(), plugins_.engine(), wall_now(), *past);
     }
     parts.past = std::move(*past);
     plugins_.fill(parts);

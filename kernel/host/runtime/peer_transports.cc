@@ -7,21 +7,10 @@
 #include "node/first_start.h"
 
 namespace ashlar::host {
-namespace {
-
-std::string outdated_copy_warning(const node::RememberedIdentity& past) {
-    if (past.latest <= past.known)
-        return node::older_but_serving_words(node::lease_text(past.lost_lease, past.known), std::to_string(past.lease));
-    return node::older_but_serving_words("incarnation " + node::incarnation_text(past.latest),
-                                         "incarnation " + node::incarnation_text(past.known));
-}
-
-}  // namespace
 
 PeerTransports::PeerTransports(PeerContext shared, const Setup& setup, PortSecurity& security)
     : setup_(setup),
       security_(security),
-      log_(shared.log),
       questions_(shared.reactor, shared.handler),
       budget_(peer_limits(setup.config).all_queues_bytes) {
     if (!setup.clustered) return;
@@ -94,15 +83,15 @@ PeerSelf PeerTransports::greeting_of(const wire::RosterEntry& self, std::uint32_
 }
 
 Result<node::RememberedIdentity> PeerTransports::check_identity(const ledger::State& state,
-                                                                const std::string& clients_at) {
+                                                                const std::string& clients_at,
+                                                                const node::LastRun& last_run, WallTime now) {
     if (!link_) return node::RememberedIdentity{};
     const wire::RosterEntry self = this->self(state, clients_at);
-    inquiry_.emplace(state, self, setup_.seeds);
+    inquiry_.emplace(state, self, setup_.seeds, last_run, now);
     background_->serve(greeting_of(self, node::no_incarnation));
     questions_.ask(*inquiry_, *background_);
     auto past = inquiry_->past();
     if (past) duplicate_at_ = past->duplicate_at;
-    if (past && past->is_older()) log_.write(LogLevel::warn, outdated_copy_warning(*past));
     return past;
 }
 

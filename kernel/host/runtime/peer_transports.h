@@ -32,7 +32,8 @@ public:
     member::Rules rules() const;
     /// Asks the other members what they remember of this node, before it starts a new incarnation. Takes a moment, or
     /// seconds if no member answers. Fails as node::IdentityCheck::past() does.
-    Result<node::RememberedIdentity> check_identity(const ledger::State& state, const std::string& clients_at);
+    Result<node::RememberedIdentity> check_identity(const ledger::State& state, const std::string& clients_at,
+                                                    const node::LastRun& last_run, WallTime now);
     /// Announces the new incarnation to the other members. From here on messages go to and from the node of `loop`.
     Result<void> serve(const wire::RosterEntry& self, NodeLoop& loop);
     /// Where another process with this node's identity runs, as far as is known; empty: nowhere.
@@ -55,7 +56,6 @@ private:
 
     const Setup& setup_;
     PortSecurity& security_;
-    Log& log_;
     IdentityCheckRunner questions_;
     std::optional<node::IdentityCheck> inquiry_;
     std::string duplicate_at_;

@@ -20,10 +20,10 @@ protected:
         past_.is_answered = true;
         past_.known = past_.latest = known;
     }
-    void begin() { copy_.emplace(past_, life, dots_, gaps_, stage_.host->log()); }
+    void begin() { copy_.emplace(past_, changes_.state(), life, dots_, seconds(600), gaps_, stage_.host->log()); }
     bool hear(std::uint64_t from, std::vector<wire::RosterMark> marks) {
         const bool taken =
-            copy_->hear(ring_, wire::Sender{NodeId{from}, 1}, wire::GossipDigest{std::move(marks)}, self_);
+            copy_->hear(ring_, wire::Sender{NodeId{from}, 1}, wire::GossipDigest{std::move(marks)}, self_, WallTime{0});
         copy_->pump(turn_);
         while (!stage_.works.empty()) works_.done(turn_, stage_.run_oldest());
         return taken;
@@ -60,8 +60,8 @@ TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskOpensAGap) {
     past_.lease = 100;
     begin();
     const auto tell = [this](std::uint32_t incarnation, std::uint64_t lease) {
-        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease});
-        EXPECT_TRUE(copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_));
+        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease}, Duration{0});
+        EXPECT_TRUE(copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, WallTime{0}));
         return copy_->is_found();
     };
     EXPECT_FALSE(tell(known, 100));
@@ -69,6 +69,24 @@ TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskOpensAGap) {
     EXPECT_TRUE(tell(known, 101));
     EXPECT_NE(copy_->problem().find("versions up to 101 of incarnation 1.4"), std::string::npos) << copy_->problem();
     EXPECT_FALSE(copy_->is_proven()) << "all nodes may have been restored from copies";
+}
+
+TEST_F(OlderCopyTest, OneNoteThatIsMuchNewerThanTheCopyStopsTheNodeUnlessItsDiskWasConfirmed) {
+    past_.lease = 100;
+    past_.last_run.until = WallTime{1};
+    const auto is_stopped_by = [this](std::uint32_t incarnation, std::uint32_t note_age) {
+        begin();
+        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, 101}, seconds(note_age));
+        copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, past_.last_run.until + seconds(3600));
+        return copy_->is_proven();
+    };
+    for (const std::uint32_t incarnation : {known, lost}) {
+        EXPECT_TRUE(is_stopped_by(incarnation, 3000));
+        EXPECT_FALSE(is_stopped_by(incarnation, 3500));
+    }
+    EXPECT_FALSE(is_stopped_by(life, 0));
+    past_.is_confirmed = true;
+    EXPECT_FALSE(is_stopped_by(known, 0));
 }
 
 TEST_F(OlderCopyTest, ItNamesVersionsAboveAllThatWereNamedInTheLifeItLost) {

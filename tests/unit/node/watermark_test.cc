@@ -5,6 +5,7 @@
 
 #include "base/whole_file.h"
 #include "faulty_disk.h"
+#include "node/watermark_writer.h"
 #include "test_node.h"
 
 namespace ashlar::test {
@@ -51,16 +52,62 @@ TEST_F(Watermarks, OneFromBeforeACleanStopIsRefused) {
     expect_refusal("it is from before the node's last stop");
 }
 
-TEST_F(Watermarks, ACopyThatTheMembersHaveOutvotedIsRefusedOnlyIfItCanBeOlderThanAPurge) {
+TEST_F(Watermarks, ACopyIsRefusedOnlyIfAMemberThatKnowsMoreCanHavePurgedSince) {
     ASSERT_TRUE(files_.write_both(last_));
-    const WallTime soon{last_.written.us + seconds(599).us}, late{last_.written.us + seconds(600).us};
     node::RememberedIdentity past;
-    EXPECT_TRUE(files_.check_age(past, late, seconds(600)));
-    past.is_outvoted = true;
-    EXPECT_TRUE(files_.check_age(past, soon, seconds(600)));
-    EXPECT_FALSE(files_.check_age(past, late, seconds(600)));
+    past.last_run = *files_.last_run(state_);
+    const auto starts_after = [&](std::int64_t age) {
+        return static_cast<bool>(past.check_age(last_.written + seconds(age), seconds(600)));
+    };
+    EXPECT_TRUE(starts_after(86'400)) << "no member knows more";
+    past.evidence_age = seconds(0);
+    EXPECT_TRUE(starts_after(599));
+    EXPECT_FALSE(starts_after(600));
+    past.evidence_age = seconds(86'400 - 299);
+    EXPECT_TRUE(starts_after(86'400)) << "that member was restored too";
+    past.evidence_age = seconds(86'400 - 300);
+    EXPECT_FALSE(starts_after(86'400));
     ASSERT_TRUE(node_files_.remove("watermark"));
-    EXPECT_TRUE(files_.check_age(past, late, seconds(600)));
+    past.last_run = *files_.last_run(state_);
+    EXPECT_TRUE(starts_after(86'400));
+}
+
+TEST_F(Watermarks, AnUnansweredStartIsKept) {
+    last_.unanswered = {7, WallTime{500}, 100, 200};
+    ASSERT_TRUE(files_.write_both(last_));
+    node::RememberedIdentity past;
+    past.lease = 300;
+    past.last_run = *files_.last_run(state_);
+    EXPECT_EQ(past.last_run.unanswered.life, 7u);
+    EXPECT_EQ(past.last_run.unanswered.ran_until, WallTime{500});
+    for (const std::uint64_t lease : {100u, 200u, 300u}) EXPECT_FALSE(past.lacks_lease(lease)) << lease;
+    for (const std::uint64_t lease : {101u, 199u, 301u}) EXPECT_TRUE(past.lacks_lease(lease)) << lease;
+}
+
+TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcceptsIt) {
+    ASSERT_TRUE(files_.write_both(last_));
+    ASSERT_TRUE(files_.mark_outdated());
+    expect_refusal("remove the file `watermark.outdated`");
+    ASSERT_TRUE(node_files_.remove("watermark.outdated"));
+    EXPECT_EQ(*check(), EngineKeeps::nothing);
+}
+
+TEST_F(Watermarks, AnIdleNodeRenewsItsOwnOnceAfterHalfOfTheGracePeriod) {
+    port::Works works;
+    ledger::Changes changes{*stage_.ledger, works};
+    const request::DotCounters dots{changes};
+    const node::UnansweredStart none;
+    node::WatermarkWriter writer(&files_, changes, *stage_.engine, dots, none, works, stage_.host->log());
+    const auto written_after = [&](std::int64_t elapsed) {
+        const port::Turn turn{Now{Instant{seconds(elapsed).us}, WallTime{seconds(elapsed).us}}, stage_};
+        writer.pump(turn, seconds(600));
+        while (!stage_.works.empty()) works.done(turn, stage_.run_oldest());
+        return files_.last_run(state_)->until.us / seconds(1).us;
+    };
+    EXPECT_EQ(written_after(1), 0);
+    EXPECT_EQ(written_after(300), 0);
+    EXPECT_EQ(written_after(301), 301);
+    EXPECT_EQ(written_after(5000), 301);
 }
 
 TEST_F(Watermarks, AnEngineThatLacksOneWriteIsRefusedUntilTheOperatorAcceptsIt) {
