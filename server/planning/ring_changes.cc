@@ -23,11 +23,8 @@ constexpr std::size_t drafts_max = 32;
 /// Names the members whose disks hang, because they can store neither a cluster change nor the data of a rebalancing.
 std::string hung_disks_text(const ledger::Agreed& state, const member::Members& members) {
     std::vector<std::string> names;
-    for (const Member& member : state.members()) {
-        const wire::RosterEntry* entry = members.entry(member.node);
-        if (entry != nullptr && entry->has(wire::Alarm::disk_hangs) && members.state(member.node) != PeerState::down)
-            names.push_back(entry->name);
-    }
+    for (const Member& member : state.members())
+        if (members.disk_hangs(member.node)) names.push_back(members.entry(member.node)->name);
     if (names.empty()) return {};
     std::ranges::sort(names);
     return kit::text(kit::joined(names), names.size() == 1 ? " has a disk that hangs" : " have disks that hang");

@@ -30,7 +30,8 @@ SlowLog::SlowLog(const node::Services& services)
             kit::text("slow_requests_", name));
     }
     source_.observe([this](Instant now, const wire::SlowEntry& entry) {
-        if (entry.wait.cause != wire::WaitCause::silent || !disk_hangs(entry.wait.node)) return record(now, entry);
+        if (entry.wait.cause != wire::WaitCause::silent || !members_.disk_hangs(entry.wait.node))
+            return record(now, entry);
         // A replica that waits for its disk never sends the response that would say so.
         wire::SlowEntry explained = entry;
         explained.wait.cause = wire::WaitCause::disk;
@@ -41,11 +42,6 @@ SlowLog::SlowLog(const node::Services& services)
 void SlowLog::record(Instant now, const wire::SlowEntry& entry) {
     if (Meter::Counter* counter = by_cause_[static_cast<std::size_t>(entry.wait.cause)]) counter->add();
     history_.add(now, entry);
-}
-
-bool SlowLog::disk_hangs(NodeId node) const {
-    const wire::RosterEntry* entry = members_.entry(node);
-    return entry != nullptr && entry->has(wire::Alarm::disk_hangs) && members_.state(node) != PeerState::down;
 }
 
 /// Returns the nodes that may coordinate requests. A node that has left the ring goes on doing so until it is stopped.
@@ -102,7 +98,7 @@ bool SlowLog::administer(const port::Turn& turn, const port::AdminRequest& reque
 void SlowLog::ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question) {
     const wire::Message message = request;
     for (const NodeId node : coordinators()) {
-        if (disk_hangs(node)) question.report.add_hung_disk(node);
+        if (members_.disk_hangs(node)) question.report.add_hung_disk(node);
         if (node == catalogue_.self()) continue;
         const wire::RosterEntry* entry = members_.entry(node);
         const bool is_up = entry != nullptr && members_.state(node) != PeerState::down;

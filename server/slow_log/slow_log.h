@@ -43,7 +43,6 @@ private:
     };
 
     void record(Instant now, const wire::SlowEntry& entry);
-    bool disk_hangs(NodeId node) const;
     std::set<NodeId> coordinators() const;
     void ask_members(const port::Turn& turn, const wire::SlowLogRequest& request, Question& question);
     wire::SlowLogResponse collect(Instant now, const wire::SlowLogRequest& request);

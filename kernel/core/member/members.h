@@ -95,6 +95,11 @@ public:
     PeerState state(NodeId node) const;
     /// Whether requests prefer it: neither slow nor suspect nor down.
     bool healthy(NodeId node) const { return state(node) == PeerState::alive; }
+    /// Whether a node that is not down reports that its disk hangs.
+    bool disk_hangs(NodeId node) const {
+        const wire::RosterEntry* known = entry(node);
+        return known != nullptr && known->has(wire::Alarm::disk_hangs) && state(node) != PeerState::down;
+    }
     /// The last sign of life of a peer, whatever it was.
     Instant heard(NodeId node) const;
     /// The highest heartbeat of a peer that this node has heard, which can be above that of its entry; 0: unknown.
