@@ -111,6 +111,7 @@ private:
     void start_feed();
     void start_following();
     bool are_members_up() const;
+    bool has_joined_and_left() const;
     void restart_one();
     std::optional<port::AdminCall> feed_change() const;
     void change_feed(port::AdminCall call);

@@ -122,6 +122,8 @@ bool Cluster::settle() {
         if (what.empty()) what = damage();
         if (what.empty()) return !wrong();
         trace_.note(agenda_.now(), "not yet: ", what);
+        // Clients that poll once a second could otherwise have a request in flight at every check.
+        if (until - agenda_.now() < Duration{settle_within.us / 2}) agenda_.run(agenda_.now() + milliseconds(137));
     }
     if (wrong()) return false;
     std::string problems;

@@ -83,7 +83,23 @@ void Cluster::make_feed_clients() {
     context.delivered = [this](const std::string& table, Instant began, const OwnedAnswer::One& item) {
         if (table == SerialClients::table) serial_->take_delivery(began, item);
     };
+    context.may_have_lost_a_log = [this] {
+        const bool has_one_replica = storm_.by_site.empty() && storm_.replicas == 1;
+        return has_one_replica && has_joined_and_left();
+    };
     feed_ = std::make_unique<FeedClients>(*town_, std::move(context), std::move(setup), random.next());
+}
+
+/// Whether a node that was not in the first ring has been a member and no longer is.
+bool Cluster::has_joined_and_left() const {
+    const auto is_in = [](const Agreed& state, NodeId node) {
+        return std::ranges::count(state.ring.members, node, &Member::node) != 0;
+    };
+    for (const auto& [epoch, state] : agreed_)
+        for (const Member& member : state.ring.members)
+            if (!is_in(agreed_.begin()->second, member.node) && !is_in(agreed_.rbegin()->second, member.node))
+                return true;
+    return false;
 }
 
 void Cluster::start_feed() {

@@ -26,6 +26,8 @@ struct FeedContext {
     std::function<std::vector<Machine*>()> machines;
     /// Receives each key that a follower was given, with the time at which its call began.
     std::function<void(const std::string& table, Instant began, const OwnedAnswer::One&)> delivered = nullptr;
+    /// Whether a log that had no copy may have disappeared before a follower could read it.
+    std::function<bool()> may_have_lost_a_log = [] { return false; };
     Phase phase = Phase::faults;
     std::uint64_t calls = 0;
     FeedCounts counts{};

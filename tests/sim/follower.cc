@@ -79,7 +79,7 @@ void Follower::take(const OwnedAnswer& answer, Instant began, bool waits) {
     std::string problem;
     // A member that was silent when the follower began counts as a gap, so one crash then justifies a snapshot.
     if (is_page && !copy_.has_position() && answer.followed.unreachable != 0) habits_.keeps_up = false;
-    if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins)
+    if (habits_.keeps_up && copy_.has_position() && answer.followed.snapshot_begins && !context_.may_have_lost_a_log())
         problem = "it has kept up, but is given a second snapshot";
     if (habits_.limit != 0 && answer.items.size() > habits_.limit) problem = "a page exceeds the limit";
     // A call that waits may rely on a notice that is still on its way.
