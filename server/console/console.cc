@@ -161,7 +161,12 @@ void Console::answer_get(const HttpRequest& request, const HttpServer::Answer& a
             asked->hides_keys = !ticket;
             return ask_members(std::move(*asked), user, wanted, answer);
         }
-        auto body = made(route, parse_query(request.query), request.host, user);
+        const Result<port::RingReport> change =
+            route == "rights" ? Result<port::RingReport>(port::RingReport{}) : ring_status(user);
+        // The other routes are still useful without it, but an empty report would say that no change is waiting.
+        if (!change && route == "change" && change.error().code == Code::unavailable)
+            return answer(error_response(503, change.error().detail));
+        auto body = made(route, parse_query(request.query), request.host, user, change ? *change : port::RingReport{});
         if (!body) return answer(error_response(404, "unknown route"));
         if (route == "overview") (*body)["login"] = login_json(user, ticket.has_value());
         std::erase_if(made_, [&](const auto& one) { return one.second.until <= now; });
@@ -189,19 +194,20 @@ void Console::ask_members(port::AdminCall call, const port::User& user, const st
     });
 }
 
-port::RingReport Console::ring_status(const port::User& user) {
-    port::RingReport out;
+Result<port::RingReport> Console::ring_status(const port::User& user) {
+    Result<port::RingReport> out = port::RingReport{};
     // Answered before this returns.
     node_calls_.ask(port::AdminRequest{port::ChangeRing{}, node_.clock.now().steady + call_time, {}, user},
                     [&out](const NodeCalls::Told& told) {
                         if (const auto* report = NodeCalls::answer_in<port::RingReport>(told)) out = *report;
+                        if (const auto* failure = std::get_if<const port::Failure*>(&told)) out = (*failure)->error;
                     });
     return out;
 }
 
-std::optional<json::object> Console::made(View route, const Query& query, View asked_at, const port::User& user) {
+std::optional<json::object> Console::made(View route, const Query& query, View asked_at, const port::User& user,
+                                          const port::RingReport& change) {
     if (route == "rights") return rights_json(info_.state().agreed, user);
-    const port::RingReport change = ring_status(user);
     const StatusFacts status = info_.status(false);
     const std::optional<TableSizes> sizes = route == "tables" ? info_.table_sizes() : std::nullopt;
     const std::vector<TrafficPoint> traffic = route == "overview"

@@ -51,10 +51,11 @@ private:
                      const HttpServer::Answer& answer);
     void answer_post(const HttpRequest& request, const HttpServer::Answer& answer);
     /// Nothing: there is no such route.
-    std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user);
+    std::optional<boost::json::object> made(View route, const Query& query, View asked_at, const port::User& user,
+                                            const port::RingReport& change);
     void look_up_key(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
     void change_ring(const port::User& user, const boost::json::object& asked, const HttpServer::Answer& answer);
-    port::RingReport ring_status(const port::User& user);
+    Result<port::RingReport> ring_status(const port::User& user);
 
     const NodeInfo node_;
     AdminInfo info_;
