@@ -153,7 +153,7 @@ Result<void> Converter::commit() {
     // The saved Merkle trees are tied to a sequence number of the old engine. Taking them deletes their file.
     if (auto removed = repair::TreeFile(data_).take(state, false); !removed) return removed;
     // So are the watermarks.
-    if (auto removed = node::WatermarkFiles(data_, files_).remove(); !removed) return removed;
+    if (auto detached = node::WatermarkFiles(data_, files_).detach_engine(); !detached) return detached;
     // The next start will see a persistent engine, and so would not notice by itself that the node has lost its data.
     if (has_lost_data_ && state.agreed.members().size() > 1)
         if (auto forgotten = ledger::forget_held(state, {TokenRange{}}); !forgotten) return forgotten;

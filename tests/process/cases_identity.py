@@ -32,7 +32,7 @@ def copy_of_running(cluster, number, path):
 
 
 def backdate(data, seconds):
-    """Makes the data directory of a cleanly stopped node look as if it had been copied that long ago."""
+    """Makes the data directory of a node that has heard all members and stopped cleanly look as if it had been copied that long ago."""
     with open(os.path.join(data, "watermark"), "r+b") as file:
         body = file.read()[:-8]
         body = body[:-8] + struct.pack("<q", struct.unpack("<q", body[-8:])[0] - seconds * 10**6)
@@ -154,10 +154,6 @@ class OlderCopy(unittest.TestCase):
 
     def test_an_old_copy_that_starts_first_after_an_outage_stays_out_until_it_is_accepted(self):
         put(self.cluster, 2, [b"key"])
-        # Its next start is answered, so that the watermark ends with its time.
-        self.cluster.terminate(2)
-        self.cluster.restart(2)
-        self.cluster.wait_settled()
         self.back_up()
         backdate(self.backup, 3600)
         self.cluster.restart(2)

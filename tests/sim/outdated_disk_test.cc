@@ -33,6 +33,7 @@ public:
         std::ranges::sort(values);
         return values;
     }
+    bool has_key(std::size_t place) { return !at(place).stored_under(stored_as_).empty(); }
     void stop_victim() {
         victim().stop([] {});
         EXPECT_TRUE(wait_until(patience, [this] { return !victim().up(); }));
@@ -40,14 +41,13 @@ public:
 
     /// Makes an image of the running victim, which has coordinated nothing, and then removes the key until no replica
     /// has its tombstone.
-    void purge_after_an_image() {
+    void purge_after_an_image(const Places& copied = {2}) {
         put(0, "personal data");
         wait(seconds(1));
-        victim().keep_image();
+        for (const std::size_t place : copied) at(place).keep_image();
         call(0, port::Call::remove, key_);
         const auto is_purged = [this] {
-            return std::ranges::all_of(
-                Places{0, 1, 2}, [this](std::size_t place) { return at(place).stored_under(stored_as_).empty(); });
+            return std::ranges::all_of(Places{0, 1, 2}, [this](std::size_t place) { return !has_key(place); });
         };
         // The engines drop a tombstone only when they compact.
         for (int round = 0; round < 120 && !is_purged(); ++round) {
@@ -196,6 +196,25 @@ TEST_P(StartsFirstAfterAPowerFailure, AndBringsNoPurgedKeyBack) {
 
 INSTANTIATE_TEST_SUITE_P(Starts, StartsFirstAfterAPowerFailure, testing::Values(1, 3));
 
+TEST(TwoQuietReplicas, CannotConfirmEachOther) {
+    DiskStage stage;
+    stage.at(1).heal();
+    stage.purge_after_an_image({1, 2});
+    for (const std::size_t place : {0u, 3u}) stage.at(place).crash(Loss::everything);
+    for (const std::size_t place : {1u, 2u}) stage.at(place).roll_back();
+    for (int start = 0; start < 2; ++start) {
+        for (const std::size_t place : {2u, 1u}) {
+            if (start != 0) stage.at(place).crash(Loss::everything);
+            stage.at(place).start();
+            stage.wait(seconds(5));
+        }
+    }
+    stage.at(0).start();
+    stage.wait(seconds(15));
+    for (const std::size_t place : {1u, 2u}) EXPECT_FALSE(stage.at(place).node()->facts().serves_requests) << place;
+    EXPECT_FALSE(stage.has_key(0));
+}
+
 TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
     DiskStage stage;
     const NodeId before = stage.victim().node_id();
@@ -209,6 +228,9 @@ TEST(AllNodes, StartFromOldCopiesThatWereTakenAtAboutTheSameTime) {
     stage.victim().roll_back();
     stage.wait(seconds(3600));
     stage.stop_anti_entropy();
+    start_all_others(stage);
+    // Their data is no newer after another restart.
+    cut_the_power_of_all_others(stage);
     start_all_others(stage);
     stage.victim().start();
     ASSERT_TRUE(stage.victim_reports_an_outdated_copy());

@@ -23,9 +23,9 @@ bool AddressBook::hear(const port::Turn& turn, const wire::Sender& from, const w
         known = *entry;
         known->heartbeat = members_.heartbeat(from.node);
     }
-    turn.effects.send(port::Peer{from.node, asker->background_at}, port::Channel::background,
-                      remembered(changes_.state(), known ? &*known : nullptr, *asker, members_.self(),
-                                 note_age(from.node, turn.now.wall)));
+    turn.effects.send(
+        port::Peer{from.node, asker->background_at}, port::Channel::background,
+        remembered(changes_.state(), known ? &*known : nullptr, *asker, members_.self(), last_contact(from.node)));
     return true;
 }
 
@@ -70,7 +70,7 @@ void AddressBook::tell_noted(const port::Turn& turn) const {
         if (entry->incarnation != noted.life) tell(wire::GossipDigest{{wire::RosterMark{noted.node, noted.life, 0}}});
         const bool differs = entry->counters != noted.counters || entry->incarnation < noted.life;
         if (differs && entry->protocol_max >= protocol_of_noted_leases)
-            tell(noted_lease(noted, note_age(noted.node, turn.now.wall)));
+            tell(noted_lease(noted, last_contact(noted.node)));
     }
 }
 
@@ -86,6 +86,7 @@ void AddressBook::pump(const port::Turn& turn, const Ring& ring) {
     for (const ledger::Address& address : now)
         if (const wire::RosterEntry* entry = members_.entry(address.node); entry && entry->incarnation == address.life)
             heard_.insert(address.node);
+    std::erase_if(start_.unheard, [&](NodeId node) { return heard_.contains(node) || ring.member(node) == nullptr; });
     const bool all_read_records =
         !now.empty() && now.size() + 1 >= ring.members.size() &&
         std::ranges::all_of(now, [](const auto& a) { return a.protocol >= ledger::protocol_of_request_records; }) &&

@@ -20,8 +20,13 @@ namespace ashlar::node {
 
 class AddressBook {
 public:
-    AddressBook(ledger::Changes& changes, member::Members& members, const port::Limits& limits, const LastRun& last_run)
-        : changes_(changes), members_(members), last_run_(last_run), lease_interval_{limits.tombstone_grace.us / 6} {}
+    AddressBook(ledger::Changes& changes, member::Members& members, const port::Limits& limits,
+                const RememberedIdentity& past)
+        : changes_(changes),
+          members_(members),
+          last_run_(past.last_run),
+          start_(past.unconfirmed_start(changes.state())),
+          lease_interval_{limits.tombstone_grace.us / 6} {}
 
     /// The addresses to gossip with first: the configured seeds and those remembered here.
     static std::vector<std::string> seeds(std::vector<std::string> configured, const ledger::State& state);
@@ -30,17 +35,20 @@ public:
     /// Notes what has changed. If a member runs under another incarnation or lease than the one noted, tells it the
     /// noted one (older_copy.h). Call at the end of a turn.
     void pump(const port::Turn& turn, const Ring& ring);
+    /// What the watermark must keep. Members are removed from it as they are heard.
+    const UnconfirmedStart& unconfirmed_start() const { return start_; }
 
 private:
     std::vector<ledger::Address> known(const Ring& ring) const;
     void tell_noted(const port::Turn& turn) const;
-    Duration note_age(NodeId node, WallTime now) const {
-        return heard_.contains(node) ? Duration{0} : last_run_.note_age(now);
+    WallTime last_contact(NodeId node) const {
+        return heard_.contains(node) ? WallTime{0} : last_run_.last_contact(node);
     }
 
     ledger::Changes& changes_;
     member::Members& members_;
     const LastRun last_run_;
+    UnconfirmedStart start_;
     std::set<NodeId> heard_;                       ///< The members whose notes are from this run.
     std::uint64_t looked_at_ = ~std::uint64_t{0};  ///< Members::changes() then
     Epoch looked_in_;

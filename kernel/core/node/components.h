@@ -106,7 +106,7 @@ struct Node::Components {
     balance::RingMover ring_mover;
     balance::LoadSurvey load_survey;
     SavedHashTrees saved_trees;
-    WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, older_copy.unanswered_start(), works,
+    WatermarkWriter watermarks{parts.watermarks, changes, engine, dots, addresses.unconfirmed_start(), works,
                                *parts.log};
     WallTime wall{0};  ///< of the present step
     feed::Feed feed;

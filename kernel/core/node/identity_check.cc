@@ -13,8 +13,7 @@ namespace ashlar::node {
 
 IdentityCheck::IdentityCheck(const ledger::State& state, wire::RosterEntry self, const std::vector<std::string>& seeds,
                              const LastRun& last_run, WallTime now)
-    : state_(state), self_(std::move(self)), last_run_(last_run), note_age_(last_run.note_age(now)) {
-    if (last_run_.unanswered.life != state.known_life()) last_run_.unanswered = {};
+    : state_(state), self_(std::move(self)), last_run_(last_run), started_(now) {
     self_.incarnation = no_incarnation;
     self_.heartbeat = 1;
     self_.epoch = state.agreed.epoch();  // a node without one looks as if it had never been in a ring
@@ -50,7 +49,8 @@ std::vector<IdentityCheck::Letter> IdentityCheck::hear(const wire::Sender& from,
     const auto* delta = std::get_if<wire::GossipDelta>(&message);
     if (delta == nullptr || !speaks_as_itself(from.node, proven_name)) return {};
     if (const wire::RosterEntry* asker = asks_for_its_past(from, message); asker != nullptr && from.node != self_.node)
-        return {Letter{asker->background_at, remembered(state_, nullptr, *asker, self_, note_age_)}};
+        return {Letter{asker->background_at,
+                       remembered(state_, nullptr, *asker, self_, last_run_.last_contact(from.node))}};
     const bool by_itself = from.node == self_.node;
     if (announces_) {
         for (const wire::RosterEntry& entry : delta->entries)
@@ -185,11 +185,10 @@ Result<RememberedIdentity> IdentityCheck::past() const {
     out.is_confirmed = found == Finding::same || found == Finding::elsewhere;
     for (const auto& [node, noted] : memories_) {
         const wire::RosterEntry& seen = noted.entry;
-        const bool is_lost_lease = seen.incarnation == out.known && out.lacks_lease(seen.counters);
+        const bool is_lost_lease = seen.incarnation == out.known && seen.counters > out.lease;
         const bool is_lost_life = seen.incarnation > out.known && seen.incarnation - out.known <= member::life_leap_max;
-        if (is_lost_lease) out.lost_lease = std::max(out.lost_lease, seen.counters);
-        if (is_lost_lease || is_lost_life)
-            out.evidence_age = std::min(out.evidence_age.value_or(evidence_age_of(seen)), evidence_age_of(seen));
+        if (is_lost_lease || is_lost_life || last_run_.start.has_skipped(seen.incarnation, seen.counters))
+            out.add_evidence(seen, started_);
     }
     if (found != Finding::older) return out;
     const wire::RosterEntry& entry = memory->entry;

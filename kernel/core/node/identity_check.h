@@ -81,8 +81,8 @@ private:
 
     const ledger::State& state_;
     wire::RosterEntry self_;
-    LastRun last_run_;
-    const Duration note_age_;
+    const LastRun last_run_;
+    const WallTime started_;
     std::vector<std::string> addresses_;
     std::map<NodeId, Memory> memories_;
     std::string double_at_;  ///< where another process with this identity answered itself

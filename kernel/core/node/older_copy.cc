@@ -6,24 +6,21 @@
 
 namespace ashlar::node {
 
-OlderCopy::OlderCopy(const RememberedIdentity& past, const ledger::State& state, std::uint32_t life,
-                     const request::DotCounters& dots, Duration tombstone_grace, tables::MissingRanges& missing,
-                     Log& log)
+OlderCopy::OlderCopy(const RememberedIdentity& past, std::uint32_t life, const request::DotCounters& dots,
+                     Duration tombstone_grace, tables::MissingRanges& missing, Log& log)
     : past_(past),
       life_(life),
       dots_(dots),
       first_lease_(dots.leased()),
       tombstone_grace_(tombstone_grace),
       missing_(missing),
-      log_(log),
-      unanswered_(past.unanswered_start(state)) {
+      log_(log) {
     if (past.is_older()) gap_ = Gap::open;  // recorded at the start (first_start.h)
 }
 
 bool OlderCopy::hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self,
                      WallTime now) {
     if (from.node == self) return false;
-    if (unanswered_.life != 0) note_return(ring, from.node);
     if (const auto* delta = std::get_if<wire::GossipDelta>(&message))
         return hear_entry(ring, from.node, *delta, self, now);
     const auto* digest = std::get_if<wire::GossipDigest>(&message);
@@ -46,11 +43,6 @@ bool OlderCopy::is_lost_life(std::uint32_t life, bool is_note) const {
     return life < life_ || (!past_.is_confirmed && is_note);
 }
 
-void OlderCopy::note_return(const Ring& ring, NodeId from) {
-    if (ring.member(from) != nullptr) returned_.insert(from);
-    if (returned_.size() * 2 + 1 >= ring.members.size() && !is_found()) unanswered_ = {};
-}
-
 bool OlderCopy::hear_entry(const Ring& ring, NodeId from, const wire::GossipDelta& delta, NodeId self, WallTime now) {
     const auto own = std::ranges::find(delta.entries, self, &wire::RosterEntry::node);
     if (own == delta.entries.end()) return false;
@@ -60,17 +52,14 @@ bool OlderCopy::hear_entry(const Ring& ring, NodeId from, const wire::GossipDelt
     // A node that no member answered at its start continues in the same incarnation, with leases of its own.
     const bool is_of_this_run =
         life_ == past_.known && first_lease_ <= own->counters && own->counters <= dots_.leased();
-    if (own->incarnation == past_.known && past_.lacks_lease(own->counters) && !is_of_this_run) {
-        past_.lost_lease = std::max(past_.lost_lease, own->counters);
-        if (!is_note && !past_.is_confirmed) witnesses_.insert(from);
-    } else if (is_note && is_lost_life(own->incarnation, true)) {
-        past_.latest = std::max(past_.latest, own->incarnation);
-    } else {
-        return is_told;
-    }
-    // If the members have confirmed this disk, the evidence comes from a clone that has run since.
-    const bool is_too_old =
-        !past_.is_confirmed && past_.may_lack_purged_tombstones(evidence_age_of(*own), now, tombstone_grace_);
+    const bool is_lost_lease = own->incarnation == past_.known && own->counters > past_.lease && !is_of_this_run;
+    const bool is_skipped = past_.last_run.start.has_skipped(own->incarnation, own->counters);
+    if (!is_lost_lease && !is_skipped && !(is_note && is_lost_life(own->incarnation, true))) return is_told;
+    past_.add_evidence(*own, now);
+    // If the members have confirmed this start, evidence about it comes from a clone that has run since.
+    if (past_.is_confirmed && !is_skipped) return is_told;
+    if (!is_note) witnesses_.insert(from);
+    const bool is_too_old = past_.may_lack_purged_tombstones(tombstone_grace_);
     is_proven_ = is_proven_ || is_too_old || (!witnesses_.empty() && witnesses_.size() * 2 + 1 >= ring.members.size());
     return is_told;
 }

@@ -21,8 +21,8 @@ namespace ashlar::node {
 class OlderCopy {
 public:
     /// `life`: the incarnation under which others know this node.
-    OlderCopy(const RememberedIdentity& past, const ledger::State& state, std::uint32_t life,
-              const request::DotCounters& dots, Duration tombstone_grace, tables::MissingRanges& missing, Log& log);
+    OlderCopy(const RememberedIdentity& past, std::uint32_t life, const request::DotCounters& dots,
+              Duration tombstone_grace, tables::MissingRanges& missing, Log& log);
 
     /// Looks for an incarnation or a lease that the disk does not know. True if the message had no other purpose.
     bool hear(const Ring& ring, const wire::Sender& from, const wire::Message& message, NodeId self, WallTime now);
@@ -33,13 +33,10 @@ public:
     std::string refusal() const { return past_.refusal(); }
     /// For status; empty: no older copy, or compared since.
     std::string problem() const;
-    /// What the watermark must keep. It is empty once half of the other members have gossiped with this node.
-    const UnansweredStart& unanswered_start() const { return unanswered_; }
 
 private:
     bool hear_entry(const Ring& ring, NodeId from, const wire::GossipDelta& delta, NodeId self, WallTime now);
     bool is_lost_life(std::uint32_t life, bool is_note) const;
-    void note_return(const Ring& ring, NodeId from);
 
     RememberedIdentity past_;  ///< as of the start, with the lost incarnation and lease that were heard since
     const std::uint32_t life_;
@@ -48,8 +45,6 @@ private:
     const Duration tombstone_grace_;
     tables::MissingRanges& missing_;
     Log& log_;
-    UnansweredStart unanswered_;
-    std::set<NodeId> returned_;
     std::set<NodeId> witnesses_;
     bool is_proven_ = false;
     enum class Gap : std::uint8_t { none, opening, open } gap_ = Gap::none;

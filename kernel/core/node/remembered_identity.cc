@@ -8,38 +8,40 @@
 namespace ashlar::node {
 namespace {
 
-WallTime copy_time(const LastRun& run) {
-    return run.unanswered.life != 0 ? run.unanswered.ran_until : run.until;
-}
-
 /// Says what the members have seen of the node, and where the disk ends.
 std::string outdated_words(const RememberedIdentity& past, View consequence) {
-    const std::uint64_t lease = past.lost_lease > past.lease ? past.lease : past.last_run.unanswered.lease;
-    const bool is_life = past.latest > past.known;
-    return kit::text("the data directory is an outdated copy: other members have seen ",
-                     is_life ? "incarnation " + incarnation_text(past.latest) : lease_text(past.lost_lease, past.known),
-                     " of this node, but the copy ends at ",
-                     is_life ? "incarnation " + incarnation_text(past.known) : std::to_string(lease), consequence);
+    constexpr View beginning = "the data directory is an outdated copy: other members have seen ";
+    if (past.latest > past.known)
+        return kit::text(beginning, "incarnation ", incarnation_text(past.latest),
+                         " of this node, but the copy ends at incarnation ", incarnation_text(past.known), consequence);
+    if (past.lost_lease != 0)
+        return kit::text(beginning, lease_text(past.lost_lease, past.known), " of this node, but the copy ends at ",
+                         past.lease, consequence);
+    return kit::text(beginning, "writes of this node in incarnation ", incarnation_text(past.skipped_life),
+                     " that the copy lacks", consequence);
 }
 
 }  // namespace
 
-bool RememberedIdentity::lacks_lease(std::uint64_t noted) const {
-    return noted > lease || (last_run.unanswered.lease < noted && noted < last_run.unanswered.first_lease);
+/// Both times of a note were read while the two nodes ran together, so it does not matter what the clocks show now.
+void RememberedIdentity::add_evidence(const wire::RosterEntry& seen, WallTime now) {
+    const UnconfirmedStart& start = last_run.start;
+    const bool is_skipped = start.has_skipped(seen.incarnation, seen.counters);
+    if (is_skipped)
+        skipped_life = seen.incarnation;
+    else if (seen.incarnation == known)
+        lost_lease = std::max(lost_lease, seen.counters);
+    else
+        latest = std::max(latest, seen.incarnation);
+    const WallTime copied =
+        is_skipped || (!start.unheard.empty() && start.life == known) ? start.ran_until : last_run.until;
+    const bool is_dated = seen.heartbeat == 0 && seen.convergence_age.us > 0;
+    const WallTime contact = is_dated ? WallTime{seen.convergence_age.us} : std::max(now, seen.wall);
+    if (copied.us > 0 && contact > copied) members_lead = std::max(members_lead, Duration{contact.us - copied.us});
 }
 
-/// A tombstone is purged a whole grace period after every replica had it, and only by a node that has been running for
-/// that long. That node has renewed its watermark after half of the period (watermark_writer.h). Each side measures an
-/// age with its own clock, so the clocks need not agree.
-bool RememberedIdentity::may_lack_purged_tombstones(Duration age, WallTime now, Duration tombstone_grace) const {
-    const WallTime copied = copy_time(last_run);
-    if (copied.us <= 0) return false;
-    const std::int64_t copy_age = now.us - copied.us;
-    return copy_age >= tombstone_grace.us && copy_age - age.us >= tombstone_grace.us / 2;
-}
-
-Result<void> RememberedIdentity::check_age(WallTime now, Duration tombstone_grace) const {
-    if (!evidence_age || !may_lack_purged_tombstones(*evidence_age, now, tombstone_grace)) return {};
+Result<void> RememberedIdentity::check_age(Duration tombstone_grace) const {
+    if (!may_lack_purged_tombstones(tombstone_grace)) return {};
     return fail(Code::conflict,
                 outdated_words(*this,
                                ". Their data is so much newer that starting from this copy could bring back deleted "
@@ -48,10 +50,18 @@ Result<void> RememberedIdentity::check_age(WallTime now, Duration tombstone_grac
                                "remove the file `watermark` from node.data_directory to accept that risk"));
 }
 
-UnansweredStart RememberedIdentity::unanswered_start(const ledger::State& state) const {
-    if (is_answered || known == 0 || state.agreed.members().size() < 2) return {};
-    if (last_run.unanswered.life != 0) return last_run.unanswered;
-    return {known, last_run.until, lease, state.counter_lease};
+UnconfirmedStart RememberedIdentity::unconfirmed_start(const ledger::State& state) const {
+    UnconfirmedStart out = last_run.start;
+    if (!out.unheard.empty() && out.ran_until.us > 0) {
+        if (out.next_life == out.life && out.life == known) out.next_life = state.known_life();
+        return out;
+    }
+    if (known == 0) return {};
+    out = {last_run.until, known, state.known_life(), lease,
+           state.known_life() == known ? state.counter_lease : UINT64_MAX};
+    for (const Member& member : state.agreed.members())
+        if (member.node != state.node) out.unheard.push_back(member.node);
+    return out;
 }
 
 std::string RememberedIdentity::refusal() const {
@@ -63,7 +73,7 @@ std::string RememberedIdentity::refusal() const {
 
 std::string RememberedIdentity::warning() const {
     constexpr View repair = ". This node does not count towards read quorums until anti-entropy has repaired it";
-    if (copy_time(last_run).us > 0) return outdated_words(*this, repair);
+    if (last_run.until.us > 0) return outdated_words(*this, repair);
     return outdated_words(*this, kit::text(repair,
                                            ". The age of the copy is unknown, so data deleted since it was taken may "
                                            "come back. To prevent that, stop the node and start it with an empty data "
@@ -78,27 +88,27 @@ const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire:
 }
 
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
-                         const wire::RosterEntry& self, Duration note_age) {
+                         const wire::RosterEntry& self, WallTime last_contact) {
     wire::RosterEntry out = known == nullptr ? asker : *known;
     auto noted = std::find_if(state.addresses.begin(), state.addresses.end(),
                               [&](const ledger::Address& address) { return address.node == asker.node; });
     if (noted != state.addresses.end() && noted->life > out.incarnation) {
         out.incarnation = noted->life;
         out.heartbeat = 0;
-        out.convergence_age = note_age;
+        out.convergence_age = Duration{last_contact.us};
         out.counters = noted->counters;
         out.background_at = noted->background_at;
     }
     return wire::GossipDelta{{std::move(out), self}, {}};
 }
 
-wire::Message noted_lease(const ledger::Address& noted, Duration note_age) {
+wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact) {
     wire::RosterEntry entry;
     entry.node = noted.node;
     entry.name = noted.name;
     entry.incarnation = noted.life;
     entry.counters = noted.counters;
-    entry.convergence_age = note_age;
+    entry.convergence_age = Duration{last_contact.us};
     entry.background_at = noted.background_at;
     return wire::GossipDelta{{std::move(entry)}, {}};
 }

@@ -9,32 +9,13 @@
 // a node that sends under an outdated incarnation is told the latest one. Pure.
 #pragma once
 
-#include <algorithm>
-#include <optional>
 #include <string>
 
 #include "ledger/ledger.h"
+#include "node/last_run.h"
 #include "wire/message.h"
 
 namespace ashlar::node {
-
-/// A start that no member answered. The node may be running on an outdated copy, and keeps what it needs to find that
-/// out across further starts, until members have returned.
-struct UnansweredStart {
-    std::uint32_t life = 0;         ///< The incarnation in which the node continued, or 0 if there is no such start.
-    WallTime ran_until{0};          ///< LastRun::until before that start.
-    std::uint64_t lease = 0;        ///< The counter lease before that start.
-    std::uint64_t first_lease = 0;  ///< The lease that it took. The disk has never had one between the two.
-};
-
-/// What the watermark (watermark.h) says about the time before this start.
-struct LastRun {
-    WallTime until{0};  ///< The node was still running at this time. It is 0 if there is no watermark.
-    UnansweredStart unanswered{};
-
-    /// The age of the notes from that run, or 0 if it is unknown.
-    Duration note_age(WallTime now) const { return Duration{until.us <= 0 || now <= until ? 0 : now.us - until.us}; }
-};
 
 /// The result of that question.
 struct RememberedIdentity {
@@ -47,24 +28,29 @@ struct RememberedIdentity {
     /// The last time that this node's clock was known to show, but not later than the others' clocks show now. If the
     /// clock was set back since, stamps continue from here.
     WallTime wall{0};
-    Epoch epoch{};                 ///< the latest that any member had
-    std::uint64_t lease = 0;       ///< the counter lease that the disk had before this start
-    std::uint64_t lost_lease = 0;  ///< a higher lease that a member has noted for the incarnation `known`; 0: none
-    /// The age of the most recent evidence that the disk is outdated.
-    std::optional<Duration> evidence_age{};
+    Epoch epoch{};                   ///< the latest that any member had
+    std::uint64_t lease = 0;         ///< the counter lease that the disk had before this start
+    std::uint64_t lost_lease = 0;    ///< a higher lease that a member has noted for the incarnation `known`; 0: none
+    std::uint32_t skipped_life = 0;  ///< A member has noted a lost run in this incarnation, before the last start.
+    /// How much newer than this disk the data of the members is that know more. It is 0 if that is unknown.
+    Duration members_lead{0};
     LastRun last_run{};
 
     /// Some members know an incarnation or a lease that this disk does not: it is an older copy, or their notes are
     /// wrong.
-    bool is_older() const { return known != 0 && (latest > known || lost_lease != 0); }
-    /// Whether the disk has never had this lease of the incarnation `known`.
-    bool lacks_lease(std::uint64_t noted) const;
-    /// Whether a member whose evidence has this `age` may have purged tombstones that this disk lacks.
-    bool may_lack_purged_tombstones(Duration age, WallTime now, Duration tombstone_grace) const;
-    /// Fails with conflict if that is true of a member that has answered.
-    Result<void> check_age(WallTime now, Duration tombstone_grace) const;
+    bool is_older() const { return known != 0 && (latest > known || lost_lease != 0 || skipped_life != 0); }
+    /// Records a member's entry for this node, which has an incarnation or a lease that the disk does not know.
+    void add_evidence(const wire::RosterEntry& seen, WallTime now);
+    /// Whether those members may have purged tombstones that this disk lacks. A tombstone is purged a whole grace
+    /// period after every replica had it, and only by a node that has been running for that long. That node has renewed
+    /// its watermark after half of the period (watermark_writer.h).
+    bool may_lack_purged_tombstones(Duration tombstone_grace) const {
+        return members_lead.us > 0 && members_lead.us >= tombstone_grace.us / 2;
+    }
+    /// Fails with conflict if may_lack_purged_tombstones().
+    Result<void> check_age(Duration tombstone_grace) const;
     /// What to keep in the watermark after this start, which has left the node metadata in `state`.
-    UnansweredStart unanswered_start(const ledger::State& state) const;
+    UnconfirmedStart unconfirmed_start(const ledger::State& state) const;
     /// Tells an operator that the node runs although is_older().
     std::string warning() const;
     /// Tells an operator that a running node has stopped serving because is_older().
@@ -77,18 +63,14 @@ inline constexpr std::uint32_t no_incarnation = 0;
 /// The roster entry of a node that asks for its past; nullptr: the message is no such question.
 const wire::RosterEntry* asks_for_its_past(const wire::Sender& from, const wire::Message& message);
 /// The answer. `known`: the roster's entry of the asking node, if any. An entry that only the ledger knows has
-/// heartbeat 0, and `note_age` in the field convergence_age, which every protocol has. If nothing is known, the node's
-/// own entry is returned. `self` is added for its clock.
+/// heartbeat 0, and `last_contact` (see LastRun) in the field convergence_age, which every protocol has. If nothing is
+/// known, the node's own entry is returned. `self` is added for its clock.
 wire::Message remembered(const ledger::State& state, const wire::RosterEntry* known, const wire::RosterEntry& asker,
-                         const wire::RosterEntry& self, Duration note_age);
+                         const wire::RosterEntry& self, WallTime last_contact);
 /// From this protocol on, a running node understands noted_lease().
 inline constexpr std::uint8_t protocol_of_noted_leases = 15;
 /// Tells a member the incarnation and the lease that this node's ledger has for it, as an entry with heartbeat 0.
-wire::Message noted_lease(const ledger::Address& noted, Duration note_age);
-/// How long ago a member last could have learned what this entry says.
-inline Duration evidence_age_of(const wire::RosterEntry& entry) {
-    return entry.heartbeat == 0 ? std::max(entry.convergence_age, Duration{0}) : Duration{0};
-}
+wire::Message noted_lease(const ledger::Address& noted, WallTime last_contact);
 /// "2.5": start 5 of incarnation 2.
 std::string incarnation_text(std::uint32_t life);
 /// Tells an operator that the data directory is an older copy, what others remember, what the disk knows, and what to

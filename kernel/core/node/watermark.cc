@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t watermark_magic = 0x314b524d57485341;  // "ASHWMRK1", little-endian
 constexpr std::uint32_t watermark_format = 1200;
-constexpr std::uint64_t watermark_bytes_max = 4096;
+constexpr std::uint64_t watermark_bytes_max = 1 << 20;
 const std::string watermark_name(WatermarkFiles::name);
 
 constexpr View mismatch_advice =
@@ -33,11 +33,13 @@ Result<void> write_watermark(Disk& disk, const Watermark& watermark) {
     out.varint(watermark.epoch.value);
     out.u8(watermark.is_final ? 1 : 0);
     out.i64(watermark.written.us);
-    if (const UnansweredStart& start = watermark.unanswered; start.life != 0) {
-        out.u32(start.life);
+    if (const UnconfirmedStart& start = watermark.start; !start.unheard.empty()) {
         out.i64(start.ran_until.us);
+        out.u32(start.life);
+        out.u32(start.next_life);
         out.varint(start.lease);
-        out.varint(start.first_lease);
+        out.varint(start.next_lease);
+        for (const NodeId member : start.unheard) out.u64(member.value);
     }
     out.u64(kit::checksum(bytes));
     const std::string temporary = watermark_name + ".new";
@@ -59,7 +61,8 @@ Result<std::optional<Watermark>> read_watermark(Disk& disk) {
     if (in.u64() != watermark_magic || in.u32() != watermark_format) return none;
     Watermark watermark{NodeId{in.u64()}, std::string(in.blob()), in.varint(),  in.u32(),
                         in.varint(),      Epoch{in.varint()},     in.u8() == 1, WallTime{in.i64()}};
-    if (!in.done()) watermark.unanswered = {in.u32(), WallTime{in.i64()}, in.varint(), in.varint()};
+    if (!in.done()) watermark.start = {WallTime{in.i64()}, in.u32(), in.u32(), in.varint(), in.varint()};
+    while (in.ok() && !in.done()) watermark.start.unheard.push_back(NodeId{in.u64()});
     return in.done() ? std::optional(watermark) : none;
 }
 
@@ -124,7 +127,8 @@ Result<EngineKeeps> WatermarkFiles::check(const ledger::State& state, const Stor
 Result<LastRun> WatermarkFiles::last_run(const ledger::State& state) const {
     const auto last = read_watermark(node_files_);
     if (!last) return last.error();
-    return *last && (*last)->node == state.node ? LastRun{(*last)->written, (*last)->unanswered} : LastRun{};
+    if (!*last || (*last)->node != state.node) return LastRun{};
+    return LastRun{(*last)->written, (*last)->life == state.life(), (*last)->start};
 }
 
 Result<void> WatermarkFiles::mark_outdated() const {
@@ -141,13 +145,16 @@ Result<void> WatermarkFiles::write_both(const Watermark& watermark) const {
     return written ? write_watermark(engine_files_, watermark) : written;
 }
 
-Result<void> WatermarkFiles::remove() const {
-    for (Disk* disk : {&engine_files_, &node_files_}) {
-        if (auto removed = disk->remove(watermark_name); !removed && removed.error().code != Code::not_found)
-            return removed;
-        if (auto synced = disk->sync_directory(""); !synced) return synced;
-    }
-    return {};
+/// The outer copy stays, because it also says how old the data is.
+Result<void> WatermarkFiles::detach_engine() const {
+    if (auto removed = engine_files_.remove(watermark_name); !removed && removed.error().code != Code::not_found)
+        return removed;
+    if (auto synced = engine_files_.sync_directory(""); !synced) return synced;
+    auto outer = read_watermark(node_files_);
+    if (!outer) return outer.error();
+    if (!*outer) return {};
+    (*outer)->engine.clear();
+    return write(**outer);
 }
 
 }  // namespace ashlar::node

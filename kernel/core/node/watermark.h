@@ -30,12 +30,11 @@ struct Watermark {
     Epoch epoch;
     bool is_final = false;  ///< The node was stopping, and made no further write.
     WallTime written;
-    UnansweredStart unanswered{};
+    UnconfirmedStart start{};
 
     static Watermark of(const ledger::State& state, Sequence synced, std::uint64_t counter, bool is_final, WallTime now,
-                        const UnansweredStart& unanswered = {}) {
-        return {state.node,           state.engine, synced, state.life(), counter,
-                state.agreed.epoch(), is_final,     now,    unanswered};
+                        const UnconfirmedStart& start = {}) {
+        return {state.node, state.engine, synced, state.life(), counter, state.agreed.epoch(), is_final, now, start};
     }
 };
 
@@ -56,7 +55,7 @@ public:
     void begin(const ledger::State& state, const StorageEngine& engine, WallTime now,
                const RememberedIdentity& past = {}) const {
         (void)write_both(
-            Watermark::of(state, engine.synced(), state.counter_used, false, now, past.unanswered_start(state)));
+            Watermark::of(state, engine.synced(), state.counter_used, false, now, past.unconfirmed_start(state)));
     }
     /// Makes check() fail until an operator removes the file `outdated_name`. It needs no free space.
     Result<void> mark_outdated() const;
@@ -64,8 +63,8 @@ public:
     Result<void> write(const Watermark& watermark) const;
     /// Replaces both copies.
     Result<void> write_both(const Watermark& watermark) const;
-    /// Durably removes both copies, before the engine is replaced by one with other sequence numbers.
-    Result<void> remove() const;
+    /// Makes both copies say nothing about the engine, before it is replaced by one with other sequence numbers.
+    Result<void> detach_engine() const;
 
 private:
     Disk& node_files_;

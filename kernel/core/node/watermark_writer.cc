@@ -8,13 +8,15 @@
 namespace ashlar::node {
 
 Watermark WatermarkWriter::current(bool is_final, WallTime now) const {
-    return Watermark::of(changes_.state(), engine_.synced(), dots_.last(), is_final, now, unanswered_);
+    return Watermark::of(changes_.state(), engine_.synced(), dots_.last(), is_final, now, start_);
 }
 
 void WatermarkWriter::pump(const port::Turn& turn, Duration tombstone_grace) {
     if (files_ == nullptr || turn.now.steady < not_before_) return;
     const bool has_writes = engine_.synced() != written_;
-    if (has_writes || idle_renewal_at_.us < 0)
+    // A purge can also follow the return of a member, without any write.
+    const bool has_news = std::exchange(unheard_, start_.unheard.size()) != start_.unheard.size();
+    if (has_writes || has_news || idle_renewal_at_.us < 0)
         idle_renewal_at_ = turn.now.steady + std::max(Duration{tombstone_grace.us / 2}, idle_interval_min);
     if (!has_writes && turn.now.steady < idle_renewal_at_) return;
     not_before_ = port::never;

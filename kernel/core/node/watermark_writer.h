@@ -22,14 +22,8 @@ public:
 
     /// `files` is nullptr if the engine keeps nothing across restarts.
     WatermarkWriter(const WatermarkFiles* files, const ledger::Changes& changes, const StorageEngine& engine,
-                    const request::DotCounters& dots, const UnansweredStart& unanswered, port::Works& works, Log& log)
-        : files_(files),
-          changes_(changes),
-          engine_(engine),
-          dots_(dots),
-          unanswered_(unanswered),
-          works_(works),
-          log_(log) {}
+                    const request::DotCounters& dots, const UnconfirmedStart& start, port::Works& works, Log& log)
+        : files_(files), changes_(changes), engine_(engine), dots_(dots), start_(start), works_(works), log_(log) {}
 
     void pump(const port::Turn& turn, Duration tombstone_grace);
     /// See WatermarkFiles::mark_outdated(). Nothing may be written afterwards.
@@ -45,10 +39,11 @@ private:
     const ledger::Changes& changes_;
     const StorageEngine& engine_;
     const request::DotCounters& dots_;
-    const UnansweredStart& unanswered_;
+    const UnconfirmedStart& start_;
     port::Works& works_;
     Log& log_;
     Sequence written_ = engine_.synced();
+    std::size_t unheard_ = start_.unheard.size();
     Instant not_before_{0};
     Instant idle_renewal_at_{-1};  ///< It is negative before the first turn, and `never` once that renewal is done.
 };

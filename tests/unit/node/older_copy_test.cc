@@ -20,7 +20,7 @@ protected:
         past_.is_answered = true;
         past_.known = past_.latest = known;
     }
-    void begin() { copy_.emplace(past_, changes_.state(), life, dots_, seconds(600), gaps_, stage_.host->log()); }
+    void begin() { copy_.emplace(past_, life, dots_, seconds(600), gaps_, stage_.host->log()); }
     bool hear(std::uint64_t from, std::vector<wire::RosterMark> marks) {
         const bool taken =
             copy_->hear(ring_, wire::Sender{NodeId{from}, 1}, wire::GossipDigest{std::move(marks)}, self_, WallTime{0});
@@ -60,7 +60,7 @@ TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskOpensAGap) {
     past_.lease = 100;
     begin();
     const auto tell = [this](std::uint32_t incarnation, std::uint64_t lease) {
-        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease}, Duration{0});
+        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, lease}, WallTime{0});
         EXPECT_TRUE(copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, WallTime{0}));
         return copy_->is_found();
     };
@@ -74,19 +74,20 @@ TEST_F(OlderCopyTest, ALeaseAboveThatOfTheDiskOpensAGap) {
 TEST_F(OlderCopyTest, OneNoteThatIsMuchNewerThanTheCopyStopsTheNodeUnlessItsDiskWasConfirmed) {
     past_.lease = 100;
     past_.last_run.until = WallTime{1};
-    const auto is_stopped_by = [this](std::uint32_t incarnation, std::uint32_t note_age) {
+    const auto is_stopped_by = [this](std::uint32_t incarnation, std::int64_t newer_by) {
         begin();
-        const auto note = node::noted_lease({self_, "host:1", "n1", incarnation, 101}, seconds(note_age));
+        const auto note =
+            node::noted_lease({self_, "host:1", "n1", incarnation, 101}, past_.last_run.until + seconds(newer_by));
         copy_->hear(ring_, wire::Sender{NodeId{2}, 1}, note, self_, past_.last_run.until + seconds(3600));
         return copy_->is_proven();
     };
     for (const std::uint32_t incarnation : {known, lost}) {
-        EXPECT_TRUE(is_stopped_by(incarnation, 3000));
-        EXPECT_FALSE(is_stopped_by(incarnation, 3500));
+        EXPECT_TRUE(is_stopped_by(incarnation, 300));
+        EXPECT_FALSE(is_stopped_by(incarnation, 299));
     }
-    EXPECT_FALSE(is_stopped_by(life, 0));
+    EXPECT_FALSE(is_stopped_by(life, 300));
     past_.is_confirmed = true;
-    EXPECT_FALSE(is_stopped_by(known, 0));
+    EXPECT_FALSE(is_stopped_by(known, 300));
 }
 
 TEST_F(OlderCopyTest, ItNamesVersionsAboveAllThatWereNamedInTheLifeItLost) {

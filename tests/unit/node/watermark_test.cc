@@ -54,34 +54,38 @@ TEST_F(Watermarks, OneFromBeforeACleanStopIsRefused) {
 
 TEST_F(Watermarks, ACopyIsRefusedOnlyIfAMemberThatKnowsMoreCanHavePurgedSince) {
     ASSERT_TRUE(files_.write_both(last_));
-    node::RememberedIdentity past;
-    past.last_run = *files_.last_run(state_);
-    const auto starts_after = [&](std::int64_t age) {
-        return static_cast<bool>(past.check_age(last_.written + seconds(age), seconds(600)));
+    const auto starts = [&](WallTime last_contact, WallTime now) {
+        node::RememberedIdentity past;
+        past.known = 7;
+        past.last_run = *files_.last_run(state_);
+        const auto note = node::noted_lease({state_.node, "host:1", "n1", 7, 100}, last_contact);
+        past.add_evidence(std::get<wire::GossipDelta>(note).entries.front(), now);
+        return static_cast<bool>(past.check_age(seconds(600)));
     };
-    EXPECT_TRUE(starts_after(86'400)) << "no member knows more";
-    past.evidence_age = seconds(0);
-    EXPECT_TRUE(starts_after(599));
-    EXPECT_FALSE(starts_after(600));
-    past.evidence_age = seconds(86'400 - 299);
-    EXPECT_TRUE(starts_after(86'400)) << "that member was restored too";
-    past.evidence_age = seconds(86'400 - 300);
-    EXPECT_FALSE(starts_after(86'400));
+    const WallTime soon = last_.written + seconds(299), late = last_.written + seconds(300), running{0};
+    EXPECT_TRUE(starts(running, soon));
+    EXPECT_FALSE(starts(running, late));
+    EXPECT_TRUE(starts(soon, late + seconds(86'400))) << "that member was restored too";
+    EXPECT_FALSE(starts(late, last_.written)) << "the node's clock went back with its disk";
+    ASSERT_TRUE(files_.detach_engine());
+    EXPECT_FALSE(starts(late, late)) << "a conversion makes the copy no newer";
+    EXPECT_EQ(*check(), EngineKeeps::unproven);
     ASSERT_TRUE(node_files_.remove("watermark"));
-    past.last_run = *files_.last_run(state_);
-    EXPECT_TRUE(starts_after(86'400));
+    EXPECT_TRUE(starts(late, late));
 }
 
-TEST_F(Watermarks, AnUnansweredStartIsKept) {
-    last_.unanswered = {7, WallTime{500}, 100, 200};
+TEST_F(Watermarks, AStartIsKeptWhileMembersAreUnheard) {
+    last_.start = {WallTime{500}, 7, 10, 100, 200, {NodeId{2}, NodeId{3}}};
     ASSERT_TRUE(files_.write_both(last_));
-    node::RememberedIdentity past;
-    past.lease = 300;
-    past.last_run = *files_.last_run(state_);
-    EXPECT_EQ(past.last_run.unanswered.life, 7u);
-    EXPECT_EQ(past.last_run.unanswered.ran_until, WallTime{500});
-    for (const std::uint64_t lease : {100u, 200u, 300u}) EXPECT_FALSE(past.lacks_lease(lease)) << lease;
-    for (const std::uint64_t lease : {101u, 199u, 301u}) EXPECT_TRUE(past.lacks_lease(lease)) << lease;
+    const node::LastRun run = *files_.last_run(state_);
+    EXPECT_EQ(run.last_contact(NodeId{3}), WallTime{500});
+    EXPECT_EQ(run.last_contact(NodeId{4}), last_.written);
+    for (const std::uint64_t lease : {100u, 200u}) EXPECT_FALSE(run.start.has_skipped(7, lease)) << lease;
+    for (const std::uint64_t lease : {101u, 199u}) EXPECT_TRUE(run.start.has_skipped(7, lease)) << lease;
+    for (const std::uint32_t life : {6u, 10u}) EXPECT_FALSE(run.start.has_skipped(life, 150)) << life;
+    EXPECT_TRUE(run.start.has_skipped(8, 100));
+    ++state_.starts;
+    EXPECT_EQ(files_.last_run(state_)->last_contact(NodeId{3}), WallTime{0}) << "an earlier release has run since";
 }
 
 TEST_F(Watermarks, ADirectoryThatWasMarkedAsOutdatedIsRefusedUntilTheOperatorAcceptsIt) {
@@ -96,7 +100,7 @@ TEST_F(Watermarks, AnIdleNodeRenewsItsOwnOnceAfterHalfOfTheGracePeriod) {
     port::Works works;
     ledger::Changes changes{*stage_.ledger, works};
     const request::DotCounters dots{changes};
-    const node::UnansweredStart none;
+    const node::UnconfirmedStart none;
     node::WatermarkWriter writer(&files_, changes, *stage_.engine, dots, none, works, stage_.host->log());
     const auto written_after = [&](std::int64_t elapsed) {
         const port::Turn turn{Now{Instant{seconds(elapsed).us}, WallTime{seconds(elapsed).us}}, stage_};
