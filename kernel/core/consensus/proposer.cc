@@ -31,7 +31,8 @@ void Proposer::propose(const port::Turn& turn, Proposal proposal) {
     if (!proposal.dead.empty() && leaves_no_majority(parts_.changes.state().agreed.voters(), proposal.dead)) {
         // The other proposals would only wait for a majority until their deadlines.
         waiting_.push_front(std::move(proposal));
-        const bool is_stuck = step_ == Step::preparing || step_ == Step::voting || step_ == Step::pausing;
+        const bool is_stuck =
+            step_ == Step::binding || step_ == Step::preparing || step_ == Step::voting || step_ == Step::pausing;
         if (is_stuck && at_.proposal.dead.empty()) return end(turn, too_late());
     } else {
         waiting_.push_back(std::move(proposal));

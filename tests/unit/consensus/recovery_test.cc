@@ -63,6 +63,14 @@ TEST(Recovery, SkipsEpochsAndTableIdsAndGoesBeforeProposalsThatCannotSucceed) {
     EXPECT_EQ(state.tables.at(0).id.value, 1 + consensus::recovery_leap);
 }
 
+TEST(Recovery, GoesBeforeAProposalThatIsStillStoringItsBallot) {
+    Five all;
+    all.lose_three();
+    all.seated[0]->propose(add_table("a"), seconds(60), [](const Result<void>&) {});
+    all.recover(0);
+    EXPECT_TRUE(all.wait());
+}
+
 TEST(Recovery, NeedsEverySurvivorAndEachMustFindTheOthersDown) {
     Five all;
     all.seated[3]->crash();
