@@ -21,7 +21,7 @@
 namespace ashlar::host {
 namespace {
 
-namespace wire = apache::thrift;
+namespace thrift_library = apache::thrift;
 
 /// Answers a get with its own request, refuses puts, and returns the table of an admin request.
 class AnsweringNode final : public EventSink {
@@ -147,9 +147,9 @@ protected:
     }
     template <class Client, class Protocol>
     std::unique_ptr<Client> client(std::uint16_t port) {
-        auto socket = std::make_shared<wire::transport::TSocket>("127.0.0.1", port);
+        auto socket = std::make_shared<thrift_library::transport::TSocket>("127.0.0.1", port);
         socket->setRecvTimeout(10'000);
-        auto framed = std::make_shared<wire::transport::TFramedTransport>(socket);
+        auto framed = std::make_shared<thrift_library::transport::TFramedTransport>(socket);
         framed->open();
         return std::make_unique<Client>(std::make_shared<Protocol>(framed));
     }
@@ -227,29 +227,29 @@ void talk(thrift::AshlarClient& client) {
 }
 
 TEST_F(HandlerTest, ServesClientsInBothProtocols) {
-    auto binary = client<thrift::AshlarClient, wire::protocol::TBinaryProtocol>(client_port_);
+    auto binary = client<thrift::AshlarClient, thrift_library::protocol::TBinaryProtocol>(client_port_);
     talk(*binary);
-    auto compact = client<thrift::AshlarClient, wire::protocol::TCompactProtocol>(client_port_);
+    auto compact = client<thrift::AshlarClient, thrift_library::protocol::TCompactProtocol>(client_port_);
     talk(*compact);
     EXPECT_EQ(calls_.count(), 0u);
 }
 
 TEST_F(HandlerTest, UnknownMethodsAreSaidAndTheConnectionGoesOn) {
-    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TBinaryProtocol>(client_port_);
+    auto admin = client<thrift::AshlarAdminClient, thrift_library::protocol::TBinaryProtocol>(client_port_);
     thrift::StatusResponse status;
     for (int i = 0; i < 3; ++i) {
         try {
             admin->status(status, {});
             FAIL() << "this port has no status";
-        } catch (const wire::TApplicationException& failure) {
-            EXPECT_EQ(failure.getType(), wire::TApplicationException::UNKNOWN_METHOD);
+        } catch (const thrift_library::TApplicationException& failure) {
+            EXPECT_EQ(failure.getType(), thrift_library::TApplicationException::UNKNOWN_METHOD);
             EXPECT_STREQ(failure.what(), "unknown method 'status'");
         }
     }
 }
 
 TEST_F(HandlerTest, ServesOperators) {
-    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TCompactProtocol>(admin_port_);
+    auto admin = client<thrift::AshlarAdminClient, thrift_library::protocol::TCompactProtocol>(admin_port_);
     thrift::StatusResponse status;
     admin->status(status, {});
     EXPECT_EQ(status.state, "serving");
@@ -294,7 +294,7 @@ TEST_F(HandlerTest, ServesOperators) {
 }
 
 TEST_F(HandlerTest, ARenamedCounterIsReportedByBothNames) {
-    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TCompactProtocol>(admin_port_);
+    auto admin = client<thrift::AshlarAdminClient, thrift_library::protocol::TCompactProtocol>(admin_port_);
     thrift::StatusResponse status;
     admin->status(status, {});
     ASSERT_EQ(status.counters.size(), 3u);
@@ -306,7 +306,7 @@ TEST_F(HandlerTest, ARenamedCounterIsReportedByBothNames) {
 }
 
 TEST_F(HandlerTest, ATableIsMadeInTheTimeThatItsClientWaits) {
-    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TBinaryProtocol>(admin_port_);
+    auto admin = client<thrift::AshlarAdminClient, thrift_library::protocol::TBinaryProtocol>(admin_port_);
     thrift::CreateTableRequest create;
     thrift::CreateTableResponse created;
     create.name = "t";
@@ -325,7 +325,7 @@ TEST_F(HandlerTest, ATableIsMadeInTheTimeThatItsClientWaits) {
 }
 
 TEST_F(HandlerTest, TheFieldsOfAlterTableBecomeTheTextsOfSetTable) {
-    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TBinaryProtocol>(admin_port_);
+    auto admin = client<thrift::AshlarAdminClient, thrift_library::protocol::TBinaryProtocol>(admin_port_);
     thrift::CreateTableRequest alter;
     thrift::CreateTableResponse altered;
     alter.name = "t";
@@ -348,7 +348,7 @@ TEST_F(HandlerTest, TheFieldsOfAlterTableBecomeTheTextsOfSetTable) {
 }
 
 TEST_F(HandlerTest, TakesOrdersForLongWorkAndTellsHowFarItIs) {
-    auto admin = client<thrift::AshlarAdminClient, wire::protocol::TCompactProtocol>(admin_port_);
+    auto admin = client<thrift::AshlarAdminClient, thrift_library::protocol::TCompactProtocol>(admin_port_);
     thrift::ErrandResponse begun;
     thrift::RepairRequest repair;
     repair.__set_table("t");

@@ -15,9 +15,9 @@
 namespace ashlar::host {
 namespace {
 
-class Listener {
+class NotifySocket {
 public:
-    Listener() : path_("/tmp/ashlar-notify." + std::to_string(::getpid())) {
+    NotifySocket() : path_("/tmp/ashlar-notify." + std::to_string(::getpid())) {
         socket_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
         sockaddr_un address{};
         address.sun_family = AF_UNIX;
@@ -26,14 +26,14 @@ public:
         EXPECT_EQ(::bind(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
         ::setenv("NOTIFY_SOCKET", path_.c_str(), 1);
     }
-    ~Listener() {
+    ~NotifySocket() {
         ::unsetenv("NOTIFY_SOCKET");
         ::unsetenv("WATCHDOG_USEC");
         ::close(socket_);
         ::unlink(path_.c_str());
     }
-    Listener(const Listener&) = delete;
-    Listener& operator=(const Listener&) = delete;
+    NotifySocket(const NotifySocket&) = delete;
+    NotifySocket& operator=(const NotifySocket&) = delete;
 
     bool has_next(int patience_ms) const {
         pollfd ready{socket_, POLLIN, 0};
@@ -60,7 +60,7 @@ TEST(ServiceManager, IsSilentWhereNobodyListens) {
 }
 
 TEST(ServiceManager, TellsEachStateWithASentence) {
-    const Listener systemd;
+    const NotifySocket systemd;
     ::setenv("WATCHDOG_USEC", "3000000", 1);
     {
         ServiceManager manager;
@@ -77,7 +77,7 @@ TEST(ServiceManager, TellsEachStateWithASentence) {
 }
 
 TEST(ServiceManager, AsksForMoreTimeWhileAStartWorks) {
-    const Listener systemd;
+    const NotifySocket systemd;
     ServiceManager manager;
     manager.starting("reading the log");
     EXPECT_EQ(systemd.next(), "STATUS=reading the log");
@@ -87,7 +87,7 @@ TEST(ServiceManager, AsksForMoreTimeWhileAStartWorks) {
 }
 
 TEST(ServiceManager, DoesNotWaitForAManagerThatReadsNothing) {
-    const Listener systemd;
+    const NotifySocket systemd;
     ServiceManager manager;
     for (int i = 0; i < 10'000; ++i) manager.alive();
     SUCCEED();
