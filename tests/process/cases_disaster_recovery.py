@@ -226,6 +226,25 @@ class Failback(TwoSites):
         self.assertEqual({key: ok(self.target, "get", key, "-t", "t") for key in exported(self.target, "t")},
                          {"again": "2", "both": "3", "copied": "3", "paid": "2"})
 
+    def test_force_does_not_skip_the_check_of_an_old_source_that_was_not_demoted(self):
+        self.start()
+        ok(self.source, "table", "create", "t", "--changes", "1h")
+        self.run_all(self.source, "t", "put paid 1", "put gone 1")
+        self.mirror("t")
+        self.run_all(self.source, "t", "put paid 2", "put new 2", "remove gone")
+        ok(self.target, "table", "promote", "t")
+        self.reverse()
+        for _ in range(2):
+            stopped = self.mirror("t", "--force", code=6)
+            self.assertEqual(re.findall(r"(\d+) \(such as (\w+)", stopped), [("1", key) for key in ("new", "paid", "gone")])
+        self.mirror("t", "--copy-back")
+        for cli in (self.source, self.target):
+            self.assertEqual({key: line["value"] for key, line in exported(cli, "t").items()}, {"new": "2", "paid": "2"})
+
+        ok(self.target, "table", "create", "unrelated")
+        ok(self.target, "put", "stray", "1", "-t", "unrelated")
+        self.assertIn("2 written, 1 removed", self.mirror("t", "--into-table", "unrelated", "--force"))
+
     def test_a_copy_that_had_everything_needs_no_decision(self):
         self.start()
         ok(self.source, "table", "create", "t", "--changes", "1h", "--resolver", "crdt")

@@ -1,8 +1,10 @@
 """`ashlar follow --into`: a one-way mirror between two clusters. Failovers and lost data are in cases_disaster_recovery.py."""
 
+import contextlib
 import json
 import re
 import signal
+import socket
 import threading
 import time
 import unittest
@@ -203,6 +205,35 @@ class TwoClusters(unittest.TestCase):
         mirror.wait_for("the record", lambda: re.search(rb'"synced_us":[1-9]', self.target("get", "fresh/1/1", "-t", "ashlar-mirrors").stdout))
         self.assertIn("which has every write", ok(self.target, "table", "promote", "fresh"))
         self.assertEqual(mirror.ended()[0], 6)
+
+    def test_a_mirror_that_starts_at_a_connection_limit_waits(self):
+        busy = self.workspace.daemon("busy", limits__connections_per_address=8, limits__handshake_timeout="1 h").start()
+        self.create("patient")
+        ok(self.source, "put", "a", "1", "-t", "patient")
+        ok(Cli(busy), "table", "create", "outward", "--changes", "1h")
+        ok(Cli(busy), "put", "b", "2", "-t", "outward")
+        with contextlib.ExitStack() as crowd:
+            def is_admitted():
+                with contextlib.suppress(StoreError), contextlib.ExitStack() as one:
+                    one.enter_context(Store(busy.client_port)).get(GetRequest(table="outward", key=b"b"))
+                    crowd.enter_context(one.pop_all())
+                    return True
+            for _ in range(8):
+                wait_until("a free connection", is_admitted)
+            words = ("--until-caught-up", "--json", "--report-every", "100ms")
+            mirrors = {"target": Background(self, self.source, "follow", "patient", *into(busy), *words),
+                       "source": Background(self, Cli(busy), "follow", "outward", "-e", ",".join([busy.endpoint] * 2), *into(self.west), *words)}
+            for side, mirror in mirrors.items():
+                mirror.wait_for("a retry", lambda: any("at the " + side in report.get("problem", "") for report in mirror.documents()))
+        for mirror in mirrors.values():
+            self.assertEqual(mirror.ended()[0], 0, mirror.errors())
+        self.assertEqual((ok(Cli(busy), "get", "a", "-t", "patient"), ok(self.target, "get", "b", "-t", "outward")), ("1", "2"))
+
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            for count in (1, 2):
+                wrong = ",".join(["127.0.0.1:%d" % closed.getsockname()[1]] * count)
+                self.assertIn(b"at the target: cannot reach any node", self.source("follow", "patient", "--into", wrong).stderr)
 
     def test_the_target_has_its_own_certificates(self):
         for words in (["init"], ["node", "north"]):

@@ -24,12 +24,19 @@ Baseline baseline_of(Link& link, Lock& lock) {
 
 using TakePair = std::function<void(Entry& source, Entry& target, Difference difference)>;
 
-/// A tombstone has no time, so it proves a removal only in a table that nothing else can have damaged.
+/// A tombstone has no time, so it proves a removal only in a table that nothing else can have damaged. In a failback,
+/// the removals of the target's other writers are the very ones to look for.
 bool has_reliable_tombstones(Link& link, Lock& lock) {
     const Record& record = lock.record();
-    if (!link.state(Side::target).is_target || record.progress.is_incomplete || record.progress.is_repairing)
-        return false;
-    return record.progress.is_forked ? record.fork && record.fork->source_us != 0 : lock.synced().has_value();
+    if (record.progress.is_incomplete || record.progress.is_repairing) return false;
+    if (record.progress.is_forked) return record.fork && record.fork->source_us != 0;
+    return link.state(Side::target).is_target && lock.synced();
+}
+
+/// Whether a revived key was certainly removed by an application. In a table that cannot be a mirror target, the mirror
+/// itself removes a CRDT before it rebuilds it.
+bool is_certain_removal(const Link& link, const Entry& source, const Entry& target) {
+    return has_history(target) && (link.state(Side::target).is_target || crdt_kind(source.values.front()).empty());
 }
 
 Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Link::Attempt& end_page) {
@@ -38,7 +45,10 @@ Result<Done> each_revived(Link& link, Lock& lock, const TakePair& take, const Li
         link.set_phase(Status::Phase::auditing);
         auto copies = link.read(Side::target, keys);
         if (!copies) return copies.failure();
-        std::erase_if(*copies, [](const Entry& copy) { return !copy.values.empty() || !has_history(copy); });
+        // A serial table of version 0.11.0 does not show its tombstones.
+        const bool hides = link.target.kind == client::TableKind::serial && !link.state(Side::target).is_reported;
+        std::erase_if(*copies,
+                      [hides](const Entry& copy) { return !copy.values.empty() || (!hides && !has_history(copy)); });
         std::vector<std::string> removed;
         for (const Entry& copy : *copies) removed.push_back(copy.key);
         auto originals = link.read(Side::source, removed);
@@ -171,6 +181,7 @@ Result<bool> ask_witnesses(Link& link, Lock& lock) {
 Result<std::int64_t> copy_back(Link& link, Lock& lock) {
     const bool restores_removed = lock.record().stop.is_for_removals, merges = lock.record().stop.offers_merge;
     std::int64_t copied = 0;
+    bool has_left_removals = false;
     std::map<std::string, Entry> chosen;
     const auto take = [&](Entry& source, Entry& target, Difference difference) {
         if (const auto gap = merges ? gap_to_merge(source, target, difference) : std::nullopt) {
@@ -182,6 +193,10 @@ Result<std::int64_t> copy_back(Link& link, Lock& lock) {
             return;
         }
         const bool is_revived = difference == Difference::revived;
+        if (is_revived && !is_certain_removal(link, source, target)) {
+            has_left_removals = true;
+            return;
+        }
         if (!is_revived && difference != Difference::lost && difference != Difference::older &&
             difference != Difference::recreated && (difference != Difference::removed || !restores_removed))
             return;
@@ -202,6 +217,10 @@ Result<std::int64_t> copy_back(Link& link, Lock& lock) {
     };
     const auto done = each_difference(link, lock, take, write_chosen);
     if (!done) return done.failure();
+    if (has_left_removals)
+        link.host.remark(
+            "(some removals were not repeated, because a target with nodes older than version 0.12.0 cannot prove "
+            "them. Remove those keys at the source if they should be gone, and run --copy-back again)");
     return copied;
 }
 

@@ -10,9 +10,10 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
     Record out;
     out.table = out.target = note_name(records.front().target);
     out.source = records.front().source;
+    out.upstream = records.front().upstream;
     // The recovery point by the source's clock is that of the slowest share, which is found in the same way as the lag.
     TableState later = target;
-    later.clock_us = std::int64_t{1} << 52;
+    later.clock_us = end_of_time_us;
     for (Record& record : records) {
         // A mirror of version 0.11.0 knew only the clock of its own machine.
         if (record.generation != 0) record.progress.synced_us = record.progress.source_synced_us;
@@ -24,6 +25,14 @@ Record promotion_note(std::vector<Record> records, const TableState& target) {
                                 return one.progress.closed_term.has_value();
                             });
     return out;
+}
+
+bool is_failback(const std::vector<Record>& source_records, const Record& own) {
+    return std::ranges::any_of(source_records, [&own](const Record& one) {
+        // A promotion that could not store its note has left the records in place.
+        if (one.target != note_name(own.source) && one.target != own.source) return false;
+        return one.source == own.target || std::ranges::find(one.upstream, own.target) != one.upstream.end();
+    });
 }
 
 std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own) {

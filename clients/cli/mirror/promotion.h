@@ -8,10 +8,15 @@
 
 namespace ashlar::cli::mirror {
 
+/// The latest time that a record can hold.
+inline constexpr std::int64_t end_of_time_us = std::int64_t{1} << 52;
+
 /// Returns the name under which the note of a table is stored, in place of the name of a target.
 std::string note_name(const std::string& table_id);
 /// Returns the note for a table that has these records, which must not be empty, just before its promotion.
 Record promotion_note(std::vector<Record> records, const TableState& target);
+/// Whether the source of a new mirror was a copy of its target, directly or through other mirrors.
+bool is_failback(const std::vector<Record>& source_records, const Record& own);
 /// Returns when the tables of a new mirror parted, according to the latest note that either cluster has about them.
 std::optional<Fork> fork_in(const std::vector<Record>& records, const Record& own);
 

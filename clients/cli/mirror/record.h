@@ -59,7 +59,7 @@ struct Record {
     std::vector<std::string> upstream;  ///< the tables of which the source is itself a mirror
     std::int32_t term = 0;
     bool is_forced = false;    ///< The mirror began with --force, which also covers the shares that begin later.
-    std::optional<Fork> fork;  ///< set if the mirror began with a table that was demoted after a failover
+    std::optional<Fork> fork;  ///< set if the mirror began after a failover between its tables
 
     std::string holder;           ///< the process that has the lock, or empty
     std::int64_t lease_ms = 0;    ///< The holder rewrites the record several times within this interval.

@@ -1,5 +1,6 @@
 #include "mirror/setup.h"
 
+#include "mirror/first_contact.h"
 #include "mirror/promotion.h"
 #include "output/byte_text.h"
 #include "settings/table_facts.h"
@@ -7,10 +8,32 @@
 namespace ashlar::cli::mirror {
 namespace {
 
-/// Fails at once if no node responds, because the address is then more likely to be wrong than the cluster to be down.
+Result<Done> reach_cluster(Link& link, Side side, Session& session) {
+    const auto reached = make_contact(link, side, session.data, &thrift::AshlarClient::hello);
+    return reached ? reached : at_side(side, reached.failure());
+}
+
 Result<Done> identify_table(Link& link, Side side, RemoteTable& table) {
-    if (auto greeted = table.greet(); !greeted) return at_side(side, greeted.failure());
-    return link.persist(side, [&table] { return table.identify(); });
+    return link.persist(side, [&table] {
+        const auto greeted = table.greet();
+        return greeted ? table.identify() : greeted;
+    });
+}
+
+/// Asks the admin port about a table, once both ports have room for a connection.
+TableFacts patient_facts(Link& link, Side side, RemoteTable& table) {
+    std::vector<std::string> nodes;
+    auto done = link.persist(side, [&]() -> Result<Done> {
+        const auto ring = table.session.data.ask(Repeat::elsewhere, &thrift::AshlarClient::ring);
+        if (!ring) return ring.failure();
+        for (const auto& member : ring->members) nodes.push_back(member.node);
+        return Done{};
+    });
+    if (done) done = make_contact(link, side, table.session.admin, &thrift::AshlarAdminClient::status);
+    if (done) return table_facts(table.session, table.name, nodes);
+    TableFacts unknown;
+    unknown.why_not = done.failure().sentence;
+    return unknown;
 }
 
 /// Leaves the ID empty if the table does not exist.
@@ -31,11 +54,17 @@ Result<Done> create_at_target(Link& link, RemoteTable& table, const TableChange&
     if (session.admin_route.endpoints.empty())
         return cannot_create(table, "the target's admin port is not known (--into-admin)", options);
     // This also proves that the admin port belongs to the same cluster as the client port.
-    const TableFacts facts = table_facts(session, table.name, ring_nodes(session));
+    const TableFacts facts = patient_facts(link, Side::target, table);
     if (!facts.told) return cannot_create(table, facts.why_not, options);
     if (!facts.table) {
-        const auto made = set_table(session, change);
-        // The mirror of another share may have created the table in the meantime.
+        Result<Done> made = Done{};
+        const auto answered = link.persist(Side::target, [&] {
+            const auto answer = set_table(session, change);
+            made = answer ? Result<Done>(Done{}) : answer.failure();
+            return made || may_pass(made.failure()) ? made : Done{};
+        });
+        if (!answered) return answered;
+        // An earlier attempt, or the mirror of another share, may have created the table in the meantime.
         const std::int32_t refusal = made ? 0 : made.failure().error_code;
         if (table.name == kit::mirror_records_table &&
             (refusal == client::api.ERROR_INVALID_REQUEST || refusal == client::api.ERROR_UNSUPPORTED))
@@ -56,8 +85,7 @@ Result<Done> create_at_target(Link& link, RemoteTable& table, const TableChange&
 }
 
 Result<Done> create_like_source(Remotes& remotes, Link& link) {
-    Session& source = remotes.source.session;
-    const TableFacts facts = table_facts(source, remotes.source.name, ring_nodes(source));
+    const TableFacts facts = patient_facts(link, Side::source, remotes.source);
     if (!facts.table) return cannot_create(remotes.target, "the source's settings are not known: " + facts.why_not, "");
     const auto change = request_from(json_settings(*facts.table), remotes.target.name);
     if (!change) return change.failure();
@@ -79,7 +107,8 @@ Result<bool> has_keys(Link& link) {
 }
 
 Result<Done> open_source(Remotes& remotes, Link& link) {
-    auto done = identify_table(link, Side::source, remotes.source);
+    auto done = reach_cluster(link, Side::source, remotes.source.session);
+    if (done) done = identify_table(link, Side::source, remotes.source);
     if (done) done = link.persist(Side::source, [&remotes] { return remotes.feed.open(); });
     return done ? link.refresh(Side::source) : done;
 }
@@ -97,6 +126,17 @@ Result<bool> inspect_target(Remotes& remotes, Link& link) {
     if (auto fresh = link.refresh(Side::target); !fresh) return fresh.failure();
     if (link.state(Side::target).is_promoted) return promoted_target(remotes.target.name);
     return has_keys(link);
+}
+
+Result<std::vector<Record>> read_source_records(Remotes& remotes, Link& link) {
+    Result<std::vector<Entry>> entries = std::vector<Entry>();
+    const auto done = link.persist(Side::source, [&] {
+        entries = remotes.source_records.read();
+        return entries ? Result<Done>(Done{}) : entries.failure();
+    });
+    if (!done) return done.failure();
+    auto records = parse_records(*entries);
+    return records ? records : at_side(Side::source, records.failure());
 }
 
 /// Returns nothing unless one of the tables has been promoted. A note that cannot be read makes every value suspect.
@@ -121,6 +161,22 @@ Result<std::optional<Fork>> find_fork(Remotes& remotes, Link& link, const Record
     return out;
 }
 
+/// The same for a target that has not been demoted. Returns nothing unless it may be the source's old source.
+Result<std::optional<Fork>> find_undemoted_fork(Remotes& remotes, Link& link, const Record& own) {
+    std::optional<Fork> out;
+    if (remotes.may_read_source_records) {
+        const auto records = read_source_records(remotes, link);
+        if (!records) return records.failure();
+        if (!is_failback(*records, own)) return out;
+        out = fork_in(*records, own);
+    } else if (!link.state(Side::source).is_promoted) {
+        return out;
+    }
+    // Applications may still be writing to the target.
+    const Fork known = out.value_or(Fork{});
+    return std::optional(Fork{known.source_us, known.target_us, end_of_time_us});
+}
+
 }  // namespace
 
 Remotes::Remotes(const follow::Options& wanted, Session& at_source, Session& at_target)
@@ -133,12 +189,8 @@ Remotes::Remotes(const follow::Options& wanted, Session& at_source, Session& at_
 Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
     std::vector<std::string> upstream;
     if (!remotes.may_read_source_records) return upstream;
-    Result<std::vector<Entry>> entries = std::vector<Entry>();
-    auto done = link.persist(Side::source, [&] {
-        entries = remotes.source_records.read();
-        return entries ? Result<Done>(Done{}) : entries.failure();
-    });
-    if (!done && done.failure().error_code == client::api.ERROR_NOT_AUTHORIZED) {
+    const auto records = read_source_records(remotes, link);
+    if (!records && records.failure().error_code == client::api.ERROR_NOT_AUTHORIZED) {
         remotes.may_read_source_records = false;
         link.host.remark(
             "(cannot check whether the source is itself a mirror, and how far behind, without the read "
@@ -146,10 +198,8 @@ Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
             remotes.source_records.table.name + ")");
         return upstream;
     }
-    if (done) done = link.refresh(Side::source);
-    if (!done) return done.failure();
-    const auto records = parse_records(*entries);
-    if (!records) return at_side(Side::source, records.failure());
+    if (!records) return records.failure();
+    if (auto fresh = link.refresh(Side::source); !fresh) return fresh.failure();
     const TableState& source = link.state(Side::source);
     for (const Record& record : *records) {
         if (record.target != remotes.source.id || record.is_void(source)) continue;
@@ -168,6 +218,7 @@ Result<std::vector<std::string>> check_upstream(Remotes& remotes, Link& link) {
 
 Result<Done> set_up_comparison(Remotes& remotes, Link& link) {
     auto done = open_source(remotes, link);
+    if (done) done = reach_cluster(link, Side::target, remotes.target.session);
     if (done) done = identify_table(link, Side::target, remotes.target);
     if (done) done = check_distinct(remotes);
     return done ? link.refresh(Side::target) : done;
@@ -177,7 +228,8 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     RemoteTable &target = remotes.target, &records_table = remotes.records.table;
     if (target.name == records_table.name) return misused("table " + target.name + " cannot be a mirror");
     // A forgotten mirror should say that its target was promoted, even if its source is gone.
-    auto done = identify_if_present(link, target);
+    auto done = reach_cluster(link, Side::target, target.session);
+    if (done) done = identify_if_present(link, target);
     if (!done) return done.failure();
     // A mirror stores its record before its first key, so the keys are looked for first.
     const auto is_filled = inspect_target(remotes, link);
@@ -216,11 +268,15 @@ Result<Record> set_up_mirror(const follow::Options& wanted, Remotes& remotes, Li
     own.term = state.term;
     // A supervisor repeats --force for ever, so it counts only for a table that is about to become a target.
     own.is_forced = wanted.force && is_new && !state.is_target;
-    if (is_new && state.is_target) {
-        const auto fork = find_fork(remotes, link, own);
+    if (is_new && (state.is_target || (own.is_forced && !target.id.empty()))) {
+        const auto fork = state.is_target ? find_fork(remotes, link, own) : find_undemoted_fork(remotes, link, own);
         if (!fork) return fork.failure();
         own.fork = *fork;
     }
+    if (own.fork && std::exchange(own.is_forced, false))
+        link.host.remark(
+            "(the target may have writes from before a failover that never reached the source, so it is checked in "
+            "spite of --force)");
     if (!upstream->empty()) {
         own.progress.upstream_term = upstream_term;
         link.host.remark("(the source is itself a mirror's target, so the lag includes that of its mirror)");

@@ -1,0 +1,56 @@
+// Tells a cluster that is busy from an address that is wrong, when a mirror first connects to one of its ports.
+#pragma once
+
+#include <algorithm>
+
+#include "connection/connection.h"
+#include "mirror/link.h"
+
+namespace ashlar::cli::mirror {
+
+template <class Client, class Answer, class Request>
+using Greeting = void (Client::*)(Answer&, const Request&);
+
+/// With several endpoints, a refused greeting shows only as a lost connection, so each node is asked by itself.
+template <class Client, class Answer, class Request>
+bool has_live_node(const client::Channel& usual, Greeting<Client, Answer, Request> greeting) {
+    return std::ranges::any_of(usual.endpoints, [&](const Endpoint& node) {
+        client::Channel channel;
+        channel.endpoints = {node};
+        channel.keys = usual.keys;
+        channel.timeout = usual.timeout;
+        try {
+            channel.ask(Repeat::never, [greeting](const std::shared_ptr<client::Wire>& wire) {
+                Answer answer;
+                (Client(wire).*greeting)(answer, {});
+                return true;
+            });
+            return true;
+        } catch (const Fault& fault) {
+            return is_transient(fault.refusal.error_code);
+        }
+    });
+}
+
+/// Connects to a port, and waits for as long as its nodes refuse for a reason that may pass, such as their connection
+/// limit. Fails at once if no node responds, because the address is then more likely to be wrong than the cluster to be
+/// down. A lasting refusal is not a failure here, and is left to the next request.
+template <class Client, class Answer, class Request>
+Result<Done> make_contact(Link& link, Side side, Connection<Client>& connection,
+                          Greeting<Client, Answer, Request> greeting) {
+    bool was_lost = false;
+    const auto note_fault = [&was_lost](const Fault& fault) {
+        was_lost = fault.kind == Fault::Kind::lost;
+        return false;
+    };
+    const auto attempt = [&]() -> Result<Done> {
+        const auto answer = connection.ask(Repeat::elsewhere, greeting, {}, note_fault);
+        return answer || !may_pass(answer.failure()) ? Result<Done>(Done{}) : answer.failure();
+    };
+    auto first = attempt();
+    if (first) return first;
+    const bool is_busy = first.failure().error_code != 0 || (was_lost && has_live_node(connection.channel(), greeting));
+    return is_busy ? link.persist(side, attempt) : first;
+}
+
+}  // namespace ashlar::cli::mirror
