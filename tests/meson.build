@@ -1,11 +1,12 @@
 # unit mirrors the code; contract is one suite per plugin kind, run on every plugin; sim is the simulator;
-# process starts real daemons; clients is what every client library passes; house keeps the architecture. Run all: tools/test.
+# process starts real daemons; clients is what every client library passes; house keeps the architecture. Run all: tools/test --all.
 subdir('house')
 subdir('sim')
 subdir('contract')
 subdir('unit')
 subdir('process')
 subdir('clients')
+subdir('runner')
 if get_option('b_sanitize') == 'none'
   subdir('bench')
 endif
@@ -15,8 +16,7 @@ if get_option('b_sanitize') != 'none'
     env: {'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1', 'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:suppressions=@0@/tests/tsan.supp'.format(meson.project_source_root())})
 endif
 # What tools/test runs under ThreadSanitizer, beside the daemon.
-alias_target('threaded', engine_suite, host_server_test, host_security_test, server_test, host_machine_test, peers_test,
-  thrift_python)
+alias_target('threaded', engine_suite, server_test, peers_test, thrift_python)
 # What the process tests need.
 alias_target('daemons', ashlard, ashlar_command, plugin_modules, second_engine, thrift_python, go_program, cpp_program,
   get_option('b_sanitize') == 'none' ? [cpp_client_archive] : [])

@@ -63,6 +63,7 @@ def main() -> int:
     words.add_argument("--without", metavar="FILE", help="skip the cases that this file lists as unsupported")
     words.add_argument("program", nargs=argparse.REMAINDER)
     asked = words.parse_args()
+    asked.case = asked.case or os.environ.get("ASHLAR_CLIENT_CASES", "").split()  # Meson can pass arguments only to PROGRAM.
     if asked.list:
         print("\n".join(CASES))
         return 0
@@ -88,7 +89,7 @@ def main() -> int:
             why = "" if word == "skipped" else why
         else:
             print(f"{word} {made.name} ({took:.1f} s)")
-        if word == "failed":  # tests/count.py repeats these lines at the end of tools/test.
+        if word == "failed":  # tests/runner/count.py repeats these lines at the end of tools/test.
             why += f" (after {took:.1f} s, at a load average of {os.getloadavg()[0]:.0f})"
         for line in why.splitlines():
             print(f"#   {line}" if asked.tap else f"    {line}")

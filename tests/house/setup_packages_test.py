@@ -63,7 +63,7 @@ class Choice(Folder):
         self.write("bin/sudo", '#!/bin/sh\nexec "$@"\n')
         self.write("bin/uname", "#!/bin/sh\necho x86_64\n")
         environment = {"APT_CONFIG": str(config), "DPKG_ADMINDIR": f"{self.root}/var/lib/dpkg", "PATH": f"{self.root}/bin:{os.environ['PATH']}"}
-        return subprocess.run([ROOT / "tools/setup", "--packages-only", "--target", "demo", *words], env=environment, capture_output=True,
+        return subprocess.run([ROOT / "tools/setup", "--packages-only", *words], env=environment, capture_output=True,
                               text=True, check=False)
 
     def installs(self, offered: set[str], installed: set[str], *words: str) -> set[str]:
@@ -83,6 +83,11 @@ class Choice(Folder):
 
     def test_installed_versions_are_kept(self) -> None:
         self.assertEqual(self.installs(DEBIAN_13, {"libboost1.88-dev", "bolt-19"}, "release"), {"libboost-json1.88-dev"})
+
+    def test_only_the_long_tests_install_services(self) -> None:
+        offered = DEBIAN_12 | {"prometheus", "haproxy", "python3-flask"}
+        self.assertEqual(self.installs(offered, boost("1.81"), "usual", "python"), {"python3-flask"})
+        self.assertEqual(self.installs(offered, boost("1.81"), "monitoring"), {"prometheus", "haproxy"})
 
     def test_optional_packages_are_named_once_and_cause_no_further_update(self) -> None:
         first = self.setup(default_boost("1.83") | {"chromium"}, COMMON, "release", "browser")

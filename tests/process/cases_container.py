@@ -1,7 +1,7 @@
 """The container image, built from the packages: one node of it, and the clusters of compose.yaml and of the Helm chart;
 and the same image by Docker itself, where it is installed.
 
-tools/test runs them with the packages (ASHLAR_PACKAGES), tools/package --test too.
+tools/check runs them with the packages (ASHLAR_PACKAGES), tools/package --test too.
 """
 
 import itertools

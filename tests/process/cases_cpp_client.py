@@ -14,6 +14,7 @@ from harness import BUILD, PATIENCE_S, ROOT, SANITIZER, Workspace, clean_environ
 sys.path.append(os.path.join(ROOT, "tests", "clients"))
 from trial import Program  # noqa: E402
 
+BUILD_TARGET = "daemons"  # tools/test NAME builds the C++ library and its test program first.
 PROGRAM = os.path.join(BUILD, "tests", "clients", "client_program_cpp")
 SOURCES = ("clients/cpp", "packaging/client")  # named so that tests/passed.py runs these cases again when they change
 

@@ -389,7 +389,7 @@ HAPROXY_DEFAULTS = """defaults
 """
 
 
-@unittest.skipUnless(shutil.which("haproxy"), "haproxy is not installed")
+@unittest.skipUnless(shutil.which("haproxy"), "haproxy is not installed: tools/setup monitoring installs it")
 class LoadBalancer(unittest.TestCase):
     def test_the_lines_of_the_manual_lead_clients_to_nodes_that_are_ready(self):
         workspace = Workspace()

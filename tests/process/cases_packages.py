@@ -1,6 +1,6 @@
 """The packages on bare roots: installation, service, removal, purge, and an upgrade and the way back under load.
 
-tools/package makes what they install, and runs them with ASHLAR_PACKAGES=all; "short" runs what tools/test has time for.
+tools/package makes what they install, and runs them with ASHLAR_PACKAGES=all; "short" runs what tools/check has time for.
 """
 
 import contextlib

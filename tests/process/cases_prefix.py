@@ -9,6 +9,7 @@ import unittest
 from client import GetRequest, PutRequest, Store
 from harness import BUILD, PATIENCE_S, ROOT, SANITIZER, Cli, Workspace, clean_environment, wait_until
 
+BUILD_TARGET = "package"  # tools/test NAME builds everything that is installed first.
 TEMPLATE = os.path.join(ROOT, "interfaces", "template")
 KINDS = ("partitioner", "replicator", "failure_detector", "conflict_resolver", "storage_engine")
 

@@ -54,7 +54,7 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.workspace = Workspace()
         self.addCleanup(self.workspace.close)
-        self.assertTrue(os.path.exists(MODULE), "the engine was not built: run tools/share rocksdb")
+        self.assertTrue(os.path.exists(MODULE), "the engine was not built: run tools/check rocksdb")
         self.plugins = plugins_with(self.workspace, MODULE)
 
     def node(self, name="node1", disk_mib=0, more=None, **settings):

@@ -13,6 +13,7 @@ import tempfile
 
 from harness import BUILD, SANITIZER, wait_until
 
+BUILD_TARGET = "package"  # tools/test NAME builds everything that is installed first.
 SYSTEMD = "/lib/systemd/systemd"
 
 # Each runs as the first process of the new namespaces. $1 is a directory, which becomes the machine's root: an empty one, to

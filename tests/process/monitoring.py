@@ -48,7 +48,7 @@ def metrics(daemon):
 
 def need_prometheus():
     if shutil.which("prometheus") is None or shutil.which("promtool") is None:
-        raise unittest.SkipTest("Debian's package prometheus is not installed: tools/setup installs it")
+        raise unittest.SkipTest("Debian's package prometheus is not installed: tools/setup monitoring installs it")
 
 
 def hurried(rules):

@@ -1,18 +1,14 @@
-#!/usr/bin/env python3
-"""Summarises the `meson test` results of one run of tools/test: lists the failures and their reasons, then prints "N passed, N failed".
-
-    tests/count.py BROKEN BEGUN JUNIT_FILE...
-
-BROKEN is 1 if a suite exited with an error. BEGUN is a file created at the start of the run; older results are ignored.
-"""
+"""Summarises the `meson test` results of one run: lists the failures and their reasons, then prints "N passed, N failed"."""
+import collections
 import os
+import pathlib
 import re
-import sys
 import xml.etree.ElementTree as tree
 
 import passed as memory
 
 REASON_LINES = 5
+SKIP_REASONS = 10
 
 
 def reason(suite: tree.Element, case: tree.Element) -> list[str]:
@@ -23,9 +19,11 @@ def reason(suite: tree.Element, case: tree.Element) -> list[str]:
     return ["    " + line.lstrip("# ")[:1000] for line in lines[:REASON_LINES]]
 
 
-def main(broken: bool, begun: str, files: list[str]) -> int:
+def main(broken: bool, begun: pathlib.Path, files: list[pathlib.Path]) -> int:
+    """`broken` says that a suite exited with an error. Results that are older than the file `begun` are ignored."""
     passed = failed = skipped = 0
     failures: list[str] = []
+    skip_reasons: collections.Counter[str] = collections.Counter()
     before = len(memory.BEFORE.read_text(encoding="utf-8").splitlines()) if memory.BEFORE.exists() else 0
     for name in files:
         if os.path.getmtime(name) < os.path.getmtime(begun):
@@ -36,6 +34,8 @@ def main(broken: bool, begun: str, files: list[str]) -> int:
             text = said.text or ""
             if "What failed:" in text:
                 print(text[text.index("What failed:"):])
+        for said in results.iter("system-out"):
+            skip_reasons.update(re.findall(r"^(?:ok |1\.\.0 ).*?# SKIP (?!passed before)(.+)", said.text or "", re.MULTILINE))
         for suite, case in ((suite, case) for suite in results.iter("testsuite") for case in suite.findall("testcase")):
             if case.find("failure") is not None or case.find("error") is not None:
                 failed += 1
@@ -46,6 +46,8 @@ def main(broken: bool, begun: str, files: list[str]) -> int:
                 before += 1
             else:
                 skipped += 1
+    for why, cases in skip_reasons.most_common(SKIP_REASONS):
+        print(f"skipped {cases}: {why[:200]}")
     for line in failures:
         print(line)
     if broken and not failed:
@@ -56,7 +58,3 @@ def main(broken: bool, begun: str, files: list[str]) -> int:
         print(f"The total includes {before} that passed in an earlier run with the same programs, test code and data.")
     print(f"{passed + before} passed, {failed} failed")
     return 1 if failed or not passed + before else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1] == "1", sys.argv[2], sys.argv[3:]))

@@ -1,0 +1,59 @@
+"""Tests how tools/test turns names into tests and build targets, with the real tests of the build directory given as its argument."""
+import pathlib
+import sys
+import unittest
+
+from catalogue import ROOT, Catalogue, UnknownName, declared_targets
+from main import quick_set
+
+CATALOGUE = Catalogue(pathlib.Path(sys.argv.pop(1)).resolve(), lambda targets: None)
+
+
+class Names(unittest.TestCase):
+    def test_a_suite_selects_its_tests_whole(self) -> None:
+        selection = CATALOGUE.select(["contract"])
+        self.assertIn("contract engine", selection)
+        self.assertNotIn("unit kernel", selection)
+        self.assertEqual(set(selection.values()), {None})
+
+    def test_a_file_selects_only_its_cases_and_builds_only_its_program(self) -> None:
+        for names, directory in (["tests/unit/node/watermark_test.cc"], ROOT), (["watermark_test.cc"], ROOT / "tests/unit/node"):
+            selection = CATALOGUE.select(names, directory)
+            self.assertEqual(CATALOGUE.targets(selection), ["tests/unit/kernel_test"])
+            self.assertEqual({pattern.split(".")[0] for pattern in selection["unit kernel"] or () if "*" not in pattern}, {"Watermarks"})
+
+    def test_a_directory_selects_the_cases_of_several_programs(self) -> None:
+        selection = CATALOGUE.select(["tests/unit/request"])
+        self.assertTrue(selection["unit kernel"] and selection["unit features"])
+        self.assertEqual(CATALOGUE.select(["tests/unit/kit"]), {"unit kit": None})
+
+    def test_a_script_selects_the_test_that_runs_it(self) -> None:
+        self.assertEqual(CATALOGUE.select(["tests/house/links.py"]), {"house links": None})
+
+    def test_a_class_does_not_select_one_whose_name_begins_alike(self) -> None:
+        cases = CATALOGUE.select(["cases_restarts.UnderLoad"])["process"] or ()
+        self.assertEqual({case.rpartition(".")[0] for case in cases}, {"cases_restarts.UnderLoad"})
+
+    def test_a_process_test_builds_more_than_the_programs_only_if_it_needs_to(self) -> None:
+        for name, targets in ("cases_calls", []), ("tests/process/cases_libraries_feed.py", ["daemons"]), ("cases_prefix", ["package"]):
+            self.assertEqual(declared_targets(CATALOGUE.select([name])["process"] or set()), targets)
+
+    def test_a_client_case_runs_with_every_library(self) -> None:
+        case = CATALOGUE.client_cases[0]
+        self.assertEqual(CATALOGUE.select([case]), dict.fromkeys(["python", "python asyncio", "go", "node", "cpp"], {case}))
+
+    def test_a_whole_test_absorbs_some_of_its_cases(self) -> None:
+        for names in ["Watermarks", "unit kernel"], ["unit kernel", "Watermarks"]:
+            self.assertEqual(CATALOGUE.select(names), {"unit kernel": None})
+
+    def test_an_unknown_name_is_an_error_with_advice(self) -> None:
+        for name, advice in ("Watermark", "did you mean 'Watermarks'"), ("tsan", "tools/check tsan"), ("README.md", "no suite"), ("", "no suite"):
+            with self.subTest(name), self.assertRaisesRegex(UnknownName, advice):
+                CATALOGUE.select([name])
+
+    def test_the_quick_set_is_a_part_of_what_ci_runs(self) -> None:
+        self.assertLess(CATALOGUE.select(quick_set()[0]).keys(), CATALOGUE.regular().keys())
+
+
+if __name__ == "__main__":
+    unittest.main()

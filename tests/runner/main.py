@@ -1,0 +1,229 @@
+"""The part of tools/test that follows the installation of packages. `tools/test --help` describes the arguments.
+
+Tests with real nodes or client libraries mostly wait, so they start as soon as their programs are built. The other tests are
+compiled and run beside them at a lower priority.
+"""
+from __future__ import annotations
+
+import collections
+import contextlib
+import os
+import pathlib
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+import types
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
+
+import count
+from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, UnknownName, declared_targets
+from progress import Progress
+
+BUILD = ROOT / "build"
+LOGS = BUILD / "test-run"
+LOG_LINES_SHOWN = 60
+
+
+class BuildFailed(Exception):
+    pass
+
+
+class Run:
+    def __init__(self) -> None:
+        shutil.rmtree(LOGS, ignore_errors=True)
+        LOGS.mkdir(parents=True)
+        (LOGS / "begun").touch()
+        self.progress = Progress(LOGS / "parts", float(os.environ.get("ASHLAR_SECONDS", 0)))
+        self.is_broken = False
+        self.children: set[int] = set()
+        self.failed_logs: list[pathlib.Path] = []
+        for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
+            signal.signal(number, self.end)
+
+    def end(self, number: int, _frame: types.FrameType | None) -> None:
+        for child in list(self.children):
+            with contextlib.suppress(ProcessLookupError):
+                (os.killpg if os.getpgid(child) == child else os.kill)(child, signal.SIGTERM)
+        signal.signal(number, signal.SIG_DFL)
+        signal.raise_signal(number)
+
+    def execute(self, command: list[str], log: pathlib.Path | None, environment: dict[str, str]) -> tuple[bool, float]:
+        """Returns whether the command succeeded, and its CPU time. Without a log it may use the terminal, for example for sudo."""
+        with log.open("a") if log else contextlib.nullcontext() as output:
+            child = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=os.environ | environment,
+                                     process_group=0 if log else None)
+        self.children.add(child.pid)
+        _, status, usage = os.wait4(child.pid, 0)
+        self.children.discard(child.pid)
+        child.returncode = os.waitstatus_to_exitcode(status)
+        return child.returncode == 0, usage.ru_utime + usage.ru_stime
+
+    def make(self, title: str, targets: list[str], prefix: list[str]) -> None:
+        if not targets:
+            return
+        log = LOGS / f"{title.replace(' ', '-')}.log"
+        log.write_text("")
+        self.progress.builds[title] = log
+        options = [word for target in targets for word in ("--target", target)]
+        is_built, cpu_seconds = self.execute([*prefix, "tools/setup", "--no-packages", *options], log, {})
+        del self.progress.builds[title]
+        self.progress.cpu_seconds[title] = self.progress.cpu_seconds.get(title, 0) + cpu_seconds
+        if not is_built:
+            text = log.read_text(errors="replace")
+            lines = text[text.index("FAILED:"):].splitlines()[:LOG_LINES_SHOWN] if "FAILED:" in text else text.splitlines()[-LOG_LINES_SHOWN:]
+            print(*(line[:500] for line in lines), f"The build failed. Its whole output is in {log.relative_to(ROOT)}.", sep="\n", flush=True)
+            raise BuildFailed
+
+    def test(self, catalogue: Catalogue, selection: Selection, prefix: list[str]) -> None:
+        """Meson runs whole tests in parallel. One that is limited to some cases needs arguments, and therefore a call of its own."""
+        whole = [name for name, cases in selection.items() if cases is None]
+        calls: list[tuple[list[str], dict[str, str]]] = [(whole, {})] if whole else []
+        for name, cases in selection.items():
+            if cases is not None and catalogue.tests[name].is_client_library:
+                calls.append(([name], {"ASHLAR_CLIENT_CASES": " ".join(sorted(cases))}))
+            elif cases is not None:
+                words = ["--gtest_filter=" + ":".join(sorted(cases))] if catalogue.tests[name].is_gtest else ["--exact", *sorted(cases)]
+                calls.append(([name, "--test-args=" + shlex.join(words)], {}))
+        for words, environment in calls:
+            log = LOGS / f"{words[0].replace(' ', '-')}.log"
+            # Time limits only end what hangs, so a slow machine that also compiles gets three times as long.
+            command = ["meson", "test", "-t", "3", "-C", str(BUILD), "--logbase", log.stem, "--print-errorlogs", "--no-rebuild",
+                       "--wrapper", str(ROOT / "tests/passed.py"), *words]
+            if not self.execute([*prefix, *command], log, environment | {"ASHLAR_PARTS": str(LOGS / "parts")})[0]:
+                self.is_broken = True
+                self.failed_logs.append(log)
+
+    def run_tests(self, catalogue: Catalogue, selection: Selection, first_targets: list[str], later_targets: list[str]) -> None:
+        """The process tests start once `first_targets` are built, and wait themselves for what they need of `later_targets`."""
+        def in_suites(*suites: str) -> Selection:
+            return {name: cases for name, cases in selection.items() if catalogue.tests[name].suites.intersection(suites)}
+
+        nodes, clients = in_suites("process", *EXTENDED_SUITES), in_suites("clients")
+        others = {name: cases for name, cases in selection.items() if name not in nodes | clients}
+        classes = classes_of(selection["process"] or catalogue.process_cases) if "process" in selection else set()
+        self.progress.total = len(selection) + (len(classes) - 1 if len(classes) > 1 else 0)
+        self.progress.name_of = lambda words: name_of_part(catalogue, words, len(classes) > 1)
+        self.progress.say(f"building and running {self.progress.total} tests; their logs are in {LOGS.relative_to(ROOT)}")
+        self.make("compiling the programs", catalogue.targets(nodes | clients) + first_targets, [])
+
+        def run_waiting_tests() -> None:
+            self.test(catalogue, nodes, [])
+            # The client cases test timeouts, so they must not compete with the nodes of the process tests.
+            self.test(catalogue, clients, [])
+
+        waiting = threading.Thread(target=run_waiting_tests)
+        waiting.start()
+        prefix = ["nice"] if nodes or clients else []
+        try:
+            self.make("compiling the tests", catalogue.targets(others) + later_targets, prefix)
+            self.test(catalogue, others, prefix)
+        finally:
+            waiting.join()
+            self.progress.read_parts()
+
+    def run_extended_checks(self, all_of_them: bool, options: list[str]) -> None:
+        due = subprocess.run(["tests/turns.py", *(["--all"] if all_of_them else [])], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True)
+        for name in [line.split()[0] for line in due.stdout.splitlines()][:None if all_of_them else 1]:
+            self.progress.say(f"extended check: {name}")
+            has_passed, self.progress.cpu_seconds[f"extended check {name}"] = self.execute(["tools/check", *options, name], None, {})
+            if has_passed:
+                subprocess.run(["tests/turns.py", "--done", name], cwd=ROOT, check=False)
+            else:
+                self.is_broken = True
+                print(f"failed: {name}", flush=True)
+
+
+def classes_of(cases: set[str] | list[str]) -> set[str]:
+    return {case.rpartition(".")[0] for case in cases}
+
+
+def name_of_part(catalogue: Catalogue, words: list[str], has_classes: bool) -> str | None:
+    """A part is a class of process tests, or the command line of a Meson test."""
+    if words[0] == "class":
+        return words[1] if has_classes else None
+
+    def is_run(test: Test) -> bool:
+        return tuple(words[:len(test.command)]) == test.command
+
+    test = max(filter(is_run, catalogue.tests.values()), key=lambda one: len(one.command), default=None)
+    return words[0] if test is None else None if test.name == "process" and has_classes else test.name
+
+
+def quick_set() -> tuple[list[str], list[str]]:
+    """Returns the names in tests/quick.txt, and the build targets that it lists."""
+    lines = [line.partition("#")[0].strip() for line in (ROOT / "tests/quick.txt").read_text(encoding="utf-8").splitlines()]
+    return [line for line in lines if line and not line.startswith("build ")], [line.split()[1] for line in lines if line.startswith("build ")]
+
+
+def print_omissions(catalogue: Catalogue, selection: Selection, runs_extended_check: bool) -> None:
+    left_out = collections.defaultdict(list)
+    for name in catalogue.regular():
+        if name not in selection:
+            left_out[min(catalogue.tests[name].suites - {"threads"}, default="contract")].append(name)
+    print("\nThis run left out:")
+    if cases := selection.get("process"):
+        print(f"  - {len(catalogue.process_cases) - len(cases)} of the {len(catalogue.process_cases)} cases of the suite process")
+    for suite, names in left_out.items():
+        print(f"  - {len(names)} of the tests of the suite {suite}: {', '.join(names[:4])}{', ...' if len(names) > 4 else ''}")
+    if left_out:
+        print("    Run these with tools/test --all, or some of them with tools/test NAME.")
+    print(f"  - half of the simulator's fixed seeds, and the {'other ' if runs_extended_check else ''}extended checks, such as the sanitizers")
+    print("    Run these with tools/test --full, or one check with tools/check NAME.")
+
+
+def main(words: list[str]) -> int:
+    names = [word for word in words if not word.startswith("-")]
+    is_full = "--full" in words or "--deep" in words
+    has_check = "--check" in words or "--share" in words
+    is_all = is_full or has_check or "--all" in words
+    if names and is_all:
+        print("tools/test: give either names or one of --all, --check, --full and --deep", file=sys.stderr)
+        return 2
+    if names:
+        os.environ["ASHLAR_PASSED"] = "no"
+    elif not is_full:
+        commits = subprocess.run(["git", "rev-list", "--count", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=False).stdout
+        os.environ["ASHLAR_SIM_HALF"] = str((int(commits or 0) + 1) % 2 + 1)
+    if "--deep" in words:
+        os.environ["ASHLAR_DEEP"] = "1"
+
+    run = Run()
+    try:
+        run.make("configuring", ["build.ninja"], [])
+        catalogue = Catalogue(BUILD, lambda targets: run.make("configuring", targets, []))
+        directory = pathlib.Path(os.environ.get("ASHLAR_CALLED_FROM", ROOT))
+        selection = catalogue.regular() if is_all else catalogue.select(names, directory) if names else catalogue.select(quick_set()[0])
+        if "--list" in words:
+            signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+            for name, cases in selection.items():
+                listed = catalogue.process_cases if name == "process" and cases is None else sorted(one for one in cases or () if "*" not in one)
+                print(name, *listed, sep="\n    ")
+            return 0
+        if (cases := selection.get("process", set())) is None:
+            run.run_tests(catalogue, selection, ["daemons"], ["all" if is_all else "package"])
+        else:
+            run.run_tests(catalogue, selection, declared_targets(cases) if names else quick_set()[1], [])
+    except UnknownName as error:
+        print(f"tools/test: {'' if names else 'tests/quick.txt: '}{error}", file=sys.stderr)
+        return 2
+    except BuildFailed:
+        print("0 passed, 1 failed")
+        return 1
+    for log in run.failed_logs:
+        print(log.read_text(errors="replace"), flush=True)
+    if is_full or has_check:
+        run.run_extended_checks(is_full, ["--no-packages"] if "--no-packages" in words else [])
+    run.progress.say("done")
+    run.progress.print_costs()
+    if not names and not is_full:
+        print_omissions(catalogue, selection, has_check)
+    print()
+    return count.main(run.is_broken, LOGS / "begun", sorted(ROOT.glob("build*/meson-logs/*.junit.xml")))
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
