@@ -76,6 +76,12 @@ class ProcessRunner(unittest.TestCase):
                 self.assertRegex(done.stdout, verdict)
                 self.assertEqual((self.folder / "tries").read_text(), "x", "the case must run exactly once")
 
+    def test_a_class_that_exits_early_with_0_fails_the_run(self) -> None:
+        (self.folder / "cases_early.py").write_text("import os, unittest\nclass Early(unittest.TestCase):\n    def test_exits(self): os._exit(0)\n")
+        done = self.run_cases("--jobs", "2", "--tap", "Early")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("not ok 1 - cases_early.Early", done.stdout)
+
     def test_the_logs_of_a_failed_case_are_kept(self) -> None:
         self.run_cases("--jobs", "2")
         log = self.root / "build/meson-logs/failed/cases_tea.Flaky.test_fails_once/n1.log"

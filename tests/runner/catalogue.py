@@ -5,6 +5,7 @@ import dataclasses
 import difflib
 import functools
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -35,6 +36,7 @@ class Test:
     targets: tuple[str, ...]
     sources: frozenset[pathlib.Path]
     is_gtest: bool
+    environment: dict[str, str]
 
     @property
     def is_client_library(self) -> bool:
@@ -63,7 +65,7 @@ def gtest_cases(source: pathlib.Path) -> list[tuple[str, str]]:
 
 def gtest_patterns(cases: Iterable[tuple[str, str]]) -> set[str]:
     """GoogleTest puts a prefix and a suffix around the name of a parameterised case."""
-    return {pattern for suite, case in cases for pattern in (f"{suite}.{case}", f"*/{suite}.{case}/*", f"{suite}/*.{case}")}
+    return {pattern for suite, case in cases for pattern in (f"{suite}.{case}", f"{suite}.{case}/*", f"*/{suite}.{case}/*", f"{suite}/*.{case}")}
 
 
 def process_targets(module: str, seen: set[str]) -> set[str]:
@@ -89,6 +91,7 @@ class Catalogue:
         self.build, self.make = build, make
         targets = {one["id"]: one for one in json.loads((build / "meson-info/intro-targets.json").read_text(encoding="utf-8"))}
         self.tests: dict[str, Test] = {}
+        self.import_errors = ""
         for test in json.loads((build / "meson-info/intro-tests.json").read_text(encoding="utf-8")):
             needed = [targets[one] for one in test["depends"]]
             files = {pathlib.Path(word).resolve() for word in test["cmd"] if word.startswith("/")}
@@ -96,7 +99,7 @@ class Catalogue:
             self.tests[test["name"]] = Test(
                 test["name"], frozenset(suite.partition(":")[2] for suite in test["suite"]), tuple(test["cmd"]),
                 tuple(str(pathlib.Path(one["filename"][0]).relative_to(build)) for one in needed),
-                frozenset(files.union(*map(sources_of, programs))), test["protocol"] == "gtest")
+                frozenset(files.union(*map(sources_of, programs))), test["protocol"] == "gtest", test["env"])
 
     def regular(self) -> Selection:
         return {test.name: None for test in self.tests.values() if not test.suites & EXTENDED_SUITES}
@@ -104,8 +107,12 @@ class Catalogue:
     @functools.cached_property
     def process_cases(self) -> list[str]:
         self.make([target for target in self.tests["process"].targets if target.startswith("interfaces/thrift/")])
-        listed = subprocess.run([*self.tests["process"].command, "--list"], stdout=subprocess.PIPE, text=True, check=True)
-        return listed.stdout.split()
+        test = self.tests["process"]
+        listed = subprocess.run([*test.command, "--list"], capture_output=True, text=True, check=False, env=os.environ | test.environment)
+        if listed.returncode != 0:
+            raise UnknownName("the process tests cannot be listed:\n" + listed.stderr)
+        self.import_errors = listed.stderr
+        return [case for case in listed.stdout.split() if case.startswith("cases_")]
 
     @functools.cached_property
     def client_cases(self) -> list[str]:
@@ -121,14 +128,14 @@ class Catalogue:
             if not name:
                 raise UnknownName("no suite, test, test file or case has an empty name")
             found = self.by_title(name) or self.by_path(directory / name) or self.by_path(ROOT / name) or self.by_case(name)
-            if not found:
+            if not found or set() in found.values():
                 raise UnknownName(self.explain(name))
             for test, cases in found.items():
                 add(selection, test, cases)
         return selection
 
     def by_title(self, name: str) -> Selection:
-        return {test.name: None for test in self.tests.values() if name == test.name or name in test.suites}
+        return {title: None for title in self.regular() if name == title or name in self.tests[title].suites}
 
     def by_path(self, path: pathlib.Path) -> Selection:
         path = path.resolve()
@@ -145,17 +152,23 @@ class Catalogue:
         for name in self.regular():
             test = self.tests[name]
             inside = {source for source in test.sources if source.is_relative_to(path) and not source.is_relative_to(self.build)}
+            # Meson does not list the sources of a library that is linked into a test program.
+            if test.is_gtest and not any(path in other.sources for other in self.tests.values()) and path.is_file():
+                inside = {path} if any(source.parent == path.parent for source in test.sources) else set()
             cases = [case for source in inside for case in gtest_cases(source)]
             if not test.is_gtest and inside and path.is_relative_to(ROOT / "tests"):
                 found[name] = None
             elif test.is_gtest and cases:
-                found[name] = None if len(cases) == sum(len(gtest_cases(source)) for source in test.sources) else gtest_patterns(cases)
+                found[name] = None if inside >= set(filter(gtest_cases, test.sources)) else gtest_patterns(cases)
         return found
 
     def by_case(self, name: str) -> Selection:
         """A name may be that of a case, or of its class or module. Whatever has that name is chosen."""
+        # GoogleTest reports a parameterised case as Prefix/Suite.Case/1, and Meson puts a space in place of the dot.
+        plain_name = re.sub(r"^(?:\w+/)?(\w+)[. ](\w+)(?:/\w+)?$", r"\1.\2", name)
+
         def matches(full_name: str) -> bool:
-            return f".{name}." in f".{full_name}."
+            return f".{plain_name}." in f".{full_name}."
 
         found: Selection = {}
         for test in self.tests.values():
@@ -164,7 +177,8 @@ class Catalogue:
                 found[test.name] = gtest_patterns(cases)
         if process_cases := set(filter(matches, self.process_cases)):
             found["process"] = process_cases
-        return found if name.startswith("cases_") else found | self.in_client_libraries({name.replace("_", "-")})
+        found |= self.in_client_libraries({name.replace("_", "-")})
+        return found or self.by_path(CLIENTS / f"{name}.py") or self.by_path(ROOT / "tests/scenarios" / f"{name}.txt")
 
     def in_client_libraries(self, names: set[str]) -> Selection:
         cases = names.intersection(self.client_cases)
@@ -173,6 +187,11 @@ class Catalogue:
     def explain(self, name: str) -> str:
         if re.search(rf"^    {re.escape(name)}\)", (ROOT / "tools/check").read_text(encoding="utf-8"), re.MULTILINE):
             return f"'{name}' is an extended check; run it with tools/check {name}"
+        module = pathlib.Path(name).name.partition(".")[0]
+        if self.process_cases and f"module: {module}\n" in self.import_errors:
+            return self.import_errors.strip()
+        if module.startswith("cases_") and (PROCESS / f"{module}.py").exists() and not any(case.startswith(module + ".") for case in self.process_cases):
+            return f"the cases of {module} belong to an extended check; CONTRIBUTING.md lists those that tools/check runs"
         known = {*self.tests, *(suite for test in self.tests.values() for suite in test.suites), *self.client_cases}
         known |= {part for case in self.process_cases for part in case.split(".")}
         known |= {part for test in self.tests.values() for source in test.sources for case in gtest_cases(source) for part in case}

@@ -46,6 +46,18 @@ class Names(unittest.TestCase):
         for names in ["Watermarks", "unit kernel"], ["unit kernel", "Watermarks"]:
             self.assertEqual(CATALOGUE.select(names), {"unit kernel": None})
 
+    def test_a_parameterised_case_is_found_by_the_name_under_which_it_is_reported(self) -> None:
+        for name in "Engines/EngineCrash.AtEveryCall/lsm", "Engines/EngineCrash AtEveryCall/lsm":
+            self.assertLessEqual({"*/EngineCrash.AtEveryCall/*", "EngineCrash.AtEveryCall/*"}, CATALOGUE.select([name])["contract engine"] or set())
+
+    def test_a_file_in_a_library_selects_the_program_beside_it(self) -> None:
+        self.assertTrue(CATALOGUE.select(["tests/unit/plugins/conflict_resolver/allocations_test.cc"])["unit resolvers"])
+
+    def test_what_belongs_to_an_extended_check_selects_nothing(self) -> None:
+        for name in "tests/process/cases_rocksdb.py", "cases_mixed", "packages":
+            with self.subTest(name), self.assertRaisesRegex(UnknownName, "extended check"):
+                CATALOGUE.select([name])
+
     def test_an_unknown_name_is_an_error_with_advice(self) -> None:
         for name, advice in ("Watermark", "did you mean 'Watermarks'"), ("tsan", "tools/check tsan"), ("README.md", "no suite"), ("", "no suite"):
             with self.subTest(name), self.assertRaisesRegex(UnknownName, advice):

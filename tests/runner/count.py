@@ -19,7 +19,7 @@ def reason(suite: tree.Element, case: tree.Element) -> list[str]:
     return ["    " + line.lstrip("# ")[:1000] for line in lines[:REASON_LINES]]
 
 
-def main(broken: bool, begun: pathlib.Path, files: list[pathlib.Path]) -> int:
+def main(broken: bool, failed_tests: list[str], begun: pathlib.Path, files: list[pathlib.Path]) -> int:
     """`broken` says that a suite exited with an error. Results that are older than the file `begun` are ignored."""
     passed = failed = skipped = 0
     failures: list[str] = []
@@ -46,12 +46,15 @@ def main(broken: bool, begun: pathlib.Path, files: list[pathlib.Path]) -> int:
                 before += 1
             else:
                 skipped += 1
+                skip_reasons.update(why.split("\n")[-1] for one in case.findall("skipped") if (why := one.get("message", "").strip()))
     for why, cases in skip_reasons.most_common(SKIP_REASONS):
         print(f"skipped {cases}: {why[:200]}")
     for line in failures:
         print(line)
     if broken and not failed:
         failed = 1  # a suite ended badly without naming a case
+    if failed_tests:
+        print("Tests that failed:", ", ".join(failed_tests))
     if skipped:
         print(f"{skipped} skipped")
     if before:

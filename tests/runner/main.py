@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import fcntl
 import os
 import pathlib
 import shlex
@@ -24,7 +25,8 @@ from catalogue import EXTENDED_SUITES, ROOT, Catalogue, Selection, Test, Unknown
 from progress import Progress
 
 BUILD = ROOT / "build"
-LOGS = BUILD / "test-run"
+# Listing the tests must not disturb a run.
+LOGS = BUILD / ("test-list" if "--list" in sys.argv else "test-run")
 LOG_LINES_SHOWN = 60
 
 
@@ -34,6 +36,13 @@ class BuildFailed(Exception):
 
 class Run:
     def __init__(self) -> None:
+        BUILD.mkdir(exist_ok=True)
+        self.lock = LOGS.with_suffix(".lock").open("w")
+        try:
+            fcntl.flock(self.lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            print("tools/test: waiting for another run in this clone to end", flush=True)
+            fcntl.flock(self.lock, fcntl.LOCK_EX)
         shutil.rmtree(LOGS, ignore_errors=True)
         LOGS.mkdir(parents=True)
         (LOGS / "begun").touch()
@@ -41,7 +50,7 @@ class Run:
         self.is_broken = False
         self.children: set[int] = set()
         self.failed_logs: list[pathlib.Path] = []
-        for number in signal.SIGHUP, signal.SIGINT, signal.SIGTERM:
+        for number in signal.SIGHUP, signal.SIGINT, signal.SIGPIPE, signal.SIGTERM:
             signal.signal(number, self.end)
 
     def end(self, number: int, _frame: types.FrameType | None) -> None:
@@ -53,7 +62,8 @@ class Run:
 
     def execute(self, command: list[str], log: pathlib.Path | None, environment: dict[str, str]) -> tuple[bool, float]:
         """Returns whether the command succeeded, and its CPU time. Without a log it may use the terminal, for example for sudo."""
-        with log.open("a") if log else contextlib.nullcontext() as output:
+        with contextlib.ExitStack() as files:
+            output = files.enter_context(log.open("a")) if log else None
             child = subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=os.environ | environment,
                                      process_group=0 if log else None)
         self.children.add(child.pid)
@@ -92,7 +102,7 @@ class Run:
             log = LOGS / f"{words[0].replace(' ', '-')}.log"
             # Time limits only end what hangs, so a slow machine that also compiles gets three times as long.
             command = ["meson", "test", "-t", "3", "-C", str(BUILD), "--logbase", log.stem, "--print-errorlogs", "--no-rebuild",
-                       "--wrapper", str(ROOT / "tests/passed.py"), *words]
+                       "--wrapper", shlex.quote(str(ROOT / "tests/passed.py")), *words]
             if not self.execute([*prefix, *command], log, environment | {"ASHLAR_PARTS": str(LOGS / "parts")})[0]:
                 self.is_broken = True
                 self.failed_logs.append(log)
@@ -105,9 +115,9 @@ class Run:
         nodes, clients = in_suites("process", *EXTENDED_SUITES), in_suites("clients")
         others = {name: cases for name, cases in selection.items() if name not in nodes | clients}
         classes = classes_of(selection["process"] or catalogue.process_cases) if "process" in selection else set()
-        self.progress.total = len(selection) + (len(classes) - 1 if len(classes) > 1 else 0)
-        self.progress.name_of = lambda words: name_of_part(catalogue, words, len(classes) > 1)
-        self.progress.say(f"building and running {self.progress.total} tests; their logs are in {LOGS.relative_to(ROOT)}")
+        self.progress.total = len(selection) + len(classes) - ("process" in selection)
+        self.progress.name_of = lambda words: name_of_part(catalogue, words)
+        self.progress.say(f"building and running the tests ({self.progress.total}); their logs are in {LOGS.relative_to(ROOT)}")
         self.make("compiling the programs", catalogue.targets(nodes | clients) + first_targets, [])
 
         def run_waiting_tests() -> None:
@@ -141,16 +151,16 @@ def classes_of(cases: set[str] | list[str]) -> set[str]:
     return {case.rpartition(".")[0] for case in cases}
 
 
-def name_of_part(catalogue: Catalogue, words: list[str], has_classes: bool) -> str | None:
+def name_of_part(catalogue: Catalogue, words: list[str]) -> str | None:
     """A part is a class of process tests, or the command line of a Meson test."""
     if words[0] == "class":
-        return words[1] if has_classes else None
+        return words[1]
 
     def is_run(test: Test) -> bool:
         return tuple(words[:len(test.command)]) == test.command
 
     test = max(filter(is_run, catalogue.tests.values()), key=lambda one: len(one.command), default=None)
-    return words[0] if test is None else None if test.name == "process" and has_classes else test.name
+    return words[0] if test is None else None if test.name == "process" else test.name
 
 
 def quick_set() -> tuple[list[str], list[str]]:
@@ -198,9 +208,8 @@ def main(words: list[str]) -> int:
         directory = pathlib.Path(os.environ.get("ASHLAR_CALLED_FROM", ROOT))
         selection = catalogue.regular() if is_all else catalogue.select(names, directory) if names else catalogue.select(quick_set()[0])
         if "--list" in words:
-            signal.signal(signal.SIGPIPE, signal.SIG_DFL)
             for name, cases in selection.items():
-                listed = catalogue.process_cases if name == "process" and cases is None else sorted(one for one in cases or () if "*" not in one)
+                listed = catalogue.process_cases if name == "process" and cases is None else sorted(one for one in cases or () if "*" not in one or "." not in one)
                 print(name, *listed, sep="\n    ")
             return 0
         if (cases := selection.get("process", set())) is None:
@@ -222,7 +231,7 @@ def main(words: list[str]) -> int:
     if not names and not is_full:
         print_omissions(catalogue, selection, has_check)
     print()
-    return count.main(run.is_broken, LOGS / "begun", sorted(ROOT.glob("build*/meson-logs/*.junit.xml")))
+    return count.main(run.is_broken, run.progress.failed, LOGS / "begun", sorted(ROOT.glob("build*/meson-logs/*.junit.xml")))
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ class Progress:
         self.cpu_seconds: dict[str, float] = {}
         self.builds: dict[str, pathlib.Path] = {}  # The logs of the builds that are running.
         self.highest_load = 0.0
+        self.failed: list[str] = []
         self._finished = 0
         self._lock = threading.Lock()
         self._parts = parts_file.open("a+", encoding="utf-8")
@@ -38,6 +39,7 @@ class Progress:
                 words, verdict, cpu_seconds = json.loads(line)
                 if name := self.name_of(words):
                     self._finished += 1
+                    self.failed += [name] if verdict == "FAILED" else []
                     self.cpu_seconds[name] = cpu_seconds
                     self.say(f"[{self._finished}/{self.total}] {verdict}: {name}")
 
