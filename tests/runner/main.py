@@ -28,6 +28,7 @@ BUILD = ROOT / "build"
 # Listing the tests must not disturb a run.
 LOGS = BUILD / ("test-list" if "--list" in sys.argv else "test-run")
 LOG_LINES_SHOWN = 60
+CORES = len(os.sched_getaffinity(0))
 
 
 class BuildFailed(Exception):
@@ -88,7 +89,7 @@ class Run:
             print(*(line[:500] for line in lines), f"The build failed. Its whole output is in {log.relative_to(ROOT)}.", sep="\n", flush=True)
             raise BuildFailed
 
-    def test(self, catalogue: Catalogue, selection: Selection, prefix: list[str]) -> None:
+    def test(self, catalogue: Catalogue, selection: Selection, prefix: list[str], jobs: int) -> None:
         """Meson runs whole tests in parallel. One that is limited to some cases needs arguments, and therefore a call of its own."""
         whole = [name for name, cases in selection.items() if cases is None]
         calls: list[tuple[list[str], dict[str, str]]] = [(whole, {})] if whole else []
@@ -102,6 +103,7 @@ class Run:
             log = LOGS / f"{words[0].replace(' ', '-')}.log"
             # Time limits only end what hangs, so a slow machine that also compiles gets three times as long.
             command = ["meson", "test", "-t", "3", "-C", str(BUILD), "--logbase", log.stem, "--print-errorlogs", "--no-rebuild",
+                       "--num-processes", str(jobs),
                        "--wrapper", shlex.quote(str(ROOT / "tests/passed.py")), *words]
             if not self.execute([*prefix, *command], log, environment | {"ASHLAR_PARTS": str(LOGS / "parts")})[0]:
                 self.is_broken = True
@@ -121,16 +123,16 @@ class Run:
         self.make("compiling the programs", catalogue.targets(nodes | clients) + first_targets, [])
 
         def run_waiting_tests() -> None:
-            self.test(catalogue, nodes, [])
+            self.test(catalogue, nodes, [], CORES)
             # The client cases test timeouts, so they must not compete with the nodes of the process tests.
-            self.test(catalogue, clients, [])
+            self.test(catalogue, clients, [], CORES)
 
         waiting = threading.Thread(target=run_waiting_tests)
         waiting.start()
         prefix = ["nice"] if nodes or clients else []
         try:
             self.make("compiling the tests", catalogue.targets(others) + later_targets, prefix)
-            self.test(catalogue, others, prefix)
+            self.test(catalogue, others, prefix, CORES + 1)  # Some of these tests wait too.
         finally:
             waiting.join()
             self.progress.read_parts()

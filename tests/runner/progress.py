@@ -4,6 +4,7 @@ The tests run in other processes, and each appends a line to a file when it ends
 """
 from __future__ import annotations
 
+import contextlib
 import json
 import pathlib
 import re
@@ -31,7 +32,8 @@ class Progress:
 
     def say(self, text: str) -> None:
         minutes, seconds = divmod(int(time.monotonic() - self.begun), 60)
-        print(f"{minutes:2}:{seconds:02}  {text}\n", end="", flush=True)
+        with contextlib.suppress(BrokenPipeError):  # SIGPIPE ends the run.
+            print(f"{minutes:2}:{seconds:02}  {text}\n", end="", flush=True)
 
     def read_parts(self) -> None:
         with self._lock:
