@@ -13,7 +13,7 @@ import sys
 
 # What Debian's build-essential and meson bring, and what only tests run by hand or in tools/test need.
 ASSUMED = {"g++", "ninja-build", "python3-thrift", "python3-six", "iproute2", "valgrind", "redis-tools", "ccache",
-           "sslscan", "cmake"}
+           "sslscan", "cmake", "openssl", "git"}
 
 
 def installed_by_setup(root: pathlib.Path) -> set[str]:
