@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 # What Debian's build-essential and meson bring, and what only tests run by hand or in tools/test need.
-ASSUMED = {"g++", "ninja-build", "python3-thrift", "python3-six", "iproute2", "valgrind", "redis-tools", "ccache",
+ASSUMED = {"g++", "dpkg-dev", "ninja-build", "python3-thrift", "python3-six", "iproute2", "valgrind", "redis-tools", "ccache",
            "sslscan", "cmake", "openssl", "git"}
 
 
