@@ -3,7 +3,7 @@
 package ashlar
 
 const (
-	apiVersion           = 10
+	apiVersion           = 11
 	errorInvalidRequest  = 1
 	errorUnavailable     = 2
 	errorTimedOut        = 3

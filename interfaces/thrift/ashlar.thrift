@@ -30,7 +30,7 @@ namespace rs ashlar_thrift
 namespace netstd Ashlar.Thrift
 
 /** Version of this contract: raised when a field or call is added. */
-const i32 API_VERSION = 10
+const i32 API_VERSION = 11
 
 /** The `status` of a successful response or batch item. */
 const i32 STATUS_OK = 1
@@ -547,6 +547,8 @@ struct SettleResponse {
   5: optional i64 written_us
   /** If an increment was applied and the caller may read the table: its result. `context` is then empty. */
   6: optional i64 value
+  /** With `value`: as in IncrementResponse. */
+  7: optional i64 expires_in_ms
 }
 
 /**
@@ -631,7 +633,10 @@ struct IncrementRequest {
   /** Inclusive bounds on the result. */
   4: optional i64 min
   5: optional i64 max
-  /** The TTL in seconds if this call creates the key, as in PutRequest. An existing key keeps its expiry time. */
+  /**
+   * The TTL in seconds if this call creates the key, as in PutRequest. An existing key keeps its expiry time. Since
+   * API_VERSION 11, an existing number without one gets this TTL, even if the result would be out of bounds.
+   */
   6: optional i64 ttl_s
   /** Do not create a missing key. */
   7: optional bool only_existing
@@ -643,6 +648,11 @@ struct IncrementResponse {
   2: i32 outcome
   3: i64 value
   4: Achieved achieved
+  /**
+   * The milliseconds until the key expires, by the cluster's clock and at least 1. Absent if the key has no expiry time
+   * or does not exist, and if its leader runs a release before 0.13.0. Since API_VERSION 11.
+   */
+  5: optional i64 expires_in_ms
 }
 
 /**

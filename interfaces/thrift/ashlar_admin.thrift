@@ -511,7 +511,7 @@ struct ChangeRingResponse {
   6: i64 least_bytes
   /** The ratio of moved_bytes to least_bytes. */
   7: i32 moved_milli
-  /** An estimate of how long rebalancing will take. */
+  /** An estimate of how long rebalancing will take or, from "status", how long it will still take; 0 if unknown. */
   8: i64 seconds
   /** The largest share of the data that a node holds, relative to the mean and weighted by capacity. */
   9: i32 busiest_now_milli

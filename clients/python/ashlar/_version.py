@@ -1,2 +1,2 @@
 """The release: the same as the nodes have."""
-VERSION = "0.12.0"
+VERSION = "0.13.0"

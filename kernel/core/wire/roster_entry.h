@@ -12,7 +12,7 @@ namespace ashlar::wire {
 /// Oldest and newest protocol this build speaks: those of the releases from 0.4.0 on. A pair speaks the newest
 /// both know. Greetings and gossip are read in older ones, too (codec.h).
 inline constexpr std::uint8_t protocol_min = 6;
-inline constexpr std::uint8_t protocol_max = 15;
+inline constexpr std::uint8_t protocol_max = 16;
 
 /// How much room a node's disk has.
 enum class DiskRoom : std::uint8_t {
