@@ -4,7 +4,8 @@
     {"life": seconds, "ended": true}                            the marker of a session that has ended
 
 Each key has its own timestamp, so concurrent requests lose none of each other's changes. Tombstones are limited in size. When some must be
-dropped early, "floor" records the newest timestamp among them, and a missing key then counts as removed at that time.
+dropped early, "floor" records the newest timestamp among them, and a missing key then counts as removed at that time. The session of a Flask
+or Starlette application with a secret key also has an "owner", which _session_owner.py computes.
 """
 from __future__ import annotations
 
@@ -50,8 +51,8 @@ def values_of(record: Record) -> Dict[str, Any]:
     return {name: item[1] for name, item in record["keys"].items() if len(item) > 1}
 
 
-def record_of(life: float, keys: Keys, floor: int) -> Record:
-    return {"life": life, "keys": keys, **({"floor": floor} if floor else {})}
+def record_of(life: float, keys: Keys, floor: int, owner: str) -> Record:
+    return {"life": life, "keys": keys, **({"floor": floor} if floor else {}), **({"owner": owner} if owner else {})}
 
 
 def joined(records: List[Record]) -> Record:
@@ -67,10 +68,11 @@ def joined(records: List[Record]) -> Record:
                 continue
             if name not in keys or (item[0], repr(item[1:])) > (keys[name][0], repr(keys[name][1:])):
                 keys[name] = item
-    return record_of(life, keys, max((one.get("floor", 0) for one in sessions), default=0))
+    return record_of(life, keys, max((one.get("floor", 0) for one in sessions), default=0),
+                     max((one.get("owner", "") for one in sessions), default=""))
 
 
-def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], room: int = TOMBSTONE_BYTES) -> Record:
+def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], owner: str, room: int = TOMBSTONE_BYTES) -> Record:
     """Applies the changes of one request, and keeps the newest tombstones that fit into `room` bytes."""
     before: Keys = record["keys"]
     floor = record.get("floor", 0)
@@ -84,4 +86,4 @@ def changed(record: Record, written: Dict[str, Any], removed: Iterable[str], roo
         if room < 0:
             floor = max(floor, before[name][0])
             del keys[name]
-    return record_of(record["life"], keys, floor)
+    return record_of(record["life"], keys, floor, owner)

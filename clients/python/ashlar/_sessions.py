@@ -12,7 +12,8 @@ from typing import Any, Callable, Collection, Dict, Mapping, NamedTuple, Optiona
 from ._calls import SPARE, Calls
 from ._entry import Entry
 from ._rules import Steps
-from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, values_of
+from ._session_owner import Owner
+from ._session_records import TOMBSTONE_BYTES, Compressed, Record, changed, is_session, joined, values_of
 from .errors import INVALID_REQUEST, AshlarError, Rejected
 
 Values = Dict[str, Any]
@@ -49,11 +50,20 @@ class Found(NamedTuple):
 class Sessions:
     """`snapshot` turns a value into something that can be compared after the application has changed the value."""
 
-    def __init__(self, calls: Calls[Record], snapshot: Callable[[Any], Any]) -> None:
-        self.calls, self.snapshot = calls, snapshot
+    def __init__(self, calls: Calls[Record], snapshot: Callable[[Any], Any], owner: Owner = Owner()) -> None:
+        self.calls, self.snapshot, self.owner = calls, snapshot, owner
 
     def parts(self, values: Mapping[str, Any]) -> Values:
         return {name: self.snapshot(value) for name, value in values.items()}
+
+    def changes(self, was: Values, now: Mapping[str, Any], current: Values) -> Values:
+        """The keys that a request has set since it loaded the parts `was`. A key that another request has removed from `current` stays
+        removed, because that may have been a logout."""
+        return {key: value for key, value in now.items() if key not in was or key in current and was[key] != self.snapshot(value)}
+
+    def carried(self, was: Values, now: Mapping[str, Any], last: Values) -> Values:
+        """What a session takes to a new ID: the `last` values under the old one, with the changes of this request."""
+        return {**{key: value for key, value in last.items() if key in now or key not in was}, **self.changes(was, now, last)}
 
     def found(self, entry: Entry[Record]) -> Optional[Found]:
         record = entry.value
@@ -64,10 +74,13 @@ class Sessions:
 
     def read(self, name: str, touch: Optional[float] = None) -> Steps[Entry[Record]]:
         entry = yield from self.calls.get(name, touch, None, None)
+        yield from self.settle_marker(entry)
+        return entry
+
+    def settle_marker(self, entry: Entry[Record]) -> Steps[None]:
         if len(entry._versions) > 1 and entry.value and entry.value.get("ended"):
             with contextlib.suppress(AshlarError):  # The next reader tries again.
                 yield from self.calls.save(entry, None, None, None)  # The marker must live as long as its siblings.
-        return entry
 
     def exists(self, name: str) -> Steps[bool]:
         return len(name) <= NAME_MAX and is_session((yield from self.read(name)).value)
@@ -76,8 +89,13 @@ class Sessions:
         if not 0 < len(name) <= NAME_MAX:
             return None
         entry = yield from self.read(name)
-        if len(entry._versions) > 1 and is_session(entry.value) and len({one.get("life") for one in entry.siblings}) > 1:
-            with contextlib.suppress(AshlarError):  # Otherwise the sibling with the longer TTL would outlast the other's changes.
+        record = entry.value
+        if not record or not is_session(record) or not self.owner.accepts(name, record):
+            return None
+        # Of siblings with different TTLs, the longer-lived one would outlast the other's changes.
+        is_uneven = len(entry._versions) > 1 and len({one.get("life") for one in entry.siblings}) > 1
+        if is_uneven or record.get("owner", "") != self.owner.mark(name):
+            with contextlib.suppress(AshlarError):  # The next request tries again.
                 yield from self.write(entry, {}, (), lifetime)
         found = self.found(entry)
         return found if found and lifetime(found.values).seconds > 0 else None
@@ -85,7 +103,7 @@ class Sessions:
     def write(self, entry: Entry[Record], written: Values, removed: Collection[str], lifetime: Lifetime) -> Steps[None]:
         """Stores the changes in the first form that the nodes accept: with or without tombstones, and plain or compressed."""
         there = entry.value or {"life": 0, "keys": {}}
-        records = [changed(there, written, removed, room) for room in (TOMBSTONE_BYTES, 0)]
+        records = [changed(there, written, removed, self.owner.mark(entry.key), room) for room in (TOMBSTONE_BYTES, 0)]
         life = lifetime(values_of(records[0]))
         if life.seconds <= 0:
             yield from self.mark_ended(entry)
@@ -112,9 +130,7 @@ class Sessions:
         if entry.exists if new else not is_session(entry.value):
             return None
         current = values_of(there)
-        # A key that another request has removed stays removed: that may have been a logout.
-        written = {key: value for key, value in now.items() if was is None or key not in was or key in current and was[key] != self.snapshot(value)}
-        yield from self.write(entry, written, [key for key in (current if was is None else was) if key not in now], lifetime)
+        yield from self.write(entry, self.changes(was or {}, now, current), [key for key in (current if was is None else was) if key not in now], lifetime)
         stored = self.found(entry) or Found({}, {}, 0, 0)
         if not new and stored.given != there.get("life"):
             with contextlib.suppress(AshlarError):  # The write stands. A marker or a sibling beside it has another TTL.
@@ -134,17 +150,23 @@ class Sessions:
                 return touched
         return (yield from self.save(name, {}, {}, lifetime, entry=entry))
 
-    def mark_ended(self, entry: Entry[Record]) -> Steps[bool]:
+    def mark_ended(self, entry: Entry[Record]) -> Steps[Optional[Values]]:
         record = entry.value or {}
         if not entry.exists or record.get("ended"):
-            return False
+            return None
         life = record.get("life", 0) + MARGIN
         entry.value = {"life": life, "ended": True}
         yield from self.calls.save(entry, life, None, None)
+        records = [record]
         with contextlib.suppress(AshlarError):
-            yield from self.read(entry.key)
-        return True
+            entry = yield from self.calls.get(entry.key, None, None, None)
+            records += entry.siblings  # A write that came between the read and the marker stands beside it.
+            yield from self.settle_marker(entry)
+        records = list(filter(is_session, records))
+        return values_of(joined(records)) if records else {}
 
-    def end(self, name: str) -> Steps[bool]:
-        """Returns False if it had ended already."""
-        return len(name) <= NAME_MAX and (yield from self.mark_ended((yield from self.calls.get(name, None, None, None))))
+    def end(self, name: str) -> Steps[Optional[Values]]:
+        """Returns the last values of the session, or None if it had ended already."""
+        if len(name) > NAME_MAX:
+            return None
+        return (yield from self.mark_ended((yield from self.calls.get(name, None, None, None))))

@@ -10,6 +10,7 @@ import time
 from datetime import datetime
 from typing import Any, Dict, Optional, Tuple
 
+from asgiref.sync import sync_to_async  # type: ignore
 from django.conf import settings  # type: ignore
 from django.contrib.sessions.backends.base import CreateError, SessionBase, UpdateError  # type: ignore
 
@@ -111,6 +112,21 @@ class SessionStore(SessionBase):  # type: ignore
         if not stored:
             raise CreateError if must_create else UpdateError
         self._found = stored._replace(parts=parts)
+
+    def cycle_key(self) -> None:
+        """Also takes along what other requests have changed since this one loaded the session."""
+        values = self._get_session()
+        old, found, (run, sessions) = self.session_key, self._found, self._opened()
+        self.create()
+        last = run(sessions.end(old)) if old else None
+        if found and last is not None and sessions.parts(last) != found.parts:
+            carried = sessions.carried(found.parts, values, last)
+            values.clear()
+            values.update(carried)
+            self.save()
+
+    async def acycle_key(self) -> None:
+        await sync_to_async(self.cycle_key)()
 
     def delete(self, session_key: Optional[str] = None) -> None:
         name, self._recent = session_key or self.session_key, None

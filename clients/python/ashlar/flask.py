@@ -11,31 +11,39 @@ from typing import Any, Dict, Optional
 from flask.sessions import SecureCookieSession, SessionInterface, session_json_serializer as serializer  # type: ignore
 
 from . import _cookie_sessions, _sessions
+from ._session_owner import Owner
 from ._session_records import joined, with_compression
 from .blocking import Store, connect
 
 
-class Session(SecureCookieSession, _cookie_sessions.Tracked):  # type: ignore
+class Session(_cookie_sessions.Tracked, SecureCookieSession):  # type: ignore
     """What a request sees as `flask.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, name: str = "", found: Optional[_sessions.Found] = None) -> None:
-        super().__init__(found.values if found else None)
-        self.track(name, found)
-        self.new = not found
+    def __init__(self, name: str = "", load: Optional[_cookie_sessions.Load] = None) -> None:
+        SecureCookieSession.__init__(self)
+        self.track(name, load)
 
-    def clear(self) -> None:
-        """Ends the session. What the request stores afterwards, such as a flashed message, gets a new ID."""
-        super().clear()
-        self.restart()
+    @property
+    def new(self) -> bool:  # type: ignore
+        self.mark_accessed()
+        return not self.found
 
 
 class Sessions(SessionInterface):  # type: ignore
-    """`store` defaults to that of `ashlar.connect()`."""
+    """An application accepts only sessions that were created under its SECRET_KEY or one of its SECRET_KEY_FALLBACKS.
 
-    def __init__(self, store: Optional[Store] = None, table: str = "sessions") -> None:
+    store          defaults to that of `ashlar.connect()`
+    adopt_unbound  also accepts sessions that belong to no key, such as those from before 0.13.0, and binds them to SECRET_KEY
+    """
+
+    def __init__(self, store: Optional[Store] = None, table: str = "sessions", *, adopt_unbound: bool = False) -> None:
         codec = with_compression((lambda record: serializer.dumps(record).encode(), lambda data: dict(serializer.loads(data.decode()))))
         opened = (store or connect()).table(table, codec, joined)
-        self._run, self._sessions = opened._run, _sessions.Sessions(opened._calls, serializer.dumps)
+        self._run, self._calls, self._adopts = opened._run, opened._calls, adopt_unbound
+
+    def _sessions_of(self, app: Any) -> _sessions.Sessions:
+        owner = Owner([app.secret_key, *(app.config.get("SECRET_KEY_FALLBACKS") or ())], self._adopts)
+        return _sessions.Sessions(self._calls, serializer.dumps, owner)
 
     @staticmethod
     def _life(app: Any) -> _sessions.Life:
@@ -49,21 +57,21 @@ class Sessions(SessionInterface):  # type: ignore
 
     def open_session(self, app: Any, request: Any) -> Session:
         name = request.cookies.get(self.get_cookie_name(app), "")
-        return Session(name, self._run(self._sessions.load(name, lambda _: self._life(app))) if name else None)
+        return Session(name, (lambda: self._run(self._sessions_of(app).load(name, lambda _: self._life(app)))) if name else None)
 
     def save_session(self, app: Any, session: Any, response: Any) -> None:
-        if session.accessed:
-            response.vary.add("Cookie")
-        if not session.before and not session:
+        if not (session.accessed or session.modified):
+            return
+        response.vary.add("Cookie")
+        if session.modified:
+            session.fill()
+        if session._load or not session.before and not session:  # It was not needed, could not be loaded, or does not exist.
             return
         life = self._life(app)
-        outcome = self._run(_cookie_sessions.save(self._sessions, session, dict(session), life, session.modified))
+        outcome = self._run(_cookie_sessions.save(self._sessions_of(app), session, dict(session), life, session.modified))
         stored = SecureCookieSession(outcome.values)  # Another request may have made it permanent.
         stored.modified = session.modified or outcome.name != session.before or outcome.written and not life.slides
         if outcome.ended:
             response.delete_cookie(self.get_cookie_name(app), **self._cookie(app))
         elif outcome.name and self.should_set_cookie(app, stored):
             response.set_cookie(self.get_cookie_name(app), outcome.name, expires=self.get_expiration_time(app, stored), **self._cookie(app))
-        else:
-            return
-        response.vary.add("Cookie")

@@ -6,13 +6,17 @@ It is plain ASGI middleware that provides `scope["session"]`, and imports no fra
 """
 from __future__ import annotations
 
+import contextlib
 import json
 import math
-from typing import Any, Awaitable, Callable, Dict, MutableMapping, Optional
+import sys
+from typing import Any, Awaitable, Callable, List, MutableMapping, Optional, Sequence
 
 from . import _cookie_sessions, _sessions, aio
+from ._session_owner import Owner
 from ._session_records import joined, with_compression
-from .errors import Rejected
+from ._sockets import Pool
+from .errors import AshlarError, Rejected
 
 Message = MutableMapping[str, Any]
 Receive = Callable[[], Awaitable[Message]]
@@ -21,31 +25,41 @@ App = Callable[[Message, Receive, Send], Awaitable[None]]
 TWO_WEEKS = 14 * 86400
 
 
-class Session(Dict[str, Any], _cookie_sessions.Tracked):
+class Session(_cookie_sessions.Tracked):
     """What a request sees as `request.session`. It is saved if it has changed, even deep inside a value."""
 
-    def __init__(self, name: str = "", found: Optional[_sessions.Found] = None) -> None:
-        super().__init__(found.values if found else {})
-        self.track(name, found)
+    def __init__(self, name: str = "", load: Optional[_cookie_sessions.Load] = None) -> None:
+        super().__init__()
+        self.track(name, load)
+        self.modified = False
 
-    def clear(self) -> None:
-        """Ends the session. What the request stores afterwards gets a new ID."""
-        super().clear()
-        self.restart()
+    def mark_modified(self) -> None:
+        """Restarts the lifetime even if nothing has changed. Changes themselves are found without this call."""
+        self.mark_accessed()
+        self.modified = True
+
+
+def static_mounts(app: object) -> List[str]:
+    """The paths at which an application has mounted StaticFiles, except for the root, which it shares with its other routes."""
+    kind = getattr(sys.modules.get("starlette.staticfiles"), "StaticFiles", ())
+    return [route.path for route in getattr(app, "routes", ()) if hasattr(route, "path") and isinstance(getattr(route, "app", None), kind) and route.path]
 
 
 class SessionMiddleware:
     """Replaces Starlette's SessionMiddleware, and takes the same arguments for the cookie.
 
-    store       defaults to that of `ashlar.aio.connect()`
-    secret_key  is accepted and not needed: the cookie holds a random ID and no data
-    max_age     seconds after its last change until a session ends. With None the cookie ends with the browser, and the session after `ttl`
-    rolling     counts that time from the last request instead
+    store          defaults to that of `ashlar.aio.connect()`
+    secret_key     only sessions that were created under this key are accepted, so changing it logs everybody out
+    adopt_unbound  also accepts sessions that belong to no key, such as those from before 0.13.0, and binds them to `secret_key`
+    max_age        seconds after its last change until a session ends. With None the cookie ends with the browser, and the session after `ttl`
+    rolling        counts that time from the last request instead
+    exclude        paths at and below which the session is not read in advance, in addition to those of mounted StaticFiles
     """
 
     def __init__(self, app: App, secret_key: object = None, session_cookie: str = "session", max_age: Optional[int] = TWO_WEEKS, path: str = "/",
                  same_site: str = "lax", https_only: bool = False, domain: Optional[str] = None, *, store: Optional[aio.Store] = None,
-                 table: str = "sessions", rolling: bool = False, ttl: int = TWO_WEEKS, partitioned: bool = False) -> None:
+                 table: str = "sessions", rolling: bool = False, ttl: int = TWO_WEEKS, partitioned: bool = False,
+                 adopt_unbound: bool = False, exclude: Sequence[str] = ()) -> None:
         if store is not None and not isinstance(store, aio.Store):
             raise Rejected("the store of SessionMiddleware must come from ashlar.aio.connect()")
         self._life = _sessions.Life(max_age or ttl, rolling)
@@ -53,7 +67,10 @@ class SessionMiddleware:
             raise Rejected(f"a session would last {self._life.seconds} s: max_age and ttl must be positive numbers of seconds")
         codec = with_compression((lambda record: json.dumps(record, separators=(",", ":")).encode(), lambda data: dict(json.loads(data))))
         opened = (store or aio.connect()).table(table, codec, joined)
-        self.app, self._run, self._sessions = app, opened._run, _sessions.Sessions(opened._calls, json.dumps)
+        self.app, self._run, self._sessions = app, opened._run, _sessions.Sessions(opened._calls, json.dumps, Owner([secret_key], adopt_unbound))
+        self._blocking = Pool(opened._calls.core, opened._streams.tls, 2, is_main=False)
+        self._exclude = [exclude] if isinstance(exclude, str) else list(exclude)
+        self._static: Optional[List[str]] = None
         self._cookie = session_cookie
         self._age = f"; Max-Age={self._life.ttl}" if max_age else ""
         self._attributes = (f"; Path={path}; HttpOnly; SameSite={same_site}" + (f"; Domain={domain}" if domain else "")
@@ -64,13 +81,44 @@ class SessionMiddleware:
         pairs = (pair.partition("=") for header, value in scope["headers"] if header == b"cookie" for pair in value.decode("latin-1").split(";"))
         return str({name.strip(): value.strip() for name, _, value in pairs}.get(self._cookie, ""))
 
-    async def _save(self, session: Session, values: Dict[str, Any]) -> str:
-        """Returns the Set-Cookie header that the response needs, if any."""
-        if not session.before and not values:
+    def _is_excluded(self, scope: Message) -> bool:
+        if self._static is None:
+            self._static = static_mounts(scope.get("app"))
+        path = scope.get("path", "").removeprefix(scope.get("root_path", "")) + "/"
+        return any(path.startswith(one.rstrip("/") + "/") for one in (*self._exclude, *self._static))
+
+    async def _open(self, scope: Message) -> Session:
+        """`request.session` cannot be awaited, so the session is read in advance. An error is raised only if the request uses it."""
+        name = self._name_in(scope)
+        if not name:
+            return Session()
+        if self._is_excluded(scope):  # An error page may still use the session, and must not find it empty.
+            return Session(name, lambda: self._blocking.run(self._sessions.load(name, lambda _: self._life)))
+        try:
+            found = await self._run(self._sessions.load(name, lambda _: self._life))
+        except AshlarError as why:
+            def fail(failure: AshlarError = why) -> None:
+                raise failure
+            return Session(name, fail)
+        session = Session(name, lambda: found)
+        session.fill()
+        return session
+
+    async def _save(self, session: Session, current: object) -> str:
+        """Returns the Set-Cookie header that the response needs, if any. `current` is what the scope now holds as the session."""
+        # An application may replace the whole session with a dictionary. Any other object belongs to the middleware of a mounted one.
+        if isinstance(current, dict) and not hasattr(current, "mark_accessed"):
+            session.clear()
+            session.update(current)
+        if session._load or not session.found and not dict.__len__(session):
             return ""
-        if values is not session:  # The application has replaced the whole session.
-            session.restart()
-        outcome = await self._run(_cookie_sessions.save(self._sessions, session, values, self._life, modified=False))
+        steps = _cookie_sessions.save(self._sessions, session, dict(dict.items(session)), self._life, session.modified)
+        outcome = _cookie_sessions.Outcome("", {})
+        if session.accessed:
+            outcome = await self._run(steps)
+        elif self._life.slides:
+            with contextlib.suppress(AshlarError):  # The response does not depend on the session.
+                outcome = await self._run(steps)
         if outcome.ended:
             return f"{self._cookie}=; Max-Age=0; Expires=Thu, 01 Jan 1970 00:00:00 GMT{self._attributes}"
         return f"{self._cookie}={outcome.name}{self._age}{self._attributes}" if outcome.written else ""
@@ -78,13 +126,15 @@ class SessionMiddleware:
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
         if scope["type"] not in ("http", "websocket"):
             return await self.app(scope, receive, send)
-        name = self._name_in(scope)
-        session = scope["session"] = Session(name, await self._run(self._sessions.load(name, lambda _: self._life)) if name else None)
+        if "session" in scope:  # This application is mounted in one whose middleware must find its own session there afterwards.
+            scope = dict(scope)
+        session = scope["session"] = await self._open(scope)
 
         async def send_with_cookie(message: Message) -> None:
             if message["type"] == "http.response.start":
-                cookie = await self._save(session, scope["session"])
-                added = [(b"vary", b"Cookie"), *([(b"set-cookie", cookie.encode("latin-1"))] if cookie else [])]
+                cookie = await self._save(session, scope.get("session"))
+                added = [(b"vary", b"Cookie")] if session.accessed or cookie else []
+                added += [(b"set-cookie", cookie.encode("latin-1"))] if cookie else []
                 message = {**message, "headers": [*message.get("headers", ()), *added]}
             await send(message)
         await self.app(scope, receive, send_with_cookie)
