@@ -34,7 +34,7 @@ class Queue:
 
 
 class Contention:
-    """What the updates of one store share, across threads and event loops."""
+    """What the updates of one store share, or its lock waiters, across threads and event loops."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self.clock, self.lock = clock, threading.RLock()  # The garbage collector may end an abandoned update at any time.
@@ -61,10 +61,10 @@ class Contention:
                 queue.moved = self.clock()
                 queue.turns[0].set_result(None)
 
-    def skip_stalled(self, subject: Subject, queue: Queue) -> None:
+    def skip_stalled(self, subject: Subject, queue: Queue, stall: float = STALL) -> None:
         """The function of the first caller may be slow, or may itself update the key."""
         with self.lock:
-            stalled = queue.turns[0] if queue.turns and self.clock() >= queue.moved + STALL else None
+            stalled = queue.turns[0] if queue.turns and self.clock() >= queue.moved + stall else None
         if stalled:
             self.leave(subject, stalled)
 

@@ -56,7 +56,8 @@ async def first_to_connect(addresses: List[Address]) -> socket.socket:
             task.add_done_callback(discard)
 
 
-async def dial(protocol: asyncio.Protocol, host: str, port: int, **tls: Any) -> None:
-    """Connects the protocol to any address of the host. `tls` has the TLS arguments of create_connection()."""
+async def dial(protocol: asyncio.Protocol, host: str, port: int, **tls: Any) -> socket.socket:
+    """Connects the protocol to any address of the host, and returns the socket. `tls` has the TLS arguments of create_connection()."""
     plug = await first_to_connect(await resolve(host, port))
     await asyncio.get_running_loop().create_connection(lambda: protocol, sock=plug, **tls)
+    return plug

@@ -1,6 +1,7 @@
 """Locks in a serial table: a value with a time to live, which its holder renews and removes.
 
-The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is.
+The value names the holder. So after a write whose outcome is unknown, a read tells whose the lock is. The waiters of one store queue up, and
+only the first of them sends requests.
 """
 from __future__ import annotations
 
@@ -8,15 +9,17 @@ import asyncio
 import contextlib
 import os
 import threading
+from concurrent.futures import Future
 from typing import Any, Awaitable, Callable, Coroutine, Generator, Optional, Set
 
 from ._around import Run, RunTask
 from ._calls import Calls
+from ._contention import Queue, Wait
 from ._entry import VALUE, WRITTEN, Entry
 from ._nodes import log
 from ._rules import Limits, Steps
-from ._values import Key, Ttl, key_bytes, seconds_of, whole_seconds
-from ._waits import PAUSE_MAX, Backoff, Waiter, until_expiry
+from ._values import Key, Ttl, key_bytes, seconds_of, whole_seconds, whole_ttl
+from ._waits import PAUSE_MAX, WAIT, Backoff, LockWaiter, until_expiry
 from .errors import CONFLICT, AshlarError, KeyTaken, LockLost, OutcomeUnknown, Rejected, Unavailable
 
 BACKGROUND: Set["asyncio.Task[None]"] = set()  # an event loop keeps only weak references to its tasks
@@ -28,16 +31,23 @@ class Lease:
 
     def __init__(self, calls: Calls[Any], key: Key, ttl: Ttl, timeout: Optional[float]) -> None:
         self.calls, self.key, self.ttl, self.clock = calls, key_bytes(key), whole_seconds("ttl", ttl), calls.core.clock
+        whole_ttl("a lock", ttl)
         self.timeout = calls._timeout if timeout is None else timeout
         self.holder = b'"%s"' % os.urandom(16).hex().encode()  # text and JSON, whatever values the table has
         self.context, self.token, self.released = b"", 0, False
         self.until = 0.0  # counted from before the write was sent, so never later than at the nodes
         self.why = ""  # the last renewal failed
         self.unknown: Optional[OutcomeUnknown] = None  # the last attempt to take the lock that may have been applied
+        self.process = os.getpid()
+
+    @property
+    def is_inherited(self) -> bool:
+        """Whether this is the copy in a forked child. The lock belongs to the parent alone."""
+        return self.process != os.getpid()
 
     @property
     def held(self) -> bool:
-        return not self.released and self.clock() < self.until
+        return not self.released and self.clock() < self.until and not self.is_inherited
 
     def limits(self, most: float = float("inf")) -> Limits:
         return self.calls.limits(max(min(self.timeout, most), 0.001), None)
@@ -61,12 +71,29 @@ class Lease:
         seconds = 2 * self.ttl if wait is None else seconds_of(wait)
         if not seconds >= 0:
             raise Rejected(f"wait must be a positive number of seconds, or 0 for a single attempt, not {wait}")
-        end, looks = self.clock() + seconds, False
-        waiter, backoff = Waiter(self.calls, self.key, self.timeout), Backoff()
+        core, subject, end = self.calls.core, (self.calls.table, self.key), self.clock() + seconds
+        waiter, waiters = LockWaiter(self.calls, self.key, self.timeout), core.lock_waiters
+        turn: "Future[None]" = Future()
+        turn.set_running_or_notify_cancel()  # Cancelling an asyncio wait must not cancel the turn.
+        try:
+            queue = waiters.join(subject, turn)
+            # The first waiter is passed over if it makes no progress, as when its event loop has been stopped.
+            stall = WAIT + 3 * self.timeout
+            while not turn.done() and self.clock() < end and not core.closed:
+                yield Wait(turn, max(min(queue.moved + stall, end) - self.clock(), 0.001))
+                waiters.skip_stalled(subject, queue, stall)
+            yield from self.contend(waiter, queue, seconds, end)
+        finally:
+            waiters.leave(subject, turn)
+
+    def contend(self, waiter: LockWaiter, queue: Queue, seconds: float, end: float) -> Steps[None]:
+        """Tries to take the lock until `end`, and at least once."""
+        looks, backoff = False, Backoff()
         while True:
             failure: Optional[AshlarError] = None
+            queue.moved = self.clock()
             try:
-                limits = self.calls.limits(self.timeout, None)
+                limits = self.calls.limits(self.timeout, None)._replace(first=waiter.responsive_node())
                 yield from self.calls.only_serial("lock", self.key, limits)
                 entry = (yield from self.calls.read(self.key, limits)) if looks else Entry(self.calls, self.key, [], b"")
                 if not entry.exists or self.is_mine(entry):
@@ -88,7 +115,7 @@ class Lease:
             if failure:
                 yield min(backoff.pause(), left)
             else:
-                yield from waiter.wait(min(left, until_expiry([entry])))
+                yield from waiter.released(min(left, until_expiry([entry])))
             looks = True
 
     def left_behind(self, failure: BaseException) -> Optional[OutcomeUnknown]:
@@ -180,7 +207,9 @@ class Lock:
                 self.lost.set()
 
     def release(self) -> None:
-        """Releases the lock. Raises LockLost if it was not held throughout."""
+        """Releases the lock. Raises LockLost if it was not held throughout. In a forked child it does nothing."""
+        if self._lease.is_inherited:
+            return
         self._over.set()
         try:
             self._run(self._lease.release())
@@ -246,6 +275,8 @@ class TaskLock:
 
     async def release(self) -> None:
         """Releases the lock, even if the calling task is cancelled. Raises LockLost if it was not held throughout."""
+        if self._lease.is_inherited:
+            return
         self._over.set()
         self._keeper.cancel()
         await asyncio.shield(in_background(self._release()))

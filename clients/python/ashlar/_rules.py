@@ -83,11 +83,12 @@ def new_id() -> bytes:
 
 
 class Limits(NamedTuple):
-    """What a call may take. `level` is its Consistency as it is sent."""
+    """What a call may take. `level` is its Consistency as it is sent, and `first` a node to ask before the key's owners."""
 
     end: float
     share: float
     level: bytes
+    first: str = ""
 
 
 class Try:
@@ -144,13 +145,13 @@ class Core(Nodes):
         self.unread: Dict[str, float] = {}  # tables that this program may not read: until then its writes do not try
         self.without_touch: Set[str] = set()  # nodes whose last hello had an API version before TOUCH_SINCE
         self.polls_until = 0.0  # a node did not know wait_for_write, so watches and lock waiters poll until then
-        self.contention = Contention(clock)
+        self.contention, self.lock_waiters = Contention(clock), Contention(clock)
         self.hooks_quiet_until: Dict[str, float] = {}
         self.new_tables: Dict[str, float] = {}  # made by this program: until then a node may not have heard of them
 
     def after_fork(self) -> None:
         self.lock, self.learning, self.asking = threading.Lock(), 0.0, 0.0  # a thread that the child does not have may be at it
-        self.contention = Contention(self.clock)
+        self.contention, self.lock_waiters = Contention(self.clock), Contention(self.clock)
 
     # Connections.
 
@@ -187,7 +188,7 @@ class Core(Nodes):
         """Asks until there is an answer that stands, or the deadline has come."""
         if self.closed:
             raise Rejected("the store is closed")
-        end, share, request.level = limits
+        end, share, request.level, first = limits
         if not self.mapped and request.place:
             yield from self.first_ring(limits, request.kind == OPERATION)
         if self.trace:
@@ -196,6 +197,8 @@ class Core(Nodes):
             key = self.ring.group_of(request.table, key)
         serial = request.table in self.serial
         walk = self.walk(key, serial)
+        if first and first not in self.resting:
+            walk = sorted(walk, key=lambda one: one != first)
         tries: List[Tuple[str, str]] = []
         turn, pause, stay = 0, 0.02, 0.0
         whole = request.whole = share + TAIL

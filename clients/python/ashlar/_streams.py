@@ -7,6 +7,7 @@ import os
 import socket
 import ssl
 import time
+import weakref
 from typing import Any, AsyncGenerator, Callable, Dict, List, Optional, Set, Tuple, cast
 
 from . import _codec as codec
@@ -26,6 +27,7 @@ class Connection(asyncio.Protocol):
         self.load, self.closed, self.heard = 0, False, 0.0
         self.asked = 0.0  # when the first request was sent after that
         self.transport: Optional[asyncio.Transport] = None
+        self.plug: Optional[socket.socket] = None
         self.ready: Optional["asyncio.Task[Optional[Exception]]"] = None  # while it is being opened
         self._rest, self._wanted = bytearray(), 4
         self._unsent: List[Tuple[bytes, int, float]] = []  # requests, their numbers, and until when somebody waits for them
@@ -172,6 +174,8 @@ class Loop:
                     one.end("")
 
     def end(self) -> None:
+        if self.process != os.getpid():  # The child shares the loop's selector, from which this would remove the parent's sockets.
+            return
         if not self.closed.done():
             self.closed.set_result(None)
         if self.parent:
@@ -200,11 +204,23 @@ class Streams:
         self.loops: Dict[asyncio.AbstractEventLoop, Loop] = {}
         if is_main:
             core.left, core.rests, core.run = self.left, self.rests, self.run
+        STREAMS.add(self)
+
+    def after_fork(self) -> None:
+        """The child leaves the parent's loops and sockets alone for good. If it is a daemon, it closes their descriptors itself, and the
+        garbage collector would later close whatever files have reused the numbers."""
+        for one in self.loops.values():
+            INHERITED.append(one)
+            for connection in (connection for peer in one.peers.values() for connection in peer.connections):
+                if connection.plug:
+                    connection.plug.detach()
+        self.loops = {}
+        self.core.after_fork()
 
     def alive(self) -> List[Loop]:
-        """Without loops that have ended, and those of the parent process."""
+        """Without loops that have ended."""
         for one in list(self.loops.values()):
-            if one.loop.is_closed() or one.process != os.getpid():
+            if one.loop.is_closed():
                 self.loops.pop(one.loop, None)
         return list(self.loops.values())
 
@@ -359,7 +375,7 @@ class Streams:
                     raise Elsewhere
             tls, name = self.tls(), host_and_port(self.core.names.get(node, node))[0]
             opening = dial(made, host, port, ssl=tls, server_hostname=name if tls else None)
-            await asyncio.wait_for(opening, max(until - time.monotonic(), 0.001))
+            made.plug = await asyncio.wait_for(opening, max(until - time.monotonic(), 0.001))
             assert made.transport
             keep_alive(made.transport.get_extra_info("socket"))
             left = max(until - time.monotonic(), 0.001)
@@ -384,3 +400,16 @@ class Streams:
         here = self.loops.get(asyncio.get_running_loop())
         if here:
             await here.guard.aclose()
+
+
+INHERITED: List[Loop] = []
+STREAMS: "weakref.WeakSet[Streams]" = weakref.WeakSet()
+
+
+def _in_child() -> None:
+    for streams in list(STREAMS):
+        streams.after_fork()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_in_child)

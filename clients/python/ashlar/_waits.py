@@ -12,12 +12,13 @@ from ._codec import Fields, flag, i32, text
 from ._connection import OPENING
 from ._contention import Wait
 from ._entry import EXPIRES, WRITTEN, Entry
-from ._nodes import log
+from ._nodes import PATIENCE, log
 from ._rules import READ, TAIL, Elsewhere, Lost, Steps, Try
 from .errors import NOT_AUTHORIZED, NOT_FOUND, UNAVAILABLE, UNSUPPORTED, Rejected, Unavailable
 
 LONG_POLLS = (b"wait_for_write", b"changes")
 WAIT = 10.0  # seconds that one call waits at a node. A node that hangs goes unnoticed for this long.
+LOCK_WAIT = 0.5  # the same for a lock waiter, which must leave a node that hangs within a second
 PAUSE_MIN, PAUSE_MAX = 0.02, 0.5  # seconds; the limits of the random pause between polls or retries
 POLLING = 30.0  # seconds for which a store polls after a node did not know wait_for_write
 RING_AGE = 60.0  # seconds until the ring is checked, since the response to a long poll has no epoch
@@ -50,6 +51,8 @@ class LongPolls:
         self.node, self.failures, self.retry_after, self.quiet_until = "", 0, 0.0, 0.0
         self.tried: Set[str] = set()
         self.left: Set[str] = set()
+        # A call is given up so many seconds after the end of its wait, if that is sooner than the timeout.
+        self.grace = self.least_grace = math.inf
 
     def attempt(self, request: Try) -> Steps[Optional[Fields]]:
         """Returns None after a failure that may pass; the caller then pauses for at least `retry_after`. Raises a permanent error."""
@@ -65,7 +68,7 @@ class LongPolls:
             self.node, self.failures = "", self.failures + 1
             self.warn(why)
             return None
-        self.failures = 0
+        self.failures, self.grace = 0, max(self.least_grace, 2 * (core.clock() - request.began - request.wait))
         self.tried.clear()
         core.answered(self.node)
         if NEXT_WRITE in good:
@@ -107,7 +110,7 @@ class LongPolls:
         core = self.core
         node = request.node = self.node = self.choose_node()
         request.number, request.began = next(core.numbers) & 0x7FFFFFFF, core.clock()
-        request.span = request.whole = request.wait + self.timeout + TAIL
+        request.span = request.whole = request.wait + min(self.grace, self.timeout + TAIL)
         request.end, request.opening = request.began + request.span, min(core.opening(node), max(self.timeout / 4, OPENING))
         request.trace = core.traced()
         good: Optional[Fields] = None
@@ -120,7 +123,10 @@ class LongPolls:
         except Lost as lost:
             bad, sentence = lost.failure, str(lost)
             code = bad[api.STORE_ERROR_ERROR_CODE] if bad else -1
-            if not lost.busy and code != NOT_AUTHORIZED:
+            if self.grace < self.timeout and core.clock() - request.began > 0.9 * request.span:
+                self.grace *= 2  # The node may only be slow or far away.
+                core.unanswered(node)
+            elif not lost.busy and code != NOT_AUTHORIZED:
                 core.failed(node, sentence, silent=core.clock() - request.began > 0.9 * min(request.span, request.opening))
         if code == NOT_FOUND and core.new_tables.get(request.table, 0.0) > request.began:
             code = UNAVAILABLE
@@ -167,6 +173,25 @@ class Waiter:
             self.backoff.reset()
         self.mark, self.marked_at = good.get(api.WAIT_RESPONSE_MARK, b""), request.node
         return bool(good.get(api.WAIT_RESPONSE_CHANGED)) or not has_waited
+
+
+class LockWaiter(Waiter):
+    """Waits in short calls, each of which shows that the node still responds."""
+
+    def __init__(self, calls: Calls[Any], key: bytes, timeout: Optional[float]) -> None:
+        super().__init__(calls, key, timeout)
+        self.polls.grace = self.polls.least_grace = PATIENCE
+
+    def responsive_node(self) -> str:
+        """The node that the next read and write should try first. The key's leader may be the one that the waiter has just left."""
+        return self.polls.choose_node() if self.mark or self.polls.failures else ""
+
+    def released(self, seconds: float) -> Steps[None]:
+        """Returns when the key may have been written, or after `seconds`."""
+        clock = self.polls.core.clock
+        end = clock() + min(seconds, WAIT)
+        while not (yield from self.wait(min(max(end - clock(), 0.0), LOCK_WAIT))) and clock() < end:
+            pass
 
 
 def until_expiry(entries: Iterable[Entry[Any]]) -> float:
