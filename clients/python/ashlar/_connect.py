@@ -5,6 +5,7 @@ import os
 import ssl
 from typing import Any, Callable, List, Mapping, Optional, Sequence, Tuple, Union
 
+from ._bundle import VARIABLE, load_bundle
 from ._memory import ADDRESS, place_of
 from ._nodes import log
 from ._rules import Core, Event
@@ -29,6 +30,12 @@ def addresses_of(nodes: Nodes, usual: int = PORT) -> List[str]:
             raise Rejected(f"{one!r} is not a valid node address: use host, host:port or [IPv6 address]:port, separated by commas")
         found.append(f"{host}:{port}")
     return list(dict.fromkeys(found))
+
+
+def lenient(context: ssl.SSLContext) -> ssl.SSLContext:
+    """Python 3.13 turns on strict checks, which reject CAs that the nodes and the command accept."""
+    context.verify_flags = (context.verify_flags | PARTIAL_CHAIN) & ~ssl.VERIFY_X509_STRICT
+    return context
 
 
 class Keys:
@@ -56,9 +63,7 @@ class Keys:
             now = [(one.st_ino, one.st_mtime_ns, one.st_size) for one in map(os.stat, names)]
             if made and made[0] == now:
                 return made[1]
-            context = ssl.create_default_context(cafile=names[0])
-            # Python 3.13 turns on strict checks, which reject CAs that the nodes and the command accept.
-            context.verify_flags = (context.verify_flags | PARTIAL_CHAIN) & ~ssl.VERIFY_X509_STRICT
+            context = lenient(ssl.create_default_context(cafile=names[0]))
             context.load_cert_chain(*names[1:])
         except OSError as why:
             if not made:
@@ -71,6 +76,9 @@ class Keys:
 
 def context(tls: Tls) -> Callable[[], Optional[ssl.SSLContext]]:
     """Asked for each new connection. A folder that `ashlar cert client` made becomes what Python wants."""
+    if not tls and (bundle := os.environ.get(VARIABLE, "").strip()):
+        tls = lenient(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+        load_bundle(tls, bundle)
     given = tls or os.environ.get("ASHLAR_TLS_DIR") or os.environ.get("ASHLAR_KEYS") or None
     if isinstance(given, (str, os.PathLike)):
         return Keys(os.fspath(given)).context

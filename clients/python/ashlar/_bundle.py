@@ -1,0 +1,98 @@
+"""Reads ASHLAR_TLS_BUNDLE: the CA certificates, the client's certificate and its key as PEM text in any order, or the base64 of that text.
+
+No message quotes the variable's content.
+"""
+from __future__ import annotations
+
+import base64
+import contextlib
+import os
+import re
+import ssl
+import tempfile
+from typing import Iterator, List, Tuple
+
+from .errors import Rejected
+
+VARIABLE = "ASHLAR_TLS_BUNDLE"
+BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.DOTALL)
+BLOCKS_MAX = 256
+
+
+def invalid(why: str) -> Rejected:
+    return Rejected(f"{VARIABLE} {why}. Set it to the output of `ashlar cert client NAME --bundle`")
+
+
+def without_spaces(text: str) -> str:
+    return re.sub(r"\s|\\[nr]", "", text)
+
+
+def blocks_of(value: str) -> List[Tuple[str, str]]:
+    """The label and the well-formed PEM text of each block."""
+    if "-----BEGIN " not in value:
+        try:
+            value = base64.b64decode(without_spaces(value).rstrip("=") + "==").decode("ascii")
+        except ValueError:
+            value = ""
+    count = value.count("-----BEGIN ")
+    if not count:
+        raise invalid("is neither PEM text nor the base64 encoding of PEM text")
+    if count > BLOCKS_MAX:
+        raise invalid(f"has {count} PEM blocks, and the limit is {BLOCKS_MAX}")
+    blocks = []
+    for label, body in BLOCK.findall(value):
+        if "ENCRYPTED" in label or "Proc-Type:" in body:
+            raise invalid("has an encrypted private key, which is not supported")
+        body = without_spaces(body)
+        if re.fullmatch(r"[A-Za-z0-9+/]+=*", body):
+            lines = [body[at:at + 64] for at in range(0, len(body), 64)]
+            blocks.append((label, "\n".join([f"-----BEGIN {label}-----", *lines, f"-----END {label}-----\n"])))
+    if len(blocks) != count:
+        raise invalid("has a PEM block that is incomplete or damaged")
+    return blocks
+
+
+@contextlib.contextmanager
+def as_file(text: str) -> Iterator[str]:
+    """The ssl module reads keys only from files. On Linux the file is in memory; elsewhere it is private, and is deleted at once."""
+    if hasattr(os, "memfd_create") and os.path.isdir("/proc/self/fd"):
+        with contextlib.ExitStack() as stack:
+            try:
+                memory = stack.enter_context(open(os.memfd_create("ashlar-bundle"), "wb", buffering=0))
+            except OSError:  # Some sandboxes forbid the call.
+                pass
+            else:
+                memory.write(text.encode())
+                yield f"/proc/self/fd/{memory.fileno()}"
+                return
+    with tempfile.TemporaryDirectory() as folder:
+        path = os.path.join(folder, "bundle.pem")
+        with open(path, "w", encoding="ascii") as file:
+            file.write(text)
+        yield path
+
+
+def load_bundle(context: ssl.SSLContext, value: str) -> None:
+    """The client's certificate is the one that matches the key. All others are trusted, and are sent as its chain."""
+    blocks = list(dict.fromkeys(blocks_of(value)))
+    keys = [text for label, text in blocks if label.endswith("PRIVATE KEY")]
+    certificates = [text for label, text in blocks if label == "CERTIFICATE"]
+    if len(keys) != 1:
+        raise invalid(f"must have one private key, but has {len(keys)}")
+    for own in certificates:
+        others = [one for one in certificates if one != own]
+        try:
+            with as_file("".join([own, *others, *keys])) as path:
+                # A context keeps a certificate whose key is of another type, so each candidate is tried in a new one.
+                ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_cert_chain(path)
+                if not others:
+                    raise invalid("has no CA certificate")
+                context.load_verify_locations(cadata="".join(others))
+                context.load_cert_chain(path)
+            return
+        except ssl.SSLError as why:
+            if why.reason not in ("KEY_VALUES_MISMATCH", "KEY_TYPE_MISMATCH", "NO_CERTIFICATE_ASSIGNED"):
+                raise invalid("has a certificate or a private key that cannot be read") from None
+        except OSError as why:
+            raise Rejected(f"{VARIABLE} cannot be loaded, because no temporary file can be created: {why}") from None
+    raise invalid("has no certificate that matches its private key")
