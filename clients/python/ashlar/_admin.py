@@ -5,18 +5,19 @@ import os
 import socket
 import ssl
 import time
-from typing import Callable, List, Optional, Sequence, Tuple, Union
+from typing import Callable, Iterator, List, Optional, Sequence, Tuple, Union
 
 from . import _api as api, _codec as codec
 from ._calls import Calls, checked
 from ._connect import addresses_of
-from ._connection import OPENING, Answer, host_and_port, sentence
+from ._connection import OPENING, Answer, addresses_of as look_up, host_and_port, sentence, written
 from ._rules import ELSEWHERE, LATER, Core, Steps
-from ._values import Ttl, ttl_seconds
+from ._values import Ttl, ttl_seconds, whole_ttl
 from .errors import CONFLICT, INVALID_REQUEST, OutcomeUnknown, Rejected, Unavailable, rejection
 
 PORT = 7312
 PAUSE = 0.1
+SHARES = 3  # with several nodes, the timeout is divided into at most so many attempts
 HEARD = 10.0  # seconds until every node must have heard of a new table
 
 
@@ -28,9 +29,19 @@ def ports_of(core: Core, admin: Union[str, Sequence[str], None]) -> List[str]:
     return list(dict.fromkeys(f"{one.rpartition(':')[0]}:{PORT}" for one in core.named))
 
 
-def ask(node: str, tls: Optional[ssl.SSLContext], frame: bytes, until: float) -> Answer:
-    host, port = host_and_port(node)
-    with socket.create_connection((host, port), max(min(until - time.monotonic(), OPENING), 0.001)) as plain:
+def each_address(ports: List[str]) -> Iterator[Tuple[str, str]]:
+    """A name may stand for several nodes. Yields each address with the host name that its certificate must have."""
+    for node in ports:
+        try:
+            addresses = list(dict.fromkeys(map(written, look_up(node))))
+        except OSError:  # The attempt to connect will report it.
+            addresses = []
+        for address in addresses if len(addresses) > 1 else [node]:
+            yield address, host_and_port(node)[0]
+
+
+def ask(node: str, host: str, tls: Optional[ssl.SSLContext], frame: bytes, until: float) -> Answer:
+    with socket.create_connection(host_and_port(node), max(min(until - time.monotonic(), OPENING), 0.001)) as plain:
         plug = tls.wrap_socket(plain, server_hostname=host) if tls else plain
         with plug:
             plug.settimeout(max(until - time.monotonic(), 0.001))
@@ -50,7 +61,7 @@ def ask(node: str, tls: Optional[ssl.SSLContext], frame: bytes, until: float) ->
 def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_by: str) -> Tuple[bytes, List[bytes], int]:
     """The call, its fields, and the number of that for its time. Only set_table knows groups, and only create_table is known to all nodes."""
     if group_by:
-        settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{ttl_seconds(ttl)}s" if ttl else ""}
+        settings = {"group-by": group_by, "resolver": resolver, "replicas": str(replicas or ""), "ttl": f"{whole_ttl('a table', ttl)}s" if ttl else ""}
         facts = [codec.text(api.FACT_NAME, one.encode()) + codec.text(api.FACT_TEXT, said.encode()) + b"\0" for one, said in settings.items() if said]
         return b"set_table", [codec.text(api.SET_TABLE_REQUEST_NAME, name.encode()), codec.listed(api.SET_TABLE_REQUEST_SETTINGS, codec.STRUCT, facts),
                               codec.flag(api.SET_TABLE_REQUEST_CREATE, True)], api.SET_TABLE_REQUEST_TIMEOUT_MS
@@ -58,7 +69,7 @@ def request(name: str, resolver: str, replicas: int, ttl: Optional[Ttl], group_b
     if resolver:
         fields.append(codec.text(api.CREATE_TABLE_REQUEST_RESOLVER, resolver.encode()))
     if ttl is not None:
-        fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, ttl_seconds(ttl)))
+        fields.append(codec.i64(api.CREATE_TABLE_REQUEST_TTL_S, whole_ttl("a table", ttl)))
     return b"create_table", fields, api.CREATE_TABLE_REQUEST_TIMEOUT_MS
 
 
@@ -83,14 +94,17 @@ def create_table(core: Core, tls: Callable[[], Optional[ssl.SSLContext]], name: 
     tries: List[Tuple[str, str]] = []
     call, fields, timeout_at = request(name, resolver, replicas, ttl, group_by)
     while True:
-        for node in ports:
-            left = int((until - time.monotonic()) * 1000)
+        nodes = [(ports[0], "")] if core.answer else list(each_address(ports))
+        for node, host in nodes:
+            # A node that hangs must leave time for the others.
+            end = min(until, time.monotonic() + timeout / min(len(nodes), SHARES))
+            left = int((end - time.monotonic()) * 1000)
             if left <= 0:
                 raise OutcomeUnknown("the request timed out, and the table may or may not have been created", 0, tries) if landed else Unavailable(
                     "the table was not created before the timeout: check that admin= or ASHLAR_ADMIN lists the nodes' admin addresses", 0, tries)
             frame = codec.frame(call, 1, *fields, codec.i32(timeout_at, left))
             try:
-                good, bad = core.answer(frame) if core.answer else ask(node, tls(), frame, until)
+                good, bad = core.answer(frame) if core.answer else ask(node, host, tls(), frame, end)
             except OSError as failure:
                 good, bad = None, codec.failure(0, sentence(failure).encode(), True)
             code, said, unsure = codec.refusal(bad) if bad else (0, "", False)

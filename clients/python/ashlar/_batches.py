@@ -5,10 +5,10 @@ from typing import Dict, Iterable, List, Mapping, NamedTuple, Optional, Sequence
 
 from . import _api as api, _codec as codec
 from ._calls import Calls, is_crowded, reading
-from ._codec import Fields, flag, i64, text
+from ._codec import Fields, flag, text
 from ._entry import Entry, key_text
 from ._rules import ELSEWHERE, LATER, OVERWRITE, READ, WRITE, Limits, Steps, Try, new_id
-from ._values import Consistency, Key, Ttl, key_bytes, ttl_seconds
+from ._values import Consistency, Key, Ttl, key_bytes, ttl_fields
 from .errors import NO_SPACE, AshlarError, NotAuthorized, OutcomeUnknown, Rejected, Unavailable, rejection
 
 V = TypeVar("V")
@@ -119,7 +119,7 @@ def contexts(calls: Calls[V], keys: Sequence[Tuple[bytes, bytes]], limits: Limit
 def put_many(calls: Calls[V], items: Items[V], ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
     pairs: Iterable[Tuple[Key, V]] = items.items() if isinstance(items, Mapping) else items
     data = {key_bytes(key): calls.dump(value) for key, value in pairs}
-    limits, life = calls.limits(timeout, consistency), b"" if ttl is None else i64(api.PUT_ITEM_TTL_S, ttl_seconds(ttl))
+    limits, life = calls.limits(timeout, consistency), ttl_fields(ttl, api.PUT_ITEM_TTL_S, api.PUT_ITEM_EXPIRES_US)
     failed = yield from put_all(calls, data, life, limits, timeout, consistency)
     crowded = {key: data[key] for key, why in failed.items() if is_crowded(why)}
     if crowded:

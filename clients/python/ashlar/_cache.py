@@ -6,11 +6,13 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import math
 import pickle
 import time
 import zlib
 from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional, TypeVar, cast
 
+from ._cache_removal import GONE, remove_keys, remove_prefix
 from ._entry import EXPIRES, Entry
 from ._increment import Missing, increment, is_int64
 from ._nodes import log
@@ -35,6 +37,14 @@ class NoNumber(Exception):
 
 def is_over(life: Life) -> bool:
     return life is not None and life <= 0
+
+
+def ttl_of(life: Life) -> int:
+    return math.ceil(life or 0)
+
+
+def is_cached(entry: Entry[bytes]) -> bool:
+    return entry.exists and entry.value != GONE
 
 
 def is_too_large(why: AshlarError) -> bool:
@@ -105,18 +115,18 @@ class Cache:
     @in_outage(lambda key, default: default)
     def get(self, key: str, default: Any) -> Any:
         entry = self.table.get(self.prefix + key)
-        return self.value_of(entry) if entry.exists else default
+        return self.value_of(entry) if is_cached(entry) else default
 
     @in_outage(lambda keys: {})
     def get_many(self, keys: Iterable[str]) -> Dict[str, Any]:
         """Those that are there."""
         wanted = list(keys)
         entries = self.table.get_many(self.prefix + key for key in wanted)
-        return {key: self.value_of(entry) for key, entry in zip(wanted, entries) if entry.exists}
+        return {key: self.value_of(entry) for key, entry in zip(wanted, entries) if is_cached(entry)}
 
     @in_outage(lambda key: False)
     def has(self, key: str) -> bool:
-        return self.prefix + key in self.table
+        return is_cached(self.table.get(self.prefix + key))
 
     @in_outage(lambda *_: False)
     def set(self, key: str, value: Any, life: Life) -> bool:
@@ -126,7 +136,7 @@ class Cache:
             self.table.remove(self.prefix + key)
             return True
         try:
-            self.table.put(self.prefix + key, data, ttl=life or 0)
+            self.table.put(self.prefix + key, data, ttl=ttl_of(life))
             return True
         except Rejected as why:
             self.not_stored(why)
@@ -137,10 +147,10 @@ class Cache:
     def set_many(self, values: Mapping[str, Any], life: Life) -> List[str]:
         """Gives the keys whose values the nodes do not take."""
         if is_over(life):
-            self.table.remove_many(self.prefix + key for key in values)
+            remove_keys(self.table, [self.prefix + key for key in values])
             return []
         try:
-            self.table.put_many({self.prefix + key: self.packed(value) for key, value in values.items()}, ttl=life or 0)
+            self.table.put_many({self.prefix + key: self.packed(value) for key, value in values.items()}, ttl=ttl_of(life))
             return []
         except Rejected as why:
             if not is_too_large(why):
@@ -151,11 +161,11 @@ class Cache:
     def add(self, key: str, value: Any, life: Life) -> bool:
         """Stores it where nothing is. Of two at the same moment both may hear True, except in a serial table."""
         data, entry = self.packed(value), self.table.get(self.prefix + key)
-        if entry.exists or is_over(life):
-            return not entry.exists
+        if is_cached(entry) or is_over(life):
+            return not is_cached(entry)
         entry.value = data
         try:
-            return self.table.save_if_unchanged(entry, ttl=life or 0)
+            return self.table.save_if_unchanged(entry, ttl=ttl_of(life))
         except OutcomeUnknown as why:  # as when its node was killed
             return bool(why.settle()) if self.table._calls.serial else data in self.table.get(self.prefix + key).siblings
         except Rejected as why:
@@ -169,10 +179,10 @@ class Cache:
             return self.delete(key)
         for _ in range(TOUCHES):
             entry = self.table.get(self.prefix + key)
-            if not entry.exists:
+            if not is_cached(entry):
                 return False
             with contextlib.suppress(OutcomeUnknown):
-                if self.table.save_if_unchanged(entry, ttl=life or 0):
+                if self.table.save_if_unchanged(entry, ttl=ttl_of(life)):
                     return True
         return False
 
@@ -194,11 +204,15 @@ class Cache:
         return self.increase_by_update(key, amount)
 
     def increase_atomically(self, key: str, amount: int, new_ttl: Optional[float]) -> int:
-        def send() -> int:
+        def send(ttl: Optional[int] = None) -> int:
             calls = self.table._calls
-            return self.table._run(increment(calls, key, amount, None, None, new_ttl, calls.limits(None, None), only_existing=new_ttl is None))
+            return int(self.table._run(increment(calls, key, amount, None, None, ttl, calls.limits(None, None), only_existing=ttl is None)))
         try:
             return send()
+        except Missing:  # A TTL is sent only now, because it would also apply to a number that was stored without a timeout.
+            if new_ttl is None:
+                raise
+            return send(ttl_of(new_ttl))
         except NotANumber:
             if not self.make_counter(key):
                 raise
@@ -222,7 +236,7 @@ class Cache:
 
     def increase_by_update(self, key: str, amount: int) -> Optional[int]:
         def change(data: Optional[bytes]) -> bytes:
-            if data is None:
+            if data is None or data == GONE:
                 raise NoNumber
             return self.packed(self.unpacked(data) + amount)
         try:
@@ -237,14 +251,13 @@ class Cache:
 
     @in_outage(lambda keys: False)
     def delete_many(self, keys: Iterable[str]) -> bool:
-        self.table.remove_many(self.prefix + key for key in keys)
+        remove_keys(self.table, [self.prefix + key for key in keys])
         return True
 
     @in_outage(lambda within: False)
     def clear(self, within: str) -> bool:
-        """Removes the keys that begin with `within`, with one request for each."""
-        prefix = self.prefix + within
-        self.table.remove_all(prefix, from_key=None if prefix else b"\0")  # remove_all() refuses to run without a prefix or a range.
+        """Removes the keys that begin with `within`."""
+        remove_prefix(self.table, self.prefix + within)
         return True
 
     def not_stored(self, why: Rejected) -> None:

@@ -11,7 +11,8 @@ from ._contention import Contender
 from ._entry import NOT_YET, VALUE, Entry
 from ._nodes import PATIENCE
 from ._rules import OPERATION, OVERWRITE, READ, WRITE, Core, Limits, Steps, Try, new_id
-from ._values import ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, key_bytes, level, merged, nothing, step, ttl_seconds, varint, whole_seconds
+from ._values import (ANY, ANY_MERGE, MARK, ONE, Consistency, Key, Path, Ttl, both_ways, key_bytes, level, lifetime, merged, nothing, seconds_left,
+                      step, ttl_fields, ttl_seconds, varint, whole_seconds)
 from .errors import CONFLICT, INVALID_REQUEST, UNSUPPORTED, AshlarError, KeyTaken, NotAuthorized, OutcomeUnknown, Rejected, SiblingsError, Unavailable
 
 V = TypeVar("V")
@@ -148,6 +149,7 @@ class Calls(Generic[V]):
             raise unknown from None
         if error:
             error.value = good.get(api.SETTLE_RESPONSE_VALUE)
+            error.expires_in = seconds_left(good.get(api.SETTLE_RESPONSE_EXPIRES_IN_MS))
         return bool(good.get(api.SETTLE_RESPONSE_STORED))
 
     def get(self, key: Key, touch: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[Entry[V]]:
@@ -175,7 +177,7 @@ class Calls(Generic[V]):
                 break  # the read stands, as when too few replicas take a touch: `expires` tells
         return entry
 
-    def within_life(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[int]], Steps[R]]) -> Steps[R]:
+    def within_life(self, entry: Entry[V], ttl: Optional[Ttl], write: Callable[[Optional[float]], Steps[R]]) -> Steps[R]:
         """What `write` gives. A node refuses an end that has passed, by its clock: one more second is the least that it takes then."""
         try:
             return (yield from write(None if ttl is None else ttl_seconds(ttl)))
@@ -188,15 +190,15 @@ class Calls(Generic[V]):
     def write(self, entry: Entry[V], data: bytes, ttl: Optional[Ttl], limits: Limits) -> Steps[None]:
         yield from self.within_life(entry, ttl, lambda life: self.replace(entry, data, life, limits))
 
-    def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[int]) -> Try:
+    def replacing(self, at: Replacing, entry: Entry[V], data: bytes, ttl: Optional[float]) -> Try:
         """Puts a value in the place of what the entry has read."""
-        seconds, end = entry._life() if ttl is None else (ttl, 0)
+        seconds, end = entry._life() if ttl is None else lifetime(ttl)
         left = b"" if seconds is None else i64(at.ttl, seconds)
         context = b"" if self.serial and not entry._versions else entry._context
         before = b"".join((self._name, text(at.key, entry.key_bytes), text(at.value, data), text(at.context, context), left))
         return Try(at.call, self.table, before, at.options, WRITE, new_id(), i64(at.expires, end) if end else b"")
 
-    def replace(self, entry: Entry[V], data: bytes, ttl: Optional[int], limits: Limits) -> Steps[None]:
+    def replace(self, entry: Entry[V], data: bytes, ttl: Optional[float], limits: Limits) -> Steps[None]:
         request = self.replacing(PUT, entry, data, ttl)
         yield from self.ready(entry.key_bytes, limits)
         if self.serial:  # a put with the context of nothing would replace whatever has come since
@@ -208,7 +210,7 @@ class Calls(Generic[V]):
 
     def put(self, key: Key, value: V, ttl: Optional[Ttl], timeout: Optional[float], consistency: Optional[Consistency]) -> Steps[None]:
         data, limits = self.dump(value), self.limits(timeout, consistency)
-        life = b"" if ttl is None else i64(PUT.ttl, ttl_seconds(ttl))
+        life = ttl_fields(ttl, PUT.ttl, PUT.expires)
         raw = key_bytes(key)
         try:
             yield from self.put_once(raw, data, life, limits)
@@ -239,7 +241,7 @@ class Calls(Generic[V]):
         data, limits = self.encoded(entry), self.limits(timeout, consistency)
         return (yield from self.within_life(entry, ttl, lambda life: self.replace_if_unchanged(entry, data, life, limits)))
 
-    def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[int], limits: Limits, only_serial: bool = False) -> Steps[bool]:
+    def replace_if_unchanged(self, entry: Entry[V], data: bytes, ttl: Optional[float], limits: Limits, only_serial: bool = False) -> Steps[bool]:
         request = self.replacing(PUT_IF, entry, data, ttl)
         if only_serial:
             request.after += flag(api.PUT_IF_REQUEST_ONLY_SERIAL, True)

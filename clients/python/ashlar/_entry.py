@@ -107,7 +107,7 @@ class Entry(Generic[V]):
         end = self._end()
         return (max(math.ceil(end / 1e6 - time.time()), 1), end) if end else (end, 0)
 
-    def _saved(self, data: bytes, context: bytes, seconds: Optional[int], written: Optional[int] = None) -> None:
+    def _saved(self, data: bytes, context: bytes, seconds: Optional[float], written: Optional[int] = None) -> None:
         end = self._end()
         if seconds is not None:
             end = int((time.time() + seconds) * 1e6) if seconds else 0

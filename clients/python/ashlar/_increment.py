@@ -7,10 +7,23 @@ from . import _api as api
 from ._calls import Calls
 from ._codec import Fields, flag, i64, text
 from ._rules import WRITE, Limits, Steps, Try, new_id
-from ._values import Key, Ttl, key_bytes, ttl_seconds
+from ._values import Key, Ttl, key_bytes, seconds_left, whole_ttl
 from .errors import CONFLICT, INVALID_REQUEST, NOT_FOUND, UNSUPPORTED, NotANumber, OutcomeUnknown, OutOfBounds, Overflow, Rejected
 
 INT64 = range(-2**63, 2**63)
+
+
+class Count(int):
+    """The result of an increment. `expires_in` is the number of seconds that the key had left, or None if it has no expiry time or its
+    leader runs a release before 0.13.0."""
+
+    expires_in: Optional[float] = None
+
+
+def count_of(value: int, expires_in: Optional[float]) -> Count:
+    count = Count(value)
+    count.expires_in = expires_in
+    return count
 
 
 class Missing(Rejected):
@@ -28,13 +41,13 @@ def integer(field: int, name: str, number: int) -> bytes:
 
 
 def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Optional[int], ttl: Optional[Ttl], limits: Limits,
-              only_existing: bool = False) -> Steps[int]:
+              only_existing: bool = False) -> Steps[Count]:
     raw = key_bytes(key)
     fields = b"".join((
         calls._name, text(api.INCREMENT_REQUEST_KEY, raw), integer(api.INCREMENT_REQUEST_AMOUNT, "by", by),
         b"" if low is None else integer(api.INCREMENT_REQUEST_MIN, "min", low),
         b"" if high is None else integer(api.INCREMENT_REQUEST_MAX, "max", high),
-        b"" if ttl is None else i64(api.INCREMENT_REQUEST_TTL_S, ttl_seconds(ttl)),
+        b"" if ttl is None else i64(api.INCREMENT_REQUEST_TTL_S, whole_ttl("a counter", ttl)),
         flag(api.INCREMENT_REQUEST_ONLY_EXISTING, True) if only_existing else b""))
     if low is not None and high is not None and low > high:
         raise Rejected(f"min ({low}) must not be greater than max ({high})", INVALID_REQUEST)
@@ -50,18 +63,20 @@ def increment(calls: Calls[Any], key: Key, by: int, low: Optional[int], high: Op
             raise Rejected("the increment was not applied, because a node does not support it", UNSUPPORTED, unknown.tries) from None
         if unknown.value is None:
             raise
-        return unknown.value
+        return count_of(unknown.value, unknown.expires_in)
 
 
-def result(response: Fields, by: int, low: Optional[int], high: Optional[int]) -> int:
+def result(response: Fields, by: int, low: Optional[int], high: Optional[int]) -> Count:
     outcome = response.get(api.INCREMENT_RESPONSE_OUTCOME)
     value: int = response.get(api.INCREMENT_RESPONSE_VALUE, 0)
+    expires_in = seconds_left(response.get(api.INCREMENT_RESPONSE_EXPIRES_IN_MS))
     if outcome == api.INCREMENT_APPLIED:
-        return value
+        return count_of(value, expires_in)
     if outcome == api.INCREMENT_OUT_OF_BOUNDS:
         bound = f"below the minimum of {low}" if low is not None and value + by < low else f"above the maximum of {high}"
         error = OutOfBounds(f"the increment was not applied, because the result would be {bound}", CONFLICT)
         error.value = value
+        error.expires_in = expires_in
         raise error
     if outcome == api.INCREMENT_OVERFLOW:
         raise Overflow("the increment was not applied, because the result would not fit into a signed 64-bit integer", INVALID_REQUEST)

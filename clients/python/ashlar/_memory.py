@@ -5,6 +5,7 @@ It takes the same requests as a real one, so all else is the library itself. tes
 from __future__ import annotations
 
 import json
+import math
 import re
 import threading
 import time
@@ -226,7 +227,9 @@ class Place:
     def increment(self, wanted: Fields) -> Fields:
         """The library sends this to serial tables only."""
         def response(outcome: int, value: int = 0) -> Fields:
-            return {api.INCREMENT_RESPONSE_OUTCOME: outcome, api.INCREMENT_RESPONSE_VALUE: value}
+            left = [max(math.ceil(one.expires / 1000 - time.time() * 1000), 1) for one in table.cell(key).alive() if one.expires]
+            return {api.INCREMENT_RESPONSE_OUTCOME: outcome, api.INCREMENT_RESPONSE_VALUE: value,
+                    api.INCREMENT_RESPONSE_EXPIRES_IN_MS: left[0] if left else None}
         table, key = self.entry(wanted, api.INCREMENT_REQUEST_KEY)
         end = self.end(table, wanted.get(api.INCREMENT_REQUEST_TTL_S), None)
         held = table.cell(key).alive()
@@ -236,12 +239,15 @@ class Place:
         if not re.fullmatch(rb"0|-?[1-9][0-9]{0,18}", digits) or int(digits) not in INT64:
             return response(api.INCREMENT_NOT_A_NUMBER)
         value = int(digits)
+        gains_expiry = bool(held and not held[0].expires and wanted.get(api.INCREMENT_REQUEST_TTL_S))
         total = value + wanted[api.INCREMENT_REQUEST_AMOUNT]
         if total not in INT64:
             return response(api.INCREMENT_OVERFLOW, value)
         if not wanted.get(api.INCREMENT_REQUEST_MIN, total) <= total <= wanted.get(api.INCREMENT_REQUEST_MAX, total):
+            if gains_expiry:
+                self.write(table, key, digits, b"", end)
             return response(api.INCREMENT_OUT_OF_BOUNDS, value)
-        self.write(table, key, b"%d" % total, b"", held[0].expires if held else end)
+        self.write(table, key, b"%d" % total, b"", held[0].expires if held and not gains_expiry else end)
         return response(api.INCREMENT_APPLIED, total)
 
     def remove(self, wanted: Fields) -> Fields:
@@ -261,7 +267,8 @@ class Place:
     def multi_put(self, wanted: Fields) -> Fields:
         def one(item: Fields) -> Fields:
             made = self.put({TABLE: wanted[TABLE], api.PUT_REQUEST_KEY: item[api.PUT_ITEM_KEY], api.PUT_REQUEST_VALUE: item[api.PUT_ITEM_VALUE],
-                             api.PUT_REQUEST_CONTEXT: item.get(api.PUT_ITEM_CONTEXT, b""), api.PUT_REQUEST_TTL_S: item.get(api.PUT_ITEM_TTL_S)})
+                             api.PUT_REQUEST_CONTEXT: item.get(api.PUT_ITEM_CONTEXT, b""), api.PUT_REQUEST_TTL_S: item.get(api.PUT_ITEM_TTL_S),
+                             api.PUT_REQUEST_EXPIRES_US: item.get(api.PUT_ITEM_EXPIRES_US)})
             return {api.MULTI_PUT_ITEM_CONTEXT: made[api.PUT_RESPONSE_CONTEXT]}
         self.table(wanted)
         return {MULTI_PUT.items: [each(one, item, MULTI_PUT) for item in wanted[MULTI_PUT.wanted]]}

@@ -4,6 +4,7 @@ from __future__ import annotations
 import base64
 import json
 import math
+import time
 from datetime import timedelta
 from typing import Any, Callable, Dict, List, Optional, Protocol, Tuple, Union
 
@@ -37,11 +38,36 @@ def seconds_of(given: Ttl) -> float:
     return given.total_seconds() if isinstance(given, timedelta) else given
 
 
-def ttl_seconds(ttl: Ttl) -> int:
-    seconds = math.ceil(seconds_of(ttl))
-    if seconds < 0:
+def seconds_left(milliseconds: Optional[int]) -> Optional[float]:
+    return None if milliseconds is None else milliseconds / 1000
+
+
+def ttl_seconds(ttl: Ttl) -> float:
+    seconds = seconds_of(ttl)
+    if not 0 <= seconds < math.inf:
         raise Rejected(f"ttl must be a positive number of seconds, or 0 for no expiry, not {ttl}")
     return seconds
+
+
+def lifetime(ttl: Ttl) -> Tuple[int, int]:
+    """Nodes count a TTL in whole seconds. For any other, this also returns the exact expiry time in microseconds; otherwise that is 0."""
+    seconds = ttl_seconds(ttl)
+    return math.ceil(seconds), int((time.time() + seconds) * 1e6) if seconds % 1 else 0
+
+
+def ttl_fields(ttl: Optional[Ttl], ttl_field: int, expires_field: int) -> bytes:
+    if ttl is None:
+        return b""
+    seconds, end = lifetime(ttl)
+    return codec.i64(ttl_field, seconds) + (codec.i64(expires_field, end) if end else b"")
+
+
+def whole_ttl(what: str, ttl: Ttl) -> int:
+    """For the calls that cannot send an exact expiry time."""
+    seconds = ttl_seconds(ttl)
+    if seconds % 1:
+        raise Rejected(f"the TTL of {what} must be a whole number of seconds, not {seconds:g}: round it up to {math.ceil(seconds)}")
+    return int(seconds)
 
 
 def whole_seconds(name: str, given: Ttl) -> int:

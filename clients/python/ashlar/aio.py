@@ -158,11 +158,12 @@ class Table(Generic[V]):
         return await self._run(self._calls.create(key, value, ttl, timeout, consistency))
 
     async def increment(self, key: Key, by: int = 1, *, min: Optional[int] = None, max: Optional[int] = None, ttl: Optional[Ttl] = None,
-                        timeout: Seconds = None, consistency: Level = None) -> int:
+                        timeout: Seconds = None, consistency: Level = None) -> _increment.Count:
         """Atomically adds `by` to the integer under a key of a serial table, and returns the new value. A missing key counts as 0.
 
-        Raises OutOfBounds and changes nothing if the result would be below `min` or above `max`. `ttl` applies only if this call
-        creates the key. The value is stored as decimal text, so get() can read it with values="text" or values=json."""
+        Raises OutOfBounds and changes nothing if the result would be below `min` or above `max`. `ttl` applies only if the key has
+        no expiry time yet, and `expires_in` of the result or the error tells the seconds that it has left. The value is stored as
+        decimal text, so get() can read it with values="text" or values=json."""
         return await self._run(_increment.increment(self._calls, key, by, min, max, ttl, self._calls.limits(timeout, consistency)))
 
     def lock(self, key: Key, ttl: Ttl, *, wait: Optional[Ttl] = None, timeout: Seconds = None) -> Locking:

@@ -157,11 +157,12 @@ class Table(Generic[V]):
         return self._run(self._calls.create(key, value, ttl, timeout, consistency))
 
     def increment(self, key: Key, by: int = 1, *, min: Optional[int] = None, max: Optional[int] = None, ttl: Optional[Ttl] = None,
-                  timeout: Seconds = None, consistency: Level = None) -> int:
+                  timeout: Seconds = None, consistency: Level = None) -> _increment.Count:
         """Atomically adds `by` to the integer under a key of a serial table, and returns the new value. A missing key counts as 0.
 
-        Raises OutOfBounds and changes nothing if the result would be below `min` or above `max`. `ttl` applies only if this call
-        creates the key. The value is stored as decimal text, so get() can read it with values="text" or values=json."""
+        Raises OutOfBounds and changes nothing if the result would be below `min` or above `max`. `ttl` applies only if the key has
+        no expiry time yet, and `expires_in` of the result or the error tells the seconds that it has left. The value is stored as
+        decimal text, so get() can read it with values="text" or values=json."""
         return self._run(_increment.increment(self._calls, key, by, min, max, ttl, self._calls.limits(timeout, consistency)))
 
     def lock(self, key: Key, ttl: Ttl, *, wait: Optional[Ttl] = None, timeout: Seconds = None) -> Lock:
@@ -336,7 +337,7 @@ def connect(nodes: Nodes = None, *, timeout: float = 2.0, consistency: Level = N
     consistency  "one", "quorum", "all", "local_quorum", ... or a number of replicas; defaults to each table's setting
     datacentre   the data centre whose nodes are tried first; defaults to that of the first node that responds
     connections  the maximum number of connections to each node; further threads wait for a free one
-    tls          an ssl.SSLContext, or a directory created by `ashlar cert client`; defaults to ASHLAR_TLS_DIR
+    tls          an ssl.SSLContext, or a directory created by `ashlar cert client`; defaults to ASHLAR_TLS_BUNDLE, or else ASHLAR_TLS_DIR
     on_call      called with an ashlar.Event after each attempt, for metrics
     trace        returns the `traceparent` of the current trace, or None
     around       called with an ashlar.Call, and returns a context manager that wraps the whole call, for tracing

@@ -1,0 +1,78 @@
+"""Removes many entries of a cache with few requests.
+
+The API has no batch of removals. So a batch of writes replaces the values with a marker that expires after a second, and that the cache
+treats as a miss. The call returns when the markers have expired, so that other readers of the table find nothing either.
+"""
+from __future__ import annotations
+
+from typing import List, Sequence
+
+from . import _api as api
+from ._batches import MULTI_PUT, parts
+from ._calls import Calls
+from ._codec import i64, text
+from ._entry import Entry
+from ._lists import Cursor, range_of
+from ._rules import Steps
+from .blocking import Table
+from .errors import NO_SPACE, AshlarError, Rejected
+
+GONE = b"\x80\x02N."  # None in a pickle protocol that the cache never writes, so that libraries before 0.13.0 can read it too
+GONE_TTL = 1          # seconds
+FEW = 100             # up to so many entries are removed one by one, which is faster than waiting for markers to expire
+MARKER = text(api.PUT_ITEM_VALUE, GONE) + i64(api.PUT_ITEM_TTL_S, GONE_TTL) + b"\0"
+
+
+class Removal:
+    """Each entry is replaced with the context of its read, so a value that is written meanwhile is not removed."""
+
+    def __init__(self, calls: Calls[bytes]) -> None:
+        self.calls, self.gone_at = calls, 0.0
+
+    def mark(self, entries: Sequence[Entry[bytes]]) -> Steps[Sequence[Entry[bytes]]]:
+        """Returns the entries that were not replaced. A table that has reached its quota refuses writes, but still accepts removals."""
+        items = [(one.key_bytes, text(api.PUT_ITEM_KEY, one.key_bytes) + text(api.PUT_ITEM_CONTEXT, one._context) + MARKER) for one in entries]
+        yield from self.calls.ready(entries[0].key_bytes, self.calls.limits(None, None))
+        try:
+            _, failed = yield from parts(self.calls, MULTI_PUT, items, self.calls.limits(None, None))
+        except AshlarError as why:
+            if why.code != NO_SPACE:
+                raise
+            return entries
+        self.gone_at = self.calls.core.clock() + GONE_TTL
+        return [entries[place] for place in failed]
+
+    def remove(self, entries: Sequence[Entry[bytes]]) -> Steps[None]:
+        if len(entries) > FEW or entries and self.gone_at:
+            entries = yield from self.mark(entries)
+        for entry in entries:
+            yield from self.calls.remove_read(entry, self.calls.limits(None, None))
+
+    def remove_many(self, entries: Sequence[Entry[bytes]]) -> Steps[None]:
+        yield from self.remove(entries)
+        if self.gone_at:
+            yield max(self.gone_at - self.calls.core.clock(), 0.0)
+
+    def remove_all(self, cursor: Cursor[bytes]) -> Steps[None]:
+        entries: List[Entry[bytes]] = []
+        while not cursor.ended:
+            entries += yield from cursor.scan()
+            if len(entries) > FEW:
+                yield from self.remove(entries)
+                entries = []
+        yield from self.remove_many(entries)
+
+
+def remove_prefix(table: Table[bytes], prefix: str) -> None:
+    table._run(Removal(table._calls).remove_all(Cursor(table._calls, range_of(prefix, None, None), None, None, None, keys_only=True)))
+
+
+def remove_keys(table: Table[bytes], keys: Sequence[str]) -> None:
+    try:
+        entries = table.get_many(dict.fromkeys(keys)) if len(keys) > FEW else None
+    except Rejected:  # One invalid key must not keep the others from being removed.
+        entries = None
+    if entries is None:
+        table.remove_many(keys)
+    else:
+        table._run(Removal(table._calls).remove_many([one for one in entries if one.exists]))
