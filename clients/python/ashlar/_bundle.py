@@ -10,13 +10,14 @@ import os
 import re
 import ssl
 import tempfile
-from typing import Iterator, List, Tuple
+from typing import IO, Iterator, List, Tuple
 
 from .errors import Rejected
 
 VARIABLE = "ASHLAR_TLS_BUNDLE"
 BLOCK = re.compile(r"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.DOTALL)
 BLOCKS_MAX = 256
+DESCRIPTORS = "/proc/self/fd"
 
 
 def invalid(why: str) -> Rejected:
@@ -52,19 +53,22 @@ def blocks_of(value: str) -> List[Tuple[str, str]]:
     return blocks
 
 
+def nameless_file() -> IO[bytes]:
+    try:
+        return open(os.memfd_create("ashlar-bundle"), "wb")
+    except (AttributeError, OSError):  # Some builds of Python lack the call, and some sandboxes forbid it.
+        return tempfile.TemporaryFile()
+
+
 @contextlib.contextmanager
 def as_file(text: str) -> Iterator[str]:
-    """The ssl module reads keys only from files. On Linux the file is in memory; elsewhere it is private, and is deleted at once."""
-    if hasattr(os, "memfd_create") and os.path.isdir("/proc/self/fd"):
-        with contextlib.ExitStack() as stack:
-            try:
-                memory = stack.enter_context(open(os.memfd_create("ashlar-bundle"), "wb", buffering=0))
-            except OSError:  # Some sandboxes forbid the call.
-                pass
-            else:
-                memory.write(text.encode())
-                yield f"/proc/self/fd/{memory.fileno()}"
-                return
+    """The ssl module reads keys only from files. On Linux the file has no name; elsewhere it is private, and is deleted at once."""
+    if os.path.isdir(DESCRIPTORS):
+        with nameless_file() as nameless:
+            nameless.write(text.encode())
+            nameless.flush()
+            yield f"{DESCRIPTORS}/{nameless.fileno()}"
+        return
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "bundle.pem")
         with open(path, "w", encoding="ascii") as file:
