@@ -118,6 +118,31 @@ class Framework:
         cache.clear()
         self.assertEqual([call for call in calls if call != "scan"], ["remove"] * 20)
 
+    def test_many_entries_are_removed_in_batches(self):
+        for name, remove in ("cache", lambda cache: cache.clear()), ("exact", lambda cache: cache._cache.delete_many(stored)):
+            calls = []
+            cache = self.opened(table=name, on_call=lambda event: event.attempt == 1 and calls.append(event.call))
+            cache.set_many({str(at): at for at in range(150)})
+            stored = [key.removeprefix(cache._cache.prefix) for key in cache._cache.table.keys(self.prefix)]
+            self.assertGreaterEqual(len(stored), 150)
+            calls.clear()
+            remove(cache)
+            self.assertEqual((calls.count("remove"), cache.get("7"), cache._cache.table.count(self.prefix)), (0, None, 0))
+
+    def test_an_entry_that_is_being_removed_is_a_miss(self):
+        from ashlar._cache_removal import GONE
+        table.put(self.prefix + "cup", GONE)
+        inner, key = self.cache._cache, self.prefix.removeprefix(self.cache._cache.prefix) + "cup"
+        self.assertEqual([inner.get(key, "miss"), inner.get_many([key]), inner.has(key), inner.touch(key, 60), inner.increase(key, 1)],
+                         ["miss", {}, False, False, None])
+        self.assertEqual([self.cache.add("cup", "tea"), self.cache.get("cup")], [True, "tea"])
+
+    def test_in_a_serial_table_an_increment_gives_no_expiry_to_a_number_without_one(self):
+        self.exact()
+        self.cache.set("hits", 5, self.never)
+        self.assertEqual([self.increase("hits", 1), self.increase("hits", 1)], [6, 7])
+        self.assertIsNone(self.cache._cache.table.get(self.prefix + "hits").expires)
+
     def test_it_can_carry_on_while_the_nodes_are_down(self):
         import ashlar
         down = {"nodes": "127.0.0.1:%d" % closed_port(), "timeout": 0.1}

@@ -57,6 +57,10 @@ CASES = {
         do("increment", by="-1", min="-2"), do("increment", by="1", min="0"), do("increment", by="12", min="10", max="10"), do("increment", max="10"),
         do("increment", by="-1", max="5"), do("increment", min="2", max="1"), do("save", value="1"), GET, do("save", value="1"), do("increment"),
         do("remove"), do("increment", by="0"), GET, do("increment", consistency="one"), do("increment", ""), do("increment", "k" * 20_000))],
+    "an increment gives an expiry": [{**one, "table": "seats"} for one in (
+        do("put", value="1"), do("increment"), GET, do("increment", ttl_s=0), GET, do("increment", ttl_s=1000), GET, do("increment", ttl_s=5000), GET,
+        do("put", value="9"), do("increment", max="9", ttl_s=1000), GET, do("put", value=str(2**63 - 1)), do("increment", ttl_s=1000), GET,
+        do("put", value="tea"), do("increment", ttl_s=1000), GET)],
     "what an increment takes for a number": [{**one, "table": "seats"} for value in (
         "0", "-1", "", "-", "-0", "+1", "01", " 1", "1\n", "1.0", "1e3", "1_0", "tea", str(2**63 - 2), str(2**63 - 1), str(2**63), str(-2**63), str(-2**63 - 1), "9" * 30)
         for one in (do("put", value=value), do("increment"), do("increment", by=str(-2**63), min="-5"), GET)],

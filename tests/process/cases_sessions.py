@@ -15,7 +15,7 @@ from client import admin
 from cluster import QUICK, Cluster
 from harness import Workspace, closed_port, wait_until
 from session_apps import MODULES, NODE, AsgiApp, DjangoApp, ExpressApp, FlaskApp
-from session_rules import Framework, OwnCookie, OwnLifetime
+from session_rules import Framework, KeptAtLogin, OwnCookie, OwnLifetime
 
 
 def setUpModule():
@@ -28,7 +28,7 @@ def setUpModule():
 
 
 @unittest.skipIf(importlib.util.find_spec("flask") is None, "there is no Flask here: apt install python3-flask")
-class Flask(Framework, OwnCookie, FlaskApp, unittest.TestCase):
+class Flask(Framework, KeptAtLogin, OwnCookie, FlaskApp, unittest.TestCase):
     word = "ashlar.flask"
     released = [sys.executable, "-c", """
 import ashlar.flask, flask, sys
@@ -71,7 +71,7 @@ with app.test_request_context(headers={"Cookie": "session=" + sys.argv[1]}):
             self.assertRegex(ann["set"], "Secure.*Partitioned")
 
 
-class Starlette(Framework, OwnCookie, AsgiApp, unittest.TestCase):
+class Starlette(Framework, KeptAtLogin, OwnCookie, AsgiApp, unittest.TestCase):
     word = "ashlar.starlette"
     test_the_released_library_shares_the_table = None  # It has no such adapter.
     test_a_node_is_killed = None  # Its calls are those of Flask.
@@ -81,7 +81,7 @@ class Starlette(Framework, OwnCookie, AsgiApp, unittest.TestCase):
         super().test_the_example_of_the_readme()
 
     def test_the_arguments_of_starlettes_own_middleware(self):
-        self.app = self.made(secret_key="unused", session_cookie="sid", max_age=1200, path="/shop", same_site="strict", https_only=True, domain="shop.example")
+        self.app = self.made(secret_key="tea", session_cookie="sid", max_age=1200, path="/shop", same_site="strict", https_only=True, domain="shop.example")
         ann = self.visitor(add="name")
         self.assertRegex(ann["set"], r"^sid=[\w-]{43}; Max-Age=1200; Path=/shop; HttpOnly; SameSite=strict; Domain=shop.example; Secure$")
         self.assertEqual(self.life_of(ann), 1200)
@@ -95,7 +95,7 @@ class Starlette(Framework, OwnCookie, AsgiApp, unittest.TestCase):
 
 
 @unittest.skipIf(importlib.util.find_spec("django") is None, "there is no Django here: apt install python3-django")
-class Django(Framework, OwnLifetime, DjangoApp, unittest.TestCase):
+class Django(Framework, KeptAtLogin, OwnLifetime, DjangoApp, unittest.TestCase):
     word = "ashlar.django"
     released = [sys.executable, "-c", """
 import sys

@@ -212,6 +212,22 @@ class OwnLifetime:
         self.assertEqual(self.request(other), {})
 
 
+class KeptAtLogin:
+    """For frameworks in which a session keeps its keys when it gets a new ID."""
+
+    def test_a_login_keeps_what_other_requests_have_changed_meanwhile(self):
+        ann = self.visitor(add="name")
+        self.request(ann, add="message")
+        self.request(ann, add="street")
+        other = self.client(ann)
+
+        def meanwhile():
+            self.request(other, add="cart", remove="message")
+            self.request(other, add="name", value="Ann")
+        self.request(ann, login=True, add="user", remove="street", wait=meanwhile)
+        self.assertEqual((self.request(ann), self.request(other)), ({"name": "Ann", "cart": "x", "user": "x"}, {}))
+
+
 class OwnCookie:
     """For the adapters that choose the session ID themselves."""
 
@@ -226,6 +242,19 @@ class OwnCookie:
         slow = self.client(ann)
         self.request(slow, login=True, add="cart", wait=lambda: self.request(ann, end=True))
         self.assertEqual(self.request(slow), {"cart": "x"})
+
+    def test_removing_the_last_key_keeps_a_concurrent_change(self):
+        for slow, quick in ({"remove": "message"}, {"add": "cart"}), ({"add": "cart"}, {"remove": "message"}):
+            ann = self.visitor(add="message")
+            self.request(ann, **slow, wait=lambda: self.request(ann, **quick))
+            self.assertEqual(self.request(ann), {"cart": "x"})
+
+    def test_a_session_that_was_emptied_gets_a_new_id_with_its_next_key(self):
+        ann = self.visitor(add="user")
+        copy = self.client(ann)
+        self.request(ann, remove="user")
+        self.request(ann, add="user")
+        self.assertEqual((self.request(ann), self.request(copy)), ({"user": "x"}, {}))
 
     def test_an_id_from_the_browser_is_not_adopted(self):
         for name in ("chosen", "k" * 20_000):

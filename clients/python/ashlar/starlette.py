@@ -83,7 +83,7 @@ class SessionMiddleware:
 
     def _is_excluded(self, scope: Message) -> bool:
         if self._static is None:
-            self._static = static_mounts(scope.get("app"))
+            self._static = static_mounts(scope.get("app", self.app))
         path = scope.get("path", "").removeprefix(scope.get("root_path", "")) + "/"
         return any(path.startswith(one.rstrip("/") + "/") for one in (*self._exclude, *self._static))
 

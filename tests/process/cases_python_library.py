@@ -1,0 +1,119 @@
+"""The Python library's expiry times, its credentials in ASHLAR_TLS_BUNDLE, and its admin calls to a name with several addresses."""
+
+import asyncio
+import base64
+import concurrent.futures
+import itertools
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from unittest import mock
+
+from certificates import SLOW_HANDSHAKES, openssl, read
+from harness import ASHLAR, ROOT, Workspace
+
+sys.path.append(os.path.join(ROOT, "clients", "python"))
+import ashlar  # noqa: E402
+import ashlar.aio  # noqa: E402
+
+
+class Expiry(unittest.TestCase):
+    """Each case runs on a node and on the in-memory store."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(Workspace()).daemon().start()
+        cls.stores = [cls.enterClassContext(ashlar.connect(nodes, timeout=30)) for nodes in (cls.node.endpoint, "memory://expiry")]
+        for store in cls.stores:
+            store.create_table("limits", resolver="serial", admin=cls.node.admin_endpoint, timeout=60)
+            store.create_table("short", resolver="serial", ttl=7200, admin=cls.node.admin_endpoint, timeout=60)
+
+    def test_an_increment_tells_when_the_counter_expires_and_gives_it_an_expiry(self):
+        def hours(result):
+            return result.expires_in and round(result.expires_in / 3600)
+        for store in self.stores:
+            limits, short = store.table("limits"), store.table("short")
+            counts = [limits.increment("ann"), limits.increment("ann", ttl=0), limits.increment("ann", ttl=3600), limits.increment("ann", ttl=36000)]
+            self.assertEqual((counts, list(map(hours, counts))), ([1, 2, 3, 4], [None, None, 1, 1]))
+            limits.put("ann", b"100")
+            with self.assertRaises(ashlar.OutOfBounds) as refused:
+                limits.increment("ann", max=100, ttl=3600)
+            self.assertEqual((refused.exception.value, hours(refused.exception), bool(limits.get("ann").expires)), (100, 1, True))
+            short.put("bob", b"1", ttl=0)
+            self.assertEqual([hours(short.increment(key)) for key in ("ann", "bob")], [2, None])
+
+    def test_a_ttl_is_exact_or_refused(self):
+        for store in self.stores:
+            table = store.table("limits")
+            writes = {"put": lambda key, ttl: table.put(key, b"1", ttl=ttl), "create": lambda key, ttl: table.create(key, b"1", ttl=ttl),
+                      "update": lambda key, ttl: table.update(key, lambda _: b"1", ttl=ttl), "many": lambda key, ttl: table.put_many({key: b"1"}, ttl=ttl)}
+            for key, write in writes.items():
+                with mock.patch("ashlar._values.time", time=lambda now=int(time.time()): now) as clock:
+                    write(key, 3600.25)
+                self.assertEqual(table.get(key).expires.timestamp(), clock.time() + 3600.25, key)
+            self.assertRaisesRegex(ashlar.Rejected, "whole number", table.increment, "eve", ttl=0.2)
+            self.assertRaisesRegex(ashlar.Rejected, "whole number", table.lock, "eve", ttl=1.5)
+            self.assertRaisesRegex(ashlar.Rejected, "whole number", store.create_table, "new", ttl=1.5, admin=self.node.admin_endpoint)
+
+    def test_create_table_tries_each_address_of_a_name(self):
+        """The first address takes the connection and closes it without a response."""
+        look_up = socket.getaddrinfo
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            def addresses(host, port, *more, **named):
+                ports = (silent.getsockname()[1], self.node.admin_port) if host == "nodes.test" else (port,)
+                return [one for port in ports for one in look_up("127.0.0.1", port, *more, **named)]
+            silent.settimeout(60)
+            with mock.patch("socket.getaddrinfo", addresses), concurrent.futures.ThreadPoolExecutor(1) as thread:
+                thread.submit(lambda: silent.accept()[0].close())
+                self.assertTrue(self.stores[0].create_table("named", admin="nodes.test", timeout=60))
+
+
+class Bundle(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.workspace = cls.enterClassContext(Workspace())
+        for words in ["init"], ["node", "n1"], ["client", "app"]:
+            subprocess.run([ASHLAR, "cert", *words, "--dir", cls.workspace.file("keys")], check=True, capture_output=True)
+        cls.node = cls.workspace.daemon("n1", security__mode="required", security__bundle=cls.workspace.file("keys/node-n1.pem"), **SLOW_HANDSHAKES).start()
+        cls.folder = cls.workspace.file("keys/client-app")
+        cls.ca, cls.own, cls.key = (read(os.path.join(cls.folder, name)) for name in ("authority.crt", "client.crt", "client.key"))
+        cls.other_ca = openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=other", "-keyout", cls.workspace.file("other.key"))
+
+    def connect(self, bundle, folder="/nowhere", library=ashlar, **options):
+        with mock.patch.dict(os.environ, ASHLAR_TLS_BUNDLE=bundle, ASHLAR_TLS_DIR=folder):
+            return library.connect(self.node.endpoint, timeout=30, **options)
+
+    def test_every_form_works(self):
+        text = self.ca + self.own + self.key
+        forms = ["".join(order) for order in itertools.permutations((self.ca, self.own, self.key))]
+        forms += [self.other_ca + text + self.ca, "\n " + text.replace("\n", "\r\n"), text.replace("\n", "\\n"), text.replace("\n", "\\r\\n"),
+                  base64.b64encode(text.encode()).decode(), base64.encodebytes(text.encode()).decode()]
+        for number, form in enumerate(forms):
+            with self.subTest(number), self.connect(form) as store:
+                self.assertTrue(store.ping())
+        self.assertTrue(asyncio.run(self.connect(text, library=ashlar.aio).ping()))
+
+    def test_an_option_wins_and_an_empty_variable_is_unset(self):
+        for store in self.connect("damaged", tls=self.folder), self.connect(" \n", self.folder):
+            with store:
+                self.assertTrue(store.ping())
+
+    def test_a_bad_bundle_is_named_and_not_quoted(self):
+        text = self.ca + self.own + self.key
+        for bundle, why in (("secret-tëa", "neither PEM"), (self.ca + self.own, "one private key, but has 0"), (text + read(self.workspace.file("other.key")), "has 2"),
+                            (self.own + self.key, "no CA"), (self.ca + self.other_ca + self.key, "no certificate that matches"), (text[:-40], "incomplete"),
+                            (text.replace(self.key.splitlines()[1], "AAAA"), "cannot be read"),
+                            (self.ca + self.own + openssl("pkey", "-in", self.folder + "/client.key", "-aes128", "-passout", "pass:tea"), "encrypted")):
+            with self.subTest(why), self.assertRaisesRegex(ashlar.Rejected, "^ASHLAR_TLS_BUNDLE .*" + why) as refused:
+                self.connect(bundle, self.folder)
+            self.assertNotRegex(str(refused.exception), r"secret|[A-Za-z0-9+/]{20}")
+
+    def test_the_key_stays_in_no_file_on_systems_without_files_in_memory(self):
+        for descriptors in "/proc/self/fd", "/nowhere":
+            with (tempfile.TemporaryDirectory() as folder, mock.patch("tempfile.tempdir", folder), mock.patch("ashlar._bundle.DESCRIPTORS", descriptors),
+                  mock.patch("os.memfd_create", side_effect=PermissionError, create=True), self.connect(self.ca + self.own + self.key) as store):
+                self.assertEqual((store.ping(), os.listdir(folder)), (True, []))
